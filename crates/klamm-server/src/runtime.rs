@@ -90,11 +90,6 @@ pub(crate) async fn enter<F: Future>(future: F) -> F::Output {
 /// Hundreds of clusters need more descriptors than the 1,024 that many systems start a process
 /// with.
 fn raise_file_limit() {
-    #[cfg(unix)]
-    {
-        use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-        let limit = getrlimit(Resource::Nofile);
-        // A refusal leaves the limit as it was: an `accept` that runs into it waits and says so.
-        let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum });
-    }
+    // A refusal leaves the limit as it was: an `accept` that runs into it waits and says so.
+    let _ = rlimit::increase_nofile_limit(u64::MAX);
 }

@@ -1,7 +1,7 @@
 //! Appending as the partition's leader: checks, offsets, leader epoch.
 
-use bytes::{Bytes, BytesMut};
-use klamm_wire::record::batch::{HEADER_LEN, RecordBatch};
+use bytes::Bytes;
+use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::record::inspect::{DECOMPRESSED_LIMIT, InspectedBatch};
 use klamm_wire::{BatchHeader, ErrorCode};
@@ -15,14 +15,12 @@ use crate::producer_state::{CompletedTxn, Prepared, ProducerBatch, VerificationG
 use crate::segment::AppendedBatch;
 use crate::validate::validate;
 
-/// How many bytes of batch heads share one allocation.
-const HEAD_ARENA: usize = 16 * HEADER_LEN;
-
 impl Log {
     /// Appends batches as the partition's leader: checks them, gives them offsets, and writes the
     /// leader epoch into them. Either all of them are appended or none.
     ///
-    /// The records are neither read nor copied. Each batch gets a new head of 61 bytes.
+    /// The records are not read. Small batches are copied; a large one only gets a new head of 61
+    /// bytes.
     pub fn append_as_leader(
         &mut self,
         disk: &mut dyn Disk,
@@ -74,8 +72,8 @@ impl Log {
             if header.is_log_append_time() {
                 info.log_append_time = header.max_timestamp;
             }
-            chunks.push(stamp(&mut self.heads, &batch.head, header.base_offset, leader_epoch));
-            chunks.push(batch.body.clone());
+            let stored = self.active().size();
+            chunks.extend(self.pages.stamp(&batch, header.base_offset, leader_epoch, stored));
             appended.push(appended_batch(&header));
         }
         if appended.is_empty() {
@@ -157,18 +155,6 @@ impl Log {
             ),
         ))
     }
-}
-
-/// The 61 bytes of a batch's head with a new base offset and leader epoch. A leader changes
-/// nothing else.
-fn stamp(arena: &mut BytesMut, head: &[u8], base_offset: i64, leader_epoch: i32) -> Bytes {
-    if arena.capacity() < HEADER_LEN {
-        *arena = BytesMut::with_capacity(HEAD_ARENA);
-    }
-    arena.extend_from_slice(head);
-    arena[..8].copy_from_slice(&base_offset.to_be_bytes());
-    arena[12..16].copy_from_slice(&leader_epoch.to_be_bytes());
-    arena.split().freeze()
 }
 
 pub(crate) const fn appended_batch(header: &BatchHeader) -> AppendedBatch {

@@ -29,6 +29,7 @@ mod log;
 mod manager;
 mod names;
 mod origin;
+mod pages;
 pub mod producer_state;
 mod read;
 mod recovery;

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 
 use crate::cleaner::job::CleaningJob;
 use crate::config::LogConfig;
@@ -13,6 +13,7 @@ use crate::disk::{Disk, FlushId};
 use crate::error::LogError;
 use crate::index::AbortedTxn;
 use crate::leader_epoch_cache::{EpochEndOffset, LeaderEpochCache};
+use crate::pages::Pages;
 use crate::producer_state::{ActiveProducer, ProducerState};
 use crate::segment::{Segment, SegmentInfo};
 
@@ -130,8 +131,8 @@ pub struct Log {
     /// The compaction under way.
     pub(crate) cleaning: Option<Box<CleaningJob>>,
     pub(crate) verify_crcs: bool,
-    /// Where new batch heads are written: many share one allocation.
-    pub(crate) heads: BytesMut,
+    /// Where it writes as the leader.
+    pub(crate) pages: Pages,
 }
 
 /// Fsyncs under way, and the offset that is durable when they are done.

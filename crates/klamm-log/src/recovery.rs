@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use bytes::BytesMut;
 use klamm_wire::record::batch::RecordBatch;
 
 use crate::append::{producer_batch, read_marker};
@@ -15,6 +14,7 @@ use crate::leader_epoch_cache::LeaderEpochCache;
 use crate::log::{Log, LogLimits, roll_jitter_ms};
 use crate::names;
 use crate::origin::AppendOrigin;
+use crate::pages::Pages;
 use crate::producer_state::{CompletedTxn, ProducerState, read_snapshot};
 use crate::read::read_batch;
 use crate::segment::Segment;
@@ -97,7 +97,7 @@ impl Log {
             cleaner_checkpoint: options.cleaner_offset,
             cleaning: None,
             verify_crcs: false,
-            heads: BytesMut::new(),
+            pages: Pages::default(),
         }
     }
 

@@ -7,6 +7,7 @@ mod compaction;
 mod compaction_txn;
 mod hostile;
 mod manager;
+mod memory;
 mod model;
 mod producers;
 mod replication;

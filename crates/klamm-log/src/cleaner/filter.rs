@@ -7,8 +7,9 @@ use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::record::record::Record;
+use smallvec::SmallVec;
 
-use super::offset_map::OffsetMap;
+use super::offset_map::{AT_ONCE, Key, OffsetMap};
 use crate::config::LogConfig;
 use crate::producer_state::ProducerEntry;
 use crate::read::check_size;
@@ -22,6 +23,20 @@ pub(super) struct Filter<'a> {
     pub(super) producers: &'a SortedMap<i64, ProducerEntry>,
     /// Which records of a batch stay: room that each batch uses again.
     pub(super) kept: &'a mut Vec<bool>,
+}
+
+/// What decides whether a record stays.
+struct Seen {
+    offset: i64,
+    key: Option<Key>,
+    is_tombstone: bool,
+}
+
+impl Seen {
+    fn of(header: &BatchHeader, record: &Record<'_>) -> Self {
+        let offset = header.base_offset.saturating_add(record.offset_delta.into());
+        Self { offset, key: record.key.map(Key::of), is_tombstone: record.value.is_none() }
+    }
 }
 
 impl Filter<'_> {
@@ -49,13 +64,20 @@ impl Filter<'_> {
         let records = batch.records(DECOMPRESSED_LIMIT).map_err(|error| error.to_string())?;
         self.kept.clear();
         let (mut count, mut tombstones) = (0, false);
-        for record in records.iter() {
-            let record = record.map_err(|error| error.to_string())?;
-            check_size(self.config, &header, record.size).map_err(|error| error.to_string())?;
-            let keeps = header.is_control() || self.keeps(&header, &record);
-            count += usize::from(keeps);
-            tombstones |= keeps && record.value.is_none();
-            self.kept.push(keeps);
+        let mut unread = records.iter().peekable();
+        while unread.peek().is_some() {
+            let mut read = SmallVec::<[_; AT_ONCE]>::new();
+            for record in unread.by_ref().take(AT_ONCE) {
+                let record = record.map_err(|error| error.to_string())?;
+                check_size(self.config, &header, record.size).map_err(|error| error.to_string())?;
+                read.push(Seen::of(&header, &record));
+            }
+            for record in &read {
+                let keeps = header.is_control() || self.keeps(&header, record);
+                count += usize::from(keeps);
+                tombstones |= keeps && record.is_tombstone;
+                self.kept.push(keeps);
+            }
         }
         if count == 0 {
             return Ok(keep_empty.then(|| empty(&header)));
@@ -77,15 +99,14 @@ impl Filter<'_> {
         builder.build().map(Some).map_err(|error| error.to_string())
     }
 
-    fn keeps(&self, header: &BatchHeader, record: &Record<'_>) -> bool {
-        let offset = header.base_offset.saturating_add(record.offset_delta.into());
-        if offset > self.map.latest_offset() {
+    fn keeps(&self, header: &BatchHeader, record: &Seen) -> bool {
+        if record.offset > self.map.latest_offset() {
             return true;
         }
         let Some(key) = record.key else { return false };
-        let is_last = offset >= self.map.get(key);
+        let is_last = record.offset >= self.map.get(key);
         let tombstone_stays = header.delete_horizon_ms().is_none_or(|at| self.now_ms < at);
-        is_last && (record.value.is_some() || tombstone_stays)
+        is_last && (!record.is_tombstone || tombstone_stays)
     }
 
     fn is_last_of_producer(&self, header: &BatchHeader) -> bool {

@@ -8,10 +8,24 @@ use super::hash::hash128;
 /// Bytes that Kafka counts for a key: its hash (16) and its offset (8).
 const ENTRY_BYTES: usize = 24;
 
+/// How many keys are hashed before the map is asked for them. It is larger than a processor's
+/// caches, and look-ups that follow each other closely wait for memory together.
+pub(super) const AT_ONCE: usize = 64;
+
+/// A key as the map knows it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Key([u64; 2]);
+
+impl Key {
+    pub(super) fn of(key: &[u8]) -> Self {
+        Self(hash128(key))
+    }
+}
+
 /// The last offset of each key.
 #[derive(Debug, Clone)]
 pub(super) struct OffsetMap {
-    offsets: FxHashMap<[u64; 2], i64>,
+    offsets: FxHashMap<Key, i64>,
     most: usize,
     latest_offset: i64,
 }
@@ -28,18 +42,18 @@ impl OffsetMap {
     /// Notes that `key` was last seen at `offset`; false when the map is full. A full map takes no
     /// key at all, not even one that it has. Everything above its latest offset waits for the next
     /// cleaning.
-    pub(super) fn put(&mut self, key: &[u8], offset: i64) -> bool {
+    pub(super) fn put(&mut self, key: Key, offset: i64) -> bool {
         if self.offsets.len() >= self.most {
             return false;
         }
-        self.offsets.insert(hash128(key), offset);
+        self.offsets.insert(key, offset);
         self.latest_offset = self.latest_offset.max(offset);
         true
     }
 
     /// Where `key` was last seen; -1 if it was not.
-    pub(super) fn get(&self, key: &[u8]) -> i64 {
-        self.offsets.get(&hash128(key)).copied().unwrap_or(-1)
+    pub(super) fn get(&self, key: Key) -> i64 {
+        self.offsets.get(&key).copied().unwrap_or(-1)
     }
 
     /// The last offset that was looked at.
@@ -54,23 +68,23 @@ impl OffsetMap {
 
 #[cfg(test)]
 mod tests {
-    use super::OffsetMap;
+    use super::{Key, OffsetMap};
 
     #[test]
     fn a_map_holds_as_many_keys_as_fit_and_then_nothing_more() {
         let mut map = OffsetMap::new(10 * 24, 0.9, -1);
         for n in 0..9_u8 {
-            assert!(map.put(&[n], n.into()));
+            assert!(map.put(Key::of(&[n]), n.into()));
         }
-        assert!(!map.put(&[0], 9), "not even a key that it has");
-        assert_eq!((map.latest_offset(), map.get(&[0]), map.get(&[9])), (8, 0, -1));
+        assert!(!map.put(Key::of(&[0]), 9), "not even a key that it has");
+        assert_eq!((map.latest_offset(), map.get(Key::of(&[0])), map.get(Key::of(&[9]))), (8, 0, -1));
     }
 
     #[test]
     fn a_map_without_room_takes_one_key() {
         let mut map = OffsetMap::new(0, 0.9, 4);
-        assert!(map.put(b"key", 5));
-        assert!(!map.put(b"other", 6));
+        assert!(map.put(Key::of(b"key"), 5));
+        assert!(!map.put(Key::of(b"other"), 6));
         assert_eq!(map.latest_offset(), 5);
     }
 }

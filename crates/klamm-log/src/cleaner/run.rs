@@ -6,10 +6,11 @@
 
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
+use smallvec::SmallVec;
 
 use super::filter::Filter;
 use super::job::{Budget, CleaningJob, Stage};
-use super::offset_map::OffsetMap;
+use super::offset_map::{AT_ONCE, Key, OffsetMap};
 use super::transactions::CleanedTransactions;
 use super::{CleanReport, CleanerSettings};
 use crate::append::appended_batch;
@@ -201,19 +202,18 @@ impl Log {
         let base = batch.header.base_offset;
         let records =
             batch.records(DECOMPRESSED_LIMIT).map_err(|e| unreadable(self, base, &e.to_string()))?;
+        let mut keys = SmallVec::<[_; AT_ONCE]>::new();
         for record in records.iter() {
             let record = record.map_err(|e| unreadable(self, base, &e.to_string()))?;
             check_size(&self.config, &batch.header, record.size)
                 .map_err(|e| unreadable(self, base, &e.to_string()))?;
             let offset = base.saturating_add(record.offset_delta.into());
-            if let Some(key) = record.key
-                && offset >= start
-                && !map.put(key, offset)
-            {
+            keys.extend(record.key.filter(|_| offset >= start).map(|key| (Key::of(key), offset)));
+            if keys.len() == AT_ONCE && !keys.drain(..).all(|(key, offset)| map.put(key, offset)) {
                 return Ok(false);
             }
         }
-        Ok(true)
+        Ok(keys.into_iter().all(|(key, offset)| map.put(key, offset)))
     }
 
     fn begin_group(&self, disk: &mut dyn Disk, job: &mut CleaningJob) -> Result<(), LogError> {

@@ -43,7 +43,7 @@ const ROOM: (usize, usize) = (16 << 10, 512 << 10);
 /// time.
 const BULK: usize = 64 << 10;
 /// How long a connection may have the thread to itself that it shares with others.
-const TURN: Duration = Duration::from_millis(1);
+const TURN: Duration = Duration::from_micros(250);
 /// Room for a frame that has begun, beyond what it has already proved to send: a length is only a
 /// claim.
 const CLAIM: usize = 1 << 20;

@@ -34,7 +34,7 @@ use self::disks::Disks;
 const ADVANCE_STEP: Duration = Duration::from_secs(1);
 
 /// How long one connection's requests may hold the lock, but for the last [`FEW`].
-const TURN: Duration = Duration::from_millis(1);
+const TURN: Duration = Duration::from_micros(250);
 
 /// After how many requests somebody looks at the clock.
 const FEW: usize = 4;

@@ -29,6 +29,6 @@ pub use members::Member;
 pub use options::{Options, Profile, Range, RangeError, Topic, UnknownProfile, Wanted};
 pub use plan::{Decision, Plan, What};
 pub use request::{Hit, HitRequests};
-pub use run::{Outcome, run, run_for};
+pub use run::{Outcome, run, run_briefly, run_for};
 pub use shrink::{Shrunk, shrink};
 pub use transactions::{breaks_of_version, version_breaks, version_sensitivity, version_sensitivity_in};

@@ -1,5 +1,7 @@
 //! Running a plan.
 
+mod recovery;
+
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -16,23 +18,11 @@ use klamm_world::{
     World, WorldSettings,
 };
 
+use self::recovery::Recovery;
 use crate::admin::{self, Admin};
 use crate::options::Topic;
 use crate::plan::{Decision, Plan, WARM_UP, What, coordinators_topic};
 
-/// How long the cluster has to become well once everything is healed: the longest session, lag and
-/// retry, several times over.
-const RECOVERY: Duration = Duration::from_secs(240);
-/// How long all takes to become equal once nobody sends anything more: what is on its way arrives,
-/// followers fetch twice.
-const QUIET: Duration = Duration::from_secs(45);
-/// How much later it is looked at once more: the controller moves leaders to the preferred replicas
-/// now and then, and one may be on its way.
-const SECOND_LOOK: Duration = Duration::from_secs(3);
-/// How long a group has to read and commit what there is once nobody sends anything more.
-const SETTLE: Duration = Duration::from_secs(60);
-/// How often it is looked at meanwhile.
-const SETTLES: u32 = 4;
 /// The time from one checkpoint to the next.
 const CHECKPOINT: Duration = Duration::from_secs(5);
 /// How much of the trace is kept for a person, who is shown the last 60 events. It is short because
@@ -91,13 +81,15 @@ pub fn run(plan: &Plan) -> Outcome {
 /// Runs a plan until one of these invariants breaks, whatever else does before; any, where none is
 /// named.
 pub fn run_for(plan: &Plan, invariants: &'static [&'static str]) -> Outcome {
-    let mut runner = Runner::new(plan, invariants);
-    runner.warm_up();
-    runner.safety();
-    if runner.goes_on() {
-        runner.heal();
-    }
-    runner.outcome()
+    Runner::new(plan, invariants, Recovery::Whole).run()
+}
+
+/// As [`run`], but the run ends as soon as the cluster has recovered from its faults. Until then it
+/// is the same run. If an invariant breaks, the outcome is that of [`run`], so that its plan can be
+/// made small and run again as any other.
+pub fn run_briefly(plan: &Plan) -> Outcome {
+    let outcome = Runner::new(plan, &[], Recovery::Brief).run();
+    if outcome.violations.is_empty() { outcome } else { run(plan) }
 }
 
 /// What the runner does at its time.
@@ -120,7 +112,7 @@ struct Runner<'a> {
     events: u64,
     hash: u64,
     admin: Admin,
-    healed: bool,
+    recovery: Recovery,
     /// How many decisions keep a node down, or a link slow.
     down: SortedMap<NodeId, u32>,
     /// The members that are in the group, or want to be.
@@ -130,7 +122,7 @@ struct Runner<'a> {
 }
 
 impl<'a> Runner<'a> {
-    fn new(plan: &'a Plan, invariants: &'static [&'static str]) -> Self {
+    fn new(plan: &'a Plan, invariants: &'static [&'static str], recovery: Recovery) -> Self {
         let options = &plan.options;
         let broker = |id: i32| BrokerSpec {
             node: NodeId(id),
@@ -163,11 +155,20 @@ impl<'a> Runner<'a> {
             events: 0,
             hash: 0xcbf2_9ce4_8422_2325,
             admin: Admin::default(),
-            healed: false,
+            recovery,
             down: SortedMap::new(),
             present: SortedSet::new(),
             coordinators: SortedMap::new(),
         }
+    }
+
+    fn run(mut self) -> Outcome {
+        self.warm_up();
+        self.safety();
+        if self.goes_on() {
+            self.heal();
+        }
+        self.outcome()
     }
 
     fn ends(&self, violation: &Violation) -> bool {
@@ -286,16 +287,6 @@ impl<'a> Runner<'a> {
         } else {
             self.tell(i, ConsumerOp::Unsubscribe);
         }
-    }
-
-    /// Lets time pass, while members go on reading.
-    fn pass(&mut self, time: Duration) {
-        let end = self.world.now() + time;
-        while self.goes_on() && self.world.now() < end && !self.present.is_empty() {
-            self.keep_reading();
-            self.run_until(end.min(self.world.now() + CHECKPOINT));
-        }
-        self.run_until(end);
     }
 
     /// Everything that the plan decides, each at its time.
@@ -496,62 +487,6 @@ impl<'a> Runner<'a> {
             self.checker.excuse_waiting(*node);
         }
         self.command(Command::Inject { id: FaultId(decision.id), fault: Box::new(fault) });
-    }
-
-    /// Ends every fault, lets producers finish, gives the cluster the time that recovery may take,
-    /// and looks whether all is well.
-    fn heal(&mut self) {
-        self.healed = true;
-        self.command(Command::HealAll);
-        self.checker.calm(self.world.now());
-        self.keep_reading();
-        let nodes: Vec<_> = self.world.nodes().iter().map(|node| node.node).collect();
-        for from in &nodes {
-            self.command(Command::SetWallSkew { node: *from, millis: 0 });
-            for to in nodes.iter().filter(|to| *to != from) {
-                self.command(Command::SetLink { from: *from, to: *to, link: self.plan.options.link });
-            }
-        }
-        // Twice: a broker may still be stopping in order.
-        for part in [1, 3] {
-            for node in &nodes {
-                if !self.world.is_up(*node) {
-                    self.command(Command::Start(*node));
-                }
-            }
-            self.pass(RECOVERY * part / 4);
-        }
-        if !self.goes_on() {
-            return;
-        }
-        self.checker.checkpoint(&self.world);
-        self.checker.delivered(&self.world);
-        let (clients, members) = (self.plan.options.clients(), self.plan.options.members.len());
-        for client in 0..clients - members {
-            self.command(Command::StopClient(ClientId(client as u32)));
-        }
-        if !self.present.is_empty() {
-            for _ in 0..SETTLES {
-                self.pass(SETTLE / SETTLES);
-                if !self.goes_on() {
-                    return;
-                }
-                if self.checker.has_settled(&self.world) {
-                    break;
-                }
-            }
-            self.checker.settled(&self.world);
-        }
-        for client in clients - members..clients {
-            self.command(Command::StopClient(ClientId(client as u32)));
-        }
-        self.run_until(self.world.now() + QUIET);
-        if self.goes_on() && !self.checker.is_well(&self.world) {
-            self.run_until(self.world.now() + SECOND_LOOK);
-        }
-        if self.goes_on() {
-            self.checker.healed(&self.world);
-        }
     }
 
     fn outcome(self) -> Outcome {

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use klamm_node::{NodeId, Timestamp, WallTime};
-use klamm_sim::{Plan, Profile, Topic, Wanted, run};
+use klamm_sim::{Outcome, Plan, Profile, Topic, Wanted, run, run_briefly};
 use klamm_sorted::SortedMap;
 use klamm_world::{
     BrokerSpec, ClientSpec, Command, ConsumerSpec, Input, LinkSettings, ProducerSpec, World, WorldSettings,
@@ -32,7 +32,13 @@ pub(crate) fn measure(quick: bool) -> String {
         rates(events as f64)
     )];
     let seeds = if quick { 10 } else { 200 };
-    for (name, profile) in [("default profile", Profile::Default), ("one small topic", Profile::Small)] {
+    let whole: fn(&Plan) -> Outcome = run;
+    for (name, profile, run) in [
+        ("default profile", Profile::Default, whole),
+        ("default profile, brief", Profile::Default, run_briefly),
+        ("one small topic", Profile::Small, whole),
+        ("one small topic, brief", Profile::Small, run_briefly),
+    ] {
         let begun = Instant::now();
         let (mut events, mut simulated) = (0, Duration::ZERO);
         for seed in 1..=seeds {

@@ -42,6 +42,9 @@ pub(crate) struct Arguments {
     /// How long faults happen in each run, in simulated minutes
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=1440))]
     minutes: u64,
+    /// End each run as soon as the cluster has recovered from its faults, and not minutes later
+    #[arg(long, conflicts_with_all = ["plan", "sensitivity"])]
+    brief: bool,
     /// An old rule to bring back: `no_maximal_isr`, `strict_min_isr=false`; may be repeated
     #[arg(long)]
     era: Vec<String>,

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
 
-use klamm_sim::{Outcome, Plan, Wanted, run};
+use klamm_sim::{Outcome, Plan, Wanted, run, run_briefly};
 use serde_json::{Value, json};
 
 use super::Arguments;
@@ -99,7 +99,7 @@ pub(super) fn run_all(
                         return;
                     }
                     let plan = Plan::draw(seed, wanted);
-                    let mut outcome = run(&plan);
+                    let mut outcome = if arguments.brief { run_briefly(&plan) } else { run(&plan) };
                     if outcome.violations.is_empty() {
                         outcome.trace.clear();
                     } else {

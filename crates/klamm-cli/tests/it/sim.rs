@@ -45,3 +45,14 @@ fn an_interrupted_table_of_old_rules_says_how_far_it_came() {
     assert_eq!(code, Some(130), "{last}");
     assert!(last.starts_with("interrupted: ") && last.contains("old rules tried in "), "{last}");
 }
+
+#[test]
+fn a_brief_run_leaves_out_the_minutes_after_recovery() {
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_klamm"));
+    sim.args(["sim", "--json", "--seeds", "1", "--profile", "calm", "--minutes", "1", "--brief"]);
+    let ran = sim.output().unwrap();
+    assert!(ran.status.success(), "{ran:?}");
+    let seed: serde_json::Value =
+        serde_json::from_slice(ran.stdout.split(|byte| *byte == b'\n').next().unwrap()).unwrap();
+    assert!((60.0..90.0).contains(&seed["simulated_seconds"].as_f64().unwrap()), "{seed}");
+}

@@ -3,7 +3,10 @@
 mod property;
 mod sensitivity;
 
-use klamm_sim::{FaultKind, Plan, Profile, Wanted, What, run};
+use std::time::Duration;
+
+use klamm_node::{NodeId, Timestamp};
+use klamm_sim::{Decision, FaultKind, Plan, Profile, Wanted, What, run, run_briefly};
 
 #[test]
 fn the_same_seed_gives_the_same_run() {
@@ -72,4 +75,42 @@ fn a_leader_that_is_back_at_once_without_its_log_truncates_nobody() {
     let outcome = run(&plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(outcome.trace.len() > 100);
+}
+
+#[test]
+fn a_brief_run_ends_once_the_cluster_has_recovered() {
+    let plan = Plan::draw(1, &Wanted { profile: Profile::Small, minutes: 1, ..Wanted::default() });
+    let (brief, whole) = (run_briefly(&plan), run(&plan));
+    assert!(brief.violations.is_empty(), "{}", brief.violations[0]);
+    assert!((plan.options.duration..whole.simulated / 3).contains(&brief.simulated), "{:?}", brief.simulated);
+    assert!(brief.committed > 100 && brief.events < whole.events, "{} events", brief.events);
+}
+
+#[test]
+fn a_brief_run_waits_for_a_broker_that_was_down_until_the_end() {
+    let wanted =
+        Wanted { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..Wanted::default() };
+    let mut plan = Plan::draw(1, &wanted);
+    let calm = run_briefly(&plan);
+    // It is refused until the session of its last life has ended.
+    plan.options.config.insert("broker.session.timeout.ms".to_owned(), "9000".to_owned());
+    let at = Timestamp::ZERO + calm.simulated.saturating_sub(Duration::from_secs(2));
+    plan.decisions.push(Decision {
+        id: 0,
+        at,
+        what: What::Crash(NodeId(2)),
+        lasts: Duration::from_secs(600),
+    });
+    let crashed = run_briefly(&plan);
+    assert!(crashed.simulated > calm.simulated + Duration::from_secs(5), "{:?}", crashed.simulated);
+}
+
+#[test]
+fn what_a_brief_run_finds_is_what_the_whole_run_finds() {
+    let mut wanted = Wanted { profile: Profile::Small, minutes: 1, ..Wanted::default() };
+    wanted.eras.set("no_maximal_isr").unwrap();
+    let plan = Plan::draw(2, &wanted);
+    let brief = run_briefly(&plan);
+    assert!(brief.broken().is_some());
+    assert_eq!(brief, run(&plan));
 }

@@ -186,17 +186,24 @@ impl Checker {
     pub fn delivered(&mut self, world: &World) {
         self.report.at = world.now();
         let since = Timestamp(world.now().0.saturating_sub(DELIVERY_TIMEOUT.as_nanos() as u64));
-        let undecided: u64 = world.clients().iter().map(|client| client.undecided_since(since)).sum();
+        let undecided = self.undecided(world, since);
+        if undecided > 0 {
+            let what = format!("{undecided} records that were sent before {since} were not decided in time");
+            self.report.violation(l01_liveness::L5, &"the producers", what);
+        }
+    }
+
+    /// How many records that were sent before `since` are not decided, and have to be.
+    fn undecided(&self, world: &World, since: Timestamp) -> u64 {
         // A partition without a leader, and without a candidate, is unavailable. Clients go on
         // asking.
         let available = |partition: &Partition| {
             partition.registration.as_ref().is_none_or(|registration| registration.has_leader())
         };
-        let available = self.partitions.iter().all(available);
-        if undecided > 0 && available && self.report.losses.is_empty() {
-            let what = format!("{undecided} records that were sent before {since} were not decided in time");
-            self.report.violation(l01_liveness::L5, &"the producers", what);
+        if !self.partitions.iter().all(available) || !self.report.losses.is_empty() {
+            return 0;
         }
+        world.clients().iter().map(|client| client.undecided_since(since)).sum()
     }
 
     /// Checks what must be true once the faults have healed, the load has ended, and the time to
@@ -211,6 +218,14 @@ impl Checker {
     /// Whether that is true already. An election may interrupt it at any time.
     pub fn is_well(&self, world: &World) -> bool {
         self.unwell(world).violations.is_empty()
+    }
+
+    /// Whether the cluster has recovered from faults that healed at `healed`: what was sent until
+    /// then is decided, and all is well but for what cannot be while the load goes on.
+    pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
+        let needs_quiet = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
+        self.undecided(world, healed) == 0
+            && self.unwell(world).violations.iter().all(|found| needs_quiet.contains(&found.invariant.id))
     }
 
     fn unwell(&self, world: &World) -> Report {

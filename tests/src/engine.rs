@@ -70,9 +70,30 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
     let folder = root.join("target").join(audience.folder);
     std::fs::create_dir_all(&folder)?;
     let to = folder.join("klamm.wasm");
-    // Whoever reads it meanwhile has all of the old one.
-    let next = to.with_extension(format!("{}.next", std::process::id()));
-    std::fs::copy(&module, &next)?;
-    std::fs::rename(&next, &to)?;
+    replace(&to, &module)?;
     Ok(to)
+}
+
+/// Puts a copy of `file` in the place of `old`. Whoever reads that meanwhile has all of one of
+/// them, and others may be doing the same.
+fn replace(old: &Path, file: &Path) -> Result<()> {
+    let next = tempfile::NamedTempFile::new_in(old.parent().context("a file without a folder")?)?;
+    std::fs::copy(file, &next)?;
+    Ok(next.into_temp_path().persist(old)?)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn tests_of_one_process_put_the_engine_in_its_place_at_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let (old, file) = (folder.path().join("klamm.wasm"), folder.path().join("built"));
+        std::fs::write(&file, "engine").unwrap();
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| (0..200).for_each(|_| super::replace(&old, &file).unwrap()));
+            }
+        });
+        assert_eq!(std::fs::read_to_string(old).unwrap(), "engine");
+    }
 }

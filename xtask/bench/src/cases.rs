@@ -1,5 +1,7 @@
 //! The rows of the table.
 
+pub(crate) mod gaps;
+
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -13,6 +15,7 @@ use crate::in_process;
 use crate::load::{self, Shape};
 use crate::perf_test;
 use crate::report::{self, Samples};
+use crate::spent::Spent;
 use crate::strangers::Strangers;
 use crate::target::{Peers, Running, Target, Topic};
 
@@ -79,6 +82,7 @@ const FIRST: Topic = Topic { name: "bench-first", partitions: 1, replication: 3 
 const RF1: Topic = Topic { name: "bench-rf1", partitions: PARTITIONS, replication: 1 };
 const RF3: Topic = Topic { name: "bench-rf3", partitions: PARTITIONS, replication: 3 };
 const SMALL: Topic = Topic { name: "bench-small", partitions: PARTITIONS, replication: 3 };
+const KEPT: Topic = Topic { name: "bench-kept", partitions: 1, replication: 3 };
 const BUSY: Topic = Topic { name: "bench-busy", partitions: 12, replication: 3 };
 const LATENCY: Topic = Topic { name: "bench-latency", partitions: 1, replication: 3 };
 /// 4 MiB a partition: the mock keeps no more than 5.
@@ -89,6 +93,9 @@ const COORDINATED: Topic = Topic { name: "bench-coordinated", partitions: PARTIT
 const GROUP: Topic = Topic { name: "bench-group", partitions: 1_000, replication: 1 };
 const TOPICS: [Topic; 9] = [FIRST, RF1, RF3, SMALL, BUSY, LATENCY, CONSUME, PERF, COORDINATED];
 
+const SMALL_BATCHES: Shape = Shape { value: 100, records: 1, acks: -1, window: 256 };
+const LARGE_BATCHES: Shape = Shape { value: 1024, records: 64, acks: -1, window: 32 };
+
 const fn one_kib(acks: i16) -> Shape {
     Shape { value: 1024, records: 16, acks, window: 32 }
 }
@@ -98,6 +105,8 @@ const fn one_kib(acks: i16) -> Shape {
 pub(crate) enum Part {
     /// Start, and memory when idle.
     Start,
+    /// Memory for small batches.
+    Memory,
     /// Produce, large batches and small.
     Produce,
     /// Answers while a gigabyte is written.
@@ -134,7 +143,9 @@ pub(crate) fn round(
     } else {
         target.start(peers, &TOPICS)?
     };
-    let rest: [(Part, Case); 10] = [
+    let rest: [(Part, Case); 11] = [
+        // First, while the target has no memory that it could use again.
+        (Part::Memory, memory),
         (Part::Produce, produce),
         (Part::Busy, busy),
         (Part::Consume, consume),
@@ -200,6 +211,38 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
     Ok(running)
 }
 
+fn memory(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
+    const ROWS: [&str; 2] =
+        ["memory for a batch of 170 B, 3 replicas, each from a new client", "the same, all from one client"];
+    let why_not = match target {
+        Target::KlammFile | Target::Kafka => Some("has files"),
+        Target::Mock => Some("keeps the last"),
+        Target::Klamm | Target::KlammOneCopy | Target::Kfake => None,
+    };
+    if let Some(why) = why_not {
+        ROWS.iter().for_each(|row| samples.cannot(target, row, "B", why));
+        return Ok(());
+    }
+    let leaders = warm(target, running, KEPT)?;
+    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let mut grows = |row, batches: usize, write: &dyn Fn(usize) -> Result<()>| {
+        // What serving them takes is no part of it.
+        write(batches / 4)?;
+        let before = running.resident_kib()?;
+        write(batches)?;
+        let more = running.resident_kib()?.saturating_sub(before);
+        samples.add(target, row, "B", more as f64 * 1024.0 / batches as f64);
+        anyhow::Ok(())
+    };
+    grows(ROWS[0], scale.small_batches / 12, &|clients| {
+        (0..clients).try_for_each(|_| load::produce_once(address, KEPT.name, 0).map(drop))
+    })?;
+    grows(ROWS[1], scale.small_batches * 2, &|batches| {
+        load::produce(&leaders, KEPT.name, SMALL_BATCHES, batches).map(drop)
+    })?;
+    done(target, running, KEPT)
+}
+
 fn produce(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     for (topic, acks, row) in [
         (RF1, 1, "produce 1 KiB, acks=1, 1 replica"),
@@ -216,9 +259,8 @@ fn produce(target: Target, running: &Running, scale: Scale, samples: &mut Sample
     }
 
     let leaders = warm(target, running, SMALL)?;
-    let small = Shape { value: 100, records: 1, acks: -1, window: 256 };
-    load::produce(&leaders, SMALL.name, small, scale.small_batches / 4)?;
-    let took = load::produce(&leaders, SMALL.name, small, scale.small_batches)?;
+    load::produce(&leaders, SMALL.name, SMALL_BATCHES, scale.small_batches / 4)?;
+    let took = load::produce(&leaders, SMALL.name, SMALL_BATCHES, scale.small_batches)?;
     let rate = scale.small_batches as f64 / took.as_secs_f64() / 1e3;
     samples.add(target, "produce 1-record batches of 100 B, acks=all, 3 replicas", "k/s", rate);
     done(target, running, SMALL)
@@ -227,11 +269,10 @@ fn produce(target: Target, running: &Running, scale: Scale, samples: &mut Sample
 fn busy(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = warm(target, running, BUSY)?;
     let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
-    let large = Shape { value: 1024, records: 64, acks: -1, window: 32 };
-    let slowest = busy::slowest_answer(address, || {
-        load::produce(&leaders, BUSY.name, large, scale.busy_batches).map(drop)
-    })?;
-    samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest));
+    let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
+    let slowest =
+        busy::answers(address, || Ok(Spent::default()), write)?.pop().context("nothing was asked")?;
+    samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest.took));
     done(target, running, BUSY)
 }
 
@@ -284,7 +325,7 @@ fn thousand_partitions(target: Target, running: &Running, _: Scale, samples: &mu
         return Ok(());
     }
     let start = Instant::now();
-    cluster::create_topic(running.bootstrap(), "bench-thousand", 1000, 3)?;
+    cluster::create_topic(running.bootstrap(), "bench-thousand", 1000, target.replicas(3))?;
     cluster::leaders(running.bootstrap(), "bench-thousand", 1000)?;
     samples.add(target, ROW, "ms", millis(start.elapsed()));
     cluster::delete_topic(running.bootstrap(), "bench-thousand")
@@ -328,7 +369,8 @@ fn groups(target: Target, running: &Running, scale: Scale, samples: &mut Samples
     });
     note(target, samples, "a member joins a group of 500, KIP-848", "ms", || {
         let partitions = usize::try_from(GROUP.partitions)?;
-        Ok(millis(consumer_protocol::rebalance(bootstrap, GROUP.name, partitions, scale.members)?))
+        let mut one_more = consumer_protocol::stable_group(bootstrap, GROUP.name, partitions, scale.members)?;
+        Ok(millis(one_more()?))
     });
     done(target, running, GROUP)
 }
@@ -371,7 +413,12 @@ fn millis(duration: Duration) -> f64 {
 /// Creates the topic where that is needed, and waits for its leaders.
 fn ready(target: Target, running: &Running, topic: Topic) -> Result<cluster::Leaders> {
     if target.creates_topics() {
-        cluster::create_topic(running.bootstrap(), topic.name, topic.partitions, topic.replication)?;
+        cluster::create_topic(
+            running.bootstrap(),
+            topic.name,
+            topic.partitions,
+            target.replicas(topic.replication),
+        )?;
     }
     cluster::leaders(running.bootstrap(), topic.name, usize::try_from(topic.partitions)?)
 }

@@ -53,7 +53,7 @@ fn everything_else(bootstrap: &str) -> Result<()> {
     commits::commit(bootstrap, TOPIC, 300)?;
     transactions::commit(bootstrap, &leaders, TOPIC, 100)?;
     classic::rebalance(bootstrap, TOPIC, 5)?;
-    consumer_protocol::rebalance(bootstrap, TOPIC, usize::try_from(PARTITIONS)?, 5)?;
+    consumer_protocol::stable_group(bootstrap, TOPIC, usize::try_from(PARTITIONS)?, 5)?()?;
     cluster::delete_topic(bootstrap, TOPIC)
 }
 

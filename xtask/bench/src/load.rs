@@ -269,7 +269,7 @@ pub(crate) struct Flow {
 
 impl Flow {
     /// The first sends warm the connections and are not counted.
-    const fn warm(self) -> u64 {
+    pub(crate) const fn warm(self) -> u64 {
         self.per_second / 4
     }
 

@@ -16,6 +16,7 @@ mod memory;
 mod perf_test;
 mod report;
 mod sim;
+mod spent;
 mod strangers;
 mod target;
 mod wire;
@@ -25,7 +26,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::Parser;
 
-use cases::{Part, Scale};
+use cases::{Part, Scale, gaps};
 use report::Samples;
 use target::{Peers, Target};
 
@@ -54,6 +55,9 @@ struct Arguments {
     /// Count the instructions that klamm runs for a request instead. Needs valgrind.
     #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim", "layout"])]
     instructions: bool,
+    /// Measure instead what the gaps are made of, in the rows where klamm does not lead.
+    #[arg(long, conflicts_with_all = ["parts", "sim", "layout", "instructions"])]
+    gaps: bool,
     /// Put the table into docs/performance.md.
     #[arg(long)]
     write: bool,
@@ -75,7 +79,11 @@ fn main() -> Result<()> {
     if arguments.layout {
         return layout::record(&klamm, &root.join("crates/klamm-cli/functions.txt"));
     }
-    let targets = if arguments.only.is_empty() { Target::ALL.to_vec() } else { arguments.only };
+    let (all, command) = match arguments.gaps {
+        true => (&gaps::TARGETS[..], "--gaps --write"),
+        false => (&Target::ALL[..], "--write"),
+    };
+    let targets = if arguments.only.is_empty() { all.to_vec() } else { arguments.only };
     let peers = Peers::build(
         root.join("xtask/bench/peers"),
         &klamm_tests::workspace::cache().join("bench"),
@@ -86,28 +94,32 @@ fn main() -> Result<()> {
     for round in 1..=arguments.rounds {
         for target in &targets {
             eprintln!("round {round} of {}: {}", arguments.rounds, target.name());
-            if let Err(error) = cases::round(*target, &peers, scale, &arguments.parts, &mut samples) {
+            let measured = match arguments.gaps {
+                true => gaps::round(*target, &peers, scale, &mut samples),
+                false => cases::round(*target, &peers, scale, &arguments.parts, &mut samples),
+            };
+            if let Err(error) = measured {
                 eprintln!("{}: {error:#}", target.name());
             }
         }
         // After each round, so that a run that is cut short has not measured for nothing.
         if arguments.write {
-            write(&root.join("docs/performance.md"), &samples.markdown(&targets))?;
+            write(&root.join("docs/performance.md"), command, &samples.markdown(&targets))?;
         }
     }
     println!("{}", samples.table(&targets));
     Ok(())
 }
 
-/// Replaces what stands between the marks in the document.
-fn write(path: &Path, table: &str) -> Result<()> {
-    const BEGIN: &str = "<!-- table: cargo xtask bench --write -->\n";
+/// Replaces what stands between the marks of a command's table in the document.
+fn write(path: &Path, command: &str, table: &str) -> Result<()> {
+    let begin = format!("<!-- table: cargo xtask bench {command} -->\n");
     const END: &str = "<!-- end of table -->";
     let path = PathBuf::from(path);
     let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
     let (before, rest) =
-        text.split_once(BEGIN).context("docs/performance.md has no mark where the table begins")?;
+        text.split_once(&begin).context("docs/performance.md has no mark where the table begins")?;
     let (_, after) = rest.split_once(END).context("docs/performance.md has no mark where the table ends")?;
-    std::fs::write(&path, format!("{before}{BEGIN}\n{table}\n{END}{after}"))?;
+    std::fs::write(&path, format!("{before}{begin}\n{table}\n{END}{after}"))?;
     Ok(())
 }

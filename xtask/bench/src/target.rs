@@ -10,12 +10,15 @@ use anyhow::{Context, Result, bail, ensure};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 
 use crate::memory;
+use crate::spent::Spent;
 
 /// Something that speaks Kafka's protocol.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, clap::ValueEnum)]
 pub(crate) enum Target {
     /// klamm, memory disk.
     Klamm,
+    /// klamm, memory disk, with one replica of every log.
+    KlammOneCopy,
     /// klamm, file disk.
     KlammFile,
     /// Apache Kafka, three brokers in combined mode.
@@ -25,6 +28,13 @@ pub(crate) enum Target {
     /// librdkafka's mock cluster.
     Mock,
 }
+
+/// What keeps the internal topics at one replica.
+const ONE_COPY: [&str; 3] = [
+    "offsets.topic.replication.factor=1",
+    "transaction.state.log.replication.factor=1",
+    "transaction.state.log.min.isr=1",
+];
 
 /// A topic that the load will use.
 #[derive(Clone, Copy)]
@@ -40,6 +50,7 @@ impl Target {
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Klamm => "klamm",
+            Self::KlammOneCopy => "klamm, one copy",
             Self::KlammFile => "klamm, files",
             Self::Kafka => "Apache Kafka",
             Self::Kfake => "kfake",
@@ -52,15 +63,23 @@ impl Target {
         !matches!(self, Self::Mock)
     }
 
+    /// How many replicas a topic gets for which so many are asked.
+    pub(crate) const fn replicas(self, asked: i16) -> i16 {
+        if matches!(self, Self::KlammOneCopy) { 1 } else { asked }
+    }
+
     /// Starts it and waits until it says where it listens.
     pub(crate) fn start(self, peers: &Peers, topics: &[Topic]) -> Result<Running> {
         let directory = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
         let guard = match self {
-            Self::Klamm | Self::KlammFile => {
+            Self::Klamm | Self::KlammOneCopy | Self::KlammFile => {
                 let mut command = Command::new(&peers.klamm);
                 command.args(["serve", "--json", "--port", "0"]);
                 if self == Self::KlammFile {
                     command.arg("--data-dir").arg(directory.path().join("data"));
+                }
+                if self == Self::KlammOneCopy {
+                    command.args(ONE_COPY.iter().flat_map(|setting| ["--config", setting]));
                 }
                 Guard::Process(command.spawn_listening(|line| {
                     let line: serde_json::Value = serde_json::from_str(line)?;
@@ -119,7 +138,8 @@ impl Peers {
     /// out, by name.
     pub(crate) fn build(sources: PathBuf, cache: &Path, wanted: &[Target]) -> Result<Self> {
         let klamm = std::env::current_exe()?.with_file_name("klamm");
-        let wants_klamm = [Target::Klamm, Target::KlammFile].iter().any(|t| wanted.contains(t));
+        let wants_klamm =
+            [Target::Klamm, Target::KlammOneCopy, Target::KlammFile].iter().any(|t| wanted.contains(t));
         ensure!(klamm.is_file() || !wants_klamm, "{} is not built: use `cargo xtask bench`", klamm.display());
         std::fs::create_dir_all(cache)?;
         let kfake = cache.join("kfake");
@@ -201,11 +221,19 @@ impl Running {
 
     /// Resident memory of all its processes, in KiB.
     pub(crate) fn resident_kib(&self) -> Result<u64> {
-        let pids = match &self.guard {
+        self.pids().into_iter().map(memory::resident_kib).sum()
+    }
+
+    /// What the threads of all its processes have spent until now.
+    pub(crate) fn spent(&self) -> Result<Spent> {
+        self.pids().into_iter().map(Spent::by_process).sum()
+    }
+
+    fn pids(&self) -> Vec<u32> {
+        match &self.guard {
             Guard::Process(process) => vec![process.child.id()],
             Guard::Kafka(kafka) => kafka.pids(),
-        };
-        pids.into_iter().map(memory::resident_kib).sum()
+        }
     }
 }
 

@@ -24,24 +24,29 @@ const STABLE: Duration = Duration::from_secs(120);
 /// assignment after one. What is left of it is not what is measured.
 const REST: Duration = Duration::from_millis(1_500);
 
-/// Makes a group of `size` members stable over a topic of `partitions` partitions, lets one more
-/// join, and returns how long it takes until each partition is with one member and all members are
-/// in one epoch. Nobody waits for a heartbeat interval.
-pub(crate) fn rebalance(bootstrap: &str, topic: &str, partitions: usize, size: usize) -> Result<Duration> {
+/// Makes a group of `size` members stable over a topic of `partitions` partitions. What it returns
+/// lets one more join, and tells how long it takes until each partition is with one member and all
+/// members are in one epoch. Nobody waits for a heartbeat interval.
+pub(crate) fn stable_group(
+    bootstrap: &str,
+    topic: &'static str,
+    partitions: usize,
+    size: usize,
+) -> Result<impl FnMut() -> Result<Duration> + use<>> {
     let coordinator = find(bootstrap, GROUP, Kind::Group)?;
     let mut members: Vec<Member> = (0..=size).map(|i| Member::new(&coordinator, i)).collect::<Result<_>>()?;
-    let newcomer = members.pop().context("a group without members")?;
-    for member in &mut members {
+    for member in &mut members[..size] {
         member.join(topic)?;
     }
-    settle(&mut members, partitions)?;
+    settle(&mut members[..size], partitions)?;
     std::thread::sleep(REST);
 
-    let start = Instant::now();
-    members.push(newcomer);
-    members.last_mut().context("a group without members")?.join(topic)?;
-    settle(&mut members, partitions)?;
-    Ok(start.elapsed())
+    Ok(move || {
+        let start = Instant::now();
+        members[size].join(topic)?;
+        settle(&mut members, partitions)?;
+        Ok(start.elapsed())
+    })
 }
 
 /// Rounds of heartbeats, in each of which every member does what the last one told it, until

@@ -1,0 +1,120 @@
+//! What the gaps are made of, in the rows where klamm does not lead: `cargo xtask bench --gaps`.
+//!
+//! The same loads, with the processor time that the target spends on them, and with a klamm that
+//! keeps one copy of a record as its peers do.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result};
+
+use super::{
+    BUSY, COORDINATED, Case, GROUP, LARGE_BATCHES, LATENCY, LATENCY_RATE, Scale, TOPICS, done, millis, ready,
+    warm,
+};
+use crate::busy;
+use crate::coordinators::{consumer_protocol, transactions};
+use crate::load::{self, Shape};
+use crate::report::Samples;
+use crate::spent::Spent;
+use crate::target::{Peers, Running, Target, Topic};
+
+pub(crate) const TARGETS: [Target; 4] = [Target::Klamm, Target::KlammOneCopy, Target::Kfake, Target::Mock];
+
+/// Runs every case once against a fresh `target`.
+pub(crate) fn round(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) -> Result<()> {
+    let running = target.start(peers, &TOPICS)?;
+    // The mock serves none of the last three.
+    let cases: [Case; 5] = [one_record, versions, transactions, partitions, join];
+    let served = if target == Target::Mock { &cases[..2] } else { &cases };
+    served.iter().try_for_each(|case| case(target, &running, scale, samples))
+}
+
+/// What comes of `work`, and the processor time that the target spent meanwhile.
+fn spending<T>(running: &Running, work: impl FnOnce() -> Result<T>) -> Result<(T, Duration)> {
+    let before = running.spent()?;
+    let result = work()?;
+    Ok((result, running.spent()?.since(before).running))
+}
+
+fn micros_each(all: Duration, count: usize) -> f64 {
+    all.as_secs_f64() * 1e6 / count as f64
+}
+
+fn one_record(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
+    let leaders = warm(target, running, LATENCY)?;
+    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let flow = load::Flow { value: 1024, per_second: LATENCY_RATE, count: scale.latency_records / 2 };
+    let (waits, spent) = spending(running, || flow.acknowledged(address, LATENCY.name))?;
+    samples.add(target, "one record every 2 ms: p50", "µs", waits.value_at_quantile(0.5) as f64 / 1e3);
+    let sent = usize::try_from(flow.warm() + flow.count)?;
+    samples.add(target, "one record every 2 ms: processor time", "µs", micros_each(spent, sent));
+
+    let (one, count) = (Shape { value: 1024, records: 1, acks: -1, window: 1 }, scale.batches);
+    let (took, spent) = spending(running, || load::produce(&leaders, LATENCY.name, one, count))?;
+    samples.add(target, "one record after the other: each", "µs", micros_each(took, count));
+    samples.add(target, "one record after the other: processor time", "µs", micros_each(spent, count));
+    done(target, running, LATENCY)
+}
+
+fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
+    let leaders = warm(target, running, BUSY)?;
+    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
+    let spent = || [running.spent(), Spent::by_this_thread()].into_iter().sum();
+    let answers = busy::answers(address, spent, write)?;
+    let slowest = answers.last().context("nothing was asked")?;
+    samples.add(
+        target,
+        "ApiVersions while 1 GB is produced: p50",
+        "ms",
+        millis(answers[answers.len() / 2].took),
+    );
+    samples.add(target, "ApiVersions: the slowest", "ms", millis(slowest.took));
+    samples.add(
+        target,
+        "ApiVersions: threads wait for a processor meanwhile",
+        "ms",
+        millis(slowest.spent.queued),
+    );
+    done(target, running, BUSY)
+}
+
+fn transactions(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
+    let leaders = warm(target, running, COORDINATED)?;
+    let commit = |count| transactions::commit(running.bootstrap(), &leaders, COORDINATED.name, count);
+    // The coordinators' topic is made, and loaded.
+    commit(scale.transactions / 10)?;
+    let (took, spent) = spending(running, || commit(scale.transactions))?;
+    samples.add(target, "transactions", "k/s", scale.transactions as f64 / took.as_secs_f64() / 1e3);
+    samples.add(target, "a transaction: processor time", "µs", micros_each(spent, scale.transactions));
+    done(target, running, COORDINATED)
+}
+
+fn partitions(target: Target, running: &Running, _: Scale, samples: &mut Samples) -> Result<()> {
+    const THOUSAND: Topic = Topic { name: "bench-thousand", partitions: 1_000, replication: 3 };
+    let before = running.resident_kib()?;
+    let (took, spent) = spending(running, || {
+        let start = Instant::now();
+        ready(target, running, THOUSAND)?;
+        Ok(start.elapsed())
+    })?;
+    samples.add(target, "1,000 partitions", "ms", millis(took));
+    samples.add(target, "1,000 partitions: processor time", "ms", millis(spent));
+    let more = running.resident_kib()?.saturating_sub(before);
+    samples.add(target, "1,000 partitions: new memory", "MiB", more as f64 / 1024.0);
+    done(target, running, THOUSAND)
+}
+
+fn join(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
+    ready(target, running, GROUP)?;
+    let partitions = usize::try_from(GROUP.partitions)?;
+    let mut one_more =
+        consumer_protocol::stable_group(running.bootstrap(), GROUP.name, partitions, scale.members)?;
+    let before = Spent::by_this_thread()?;
+    let (took, spent) = spending(running, &mut one_more)?;
+    let members = Spent::by_this_thread()?.since(before).running;
+    samples.add(target, "a member joins, KIP-848", "ms", millis(took));
+    samples.add(target, "a member joins: processor time", "ms", millis(spent));
+    samples.add(target, "a member joins: processor time of the members", "ms", millis(members));
+    done(target, running, GROUP)
+}

@@ -38,7 +38,7 @@ await browse(chromium, /^(file|blob):/, async open => {
   for (let at = 1; at < last; at += 1) {
     await page.locator(".steps [aria-current]").press("ArrowRight");
     assert.equal(await step(page), at + 1);
-    await page.locator(".talks li").first().waitFor();
+    await page.locator(".talks li").or(page.getByText("No messages to show.")).first().waitFor();
     assert.equal(await brokers.evaluate(list => list.offsetTop), top);
     const produce = page.locator(".talks li", { hasText: /→ broker \d: Produce request/ });
     if (await produce.count()) {

@@ -55,12 +55,15 @@ fn the_cake() {
         return;
     }
     let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking().unwrap();
+    cluster.clock().pause();
     let mut kcat = Command::new("kcat");
     let home = tempfile::tempdir().unwrap();
     let order = home.path().join("order");
     std::fs::write(&order, "tea").unwrap();
     kcat.args(["-P", "-b", &cluster.bootstrap_servers(), "-t", "orders", "-p", "0"]).arg(order);
     process::run("the-cake", kcat, home.path(), PATIENCE).unwrap();
+    // As when kcat is slow to end: its record has a step of its own, and the last has no messages.
+    cluster.clock().advance(Duration::from_millis(260));
     let log = cluster.look(|world| world.stored_log(NodeId(1), "orders", 0)).unwrap();
     let values = log.records.into_iter().filter_map(|record| record.value);
     let orders: Vec<_> = values.map(|value| String::from_utf8_lossy(&value).into_owned()).collect();

@@ -12,7 +12,7 @@ use klamm_wire::record::batch::RecordBatch;
 const SMALL: usize = 8 << 10;
 /// The size of a log's first pages, and of its largest, in bytes.
 const PAGE: (usize, usize) = (1 << 10, 64 << 10);
-/// A page has room for at least so many of what it was begun for, so that little of it stays empty.
+/// A new page is begun only for a batch that fits into it so many times: little of it stays empty.
 const PIECES: usize = 8;
 
 /// Memory that many batches share.

@@ -8,8 +8,8 @@ use super::hash::hash128;
 /// Bytes that Kafka counts for a key: its hash (16) and its offset (8).
 const ENTRY_BYTES: usize = 24;
 
-/// How many keys are hashed before the map is asked for them. It is larger than a processor's
-/// caches, and look-ups that follow each other closely wait for memory together.
+/// How many keys are hashed before the map is asked for them. The map is larger than a
+/// processor's caches, and look-ups that follow each other closely wait for memory together.
 pub(super) const AT_ONCE: usize = 64;
 
 /// A key as the map knows it.

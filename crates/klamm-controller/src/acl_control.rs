@@ -1,4 +1,4 @@
-//! New ACLs, and those that go (`AclControlManager`, and what `AclApis` checks before it).
+//! ACL creation and deletion (`AclControlManager`, plus the validation in `AclApis`).
 
 use klamm_metadata::acl::{AclFilter, CLUSTER_NAME, Subnet};
 use klamm_metadata::record::RemoveAccessControlEntryRecord;
@@ -13,8 +13,8 @@ use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes, Uuid};
 
 use crate::raft::MAX_RECORDS_PER_BATCH;
 
-/// The records of those ACLs that are right and new, and for each that was asked for what is wrong
-/// with it.
+/// Adds a record for each requested ACL that is valid and does not exist yet. Returns the error, if
+/// any, for each requested ACL.
 pub(crate) fn create(
     image: &AclsImage,
     release: KafkaVersion,
@@ -70,7 +70,7 @@ fn read(asked: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiError> {
             acl.principal
         )));
     }
-    // Older releases take any text for a host.
+    // Older releases accept any string as a host.
     if release >= KafkaVersion::V4_4 {
         check_host(&acl.host)?;
     }
@@ -87,11 +87,12 @@ fn check_host(host: &StrBytes) -> Result<(), ApiError> {
     }
 }
 
-/// For each filter the ACLs that it means, or what is wrong with it; and the records that remove
-/// them, each once.
+/// Adds one removal record for each ACL that matches a filter. Returns the matching ACLs, or an
+/// error, for each filter.
 ///
 /// # Errors
-/// When there are too many for one request. Then none goes.
+///
+/// Returns an error, and removes nothing, if too many ACLs match for one request.
 pub(crate) fn delete<'a>(
     image: &'a AclsImage,
     filters: &[DeleteAclsFilter],

@@ -1,13 +1,13 @@
-//! The sessions of brokers, and the states that heartbeats lead to (`BrokerHeartbeatManager`,
-//! `BrokerHeartbeatTracker`). All of this ends with the controller: a new one gives every broker a
-//! new session.
+//! Broker sessions and the heartbeat state machine (`BrokerHeartbeatManager`,
+//! `BrokerHeartbeatTracker`). This state is not persisted: a new active controller starts a new
+//! session for every broker.
 
 use std::time::Duration;
 
 use klamm_node::{EventId, NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 
-/// What the controller lets a broker do (`BrokerControlState`).
+/// A broker's state as the controller tracks it (`BrokerControlState`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BrokerState {
     Fenced,
@@ -22,15 +22,15 @@ impl BrokerState {
     }
 }
 
-/// What a heartbeat asks for.
+/// The inputs that determine a broker's next state after a heartbeat.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct HeartbeatFacts {
     pub(crate) metadata_offset: i64,
     pub(crate) want_fence: bool,
     pub(crate) want_shut_down: bool,
-    /// The offset of the broker's registration: it must have read that far to be unfenced.
+    /// The offset of the broker's registration. The broker must reach it before it is unfenced.
     pub(crate) register_offset: i64,
-    /// Whether it leads a partition.
+    /// Whether the broker leads any partition.
     pub(crate) leads: bool,
 }
 
@@ -38,7 +38,7 @@ pub(crate) struct HeartbeatFacts {
 struct Broker {
     fenced: bool,
     metadata_offset: i64,
-    /// Where the metadata log stood when the broker's leaderships were moved; -1 outside a
+    /// The metadata log offset at which the broker's leaderships were moved, or -1 if it is not in
     /// controlled shutdown.
     controlled_shutdown_offset: i64,
 }
@@ -54,7 +54,7 @@ impl Broker {
 pub(crate) struct HeartbeatManager {
     session_timeout: Duration,
     brokers: SortedMap<NodeId, Broker>,
-    /// The last contact with each incarnation, by broker and epoch, and what that followed from.
+    /// The time and causing trace event of the last contact, by broker id and broker epoch.
     contacts: SortedMap<(NodeId, i64), (Timestamp, Option<EventId>)>,
 }
 
@@ -63,12 +63,11 @@ impl HeartbeatManager {
         Self { session_timeout, brokers: SortedMap::new(), contacts: SortedMap::new() }
     }
 
-    /// How long a broker may be silent.
     pub(crate) const fn session_timeout(&self) -> Duration {
         self.session_timeout
     }
 
-    /// Forgets everybody.
+    /// Removes all brokers and sessions.
     pub(crate) fn clear(&mut self) {
         self.brokers.clear();
         self.contacts.clear();
@@ -78,7 +77,7 @@ impl HeartbeatManager {
         self.contacts.insert((id, epoch), (now, cause));
     }
 
-    /// Ends the session of an incarnation that is gone for good.
+    /// Ends the session of an incarnation that will not return.
     pub(crate) fn end_session(&mut self, id: NodeId, epoch: i64) {
         self.contacts.remove(&(id, epoch));
     }
@@ -87,19 +86,20 @@ impl HeartbeatManager {
         self.contacts.get(&(id, epoch)).is_some_and(|(last, _)| !self.is_expired(*last, now))
     }
 
-    /// Notes a sign of life from an incarnation that has a session. Nothing else follows from it.
+    /// Updates the last contact time of an existing session, and nothing else.
     pub(crate) fn contact_again(&mut self, id: NodeId, epoch: i64, at: Timestamp) {
         if let Some((last, _)) = self.contacts.get_mut(&(id, epoch)) {
             *last = at;
         }
     }
 
-    /// When this incarnation was last heard of, while it has a session.
+    /// Returns the last contact time of an incarnation, or `None` if it has no session.
     pub(crate) fn last_contact(&self, id: NodeId, epoch: i64) -> Option<Timestamp> {
         self.contacts.get(&(id, epoch)).map(|(last, _)| *last)
     }
 
-    /// When the first session ends if no more heartbeats come; `None` for never.
+    /// Returns the earliest session expiry if no more heartbeats arrive, ignoring the sessions that
+    /// `is_kept_alive` selects. Returns `None` if no session would expire.
     pub(crate) fn next_expiry(&self, is_kept: impl Fn(&(NodeId, i64)) -> bool) -> Option<Timestamp> {
         let silent = self.contacts.iter().filter(|(session, _)| !is_kept(session));
         silent.map(|(_, (last, _))| *last + self.session_timeout).min()
@@ -109,7 +109,7 @@ impl HeartbeatManager {
         last + self.session_timeout < now
     }
 
-    /// Takes out one incarnation whose session ended, with what its last contact followed from.
+    /// Removes one expired session, and returns it with the trace event of its last contact.
     pub(crate) fn remove_expired(&mut self, now: Timestamp) -> Option<((NodeId, i64), Option<EventId>)> {
         let (key, (_, cause)) = self.contacts.iter().find(|(_, (last, _))| self.is_expired(*last, now))?;
         let (key, cause) = (*key, *cause);
@@ -117,7 +117,7 @@ impl HeartbeatManager {
         Some((key, cause))
     }
 
-    /// Follows a registration, or a change of one, in the metadata log.
+    /// Applies a broker registration, or a registration change, from the metadata log.
     pub(crate) fn register(&mut self, id: NodeId, fenced: bool) {
         let metadata_offset = match self.brokers.get(&id) {
             Some(broker) if broker.fenced != fenced => broker.metadata_offset,
@@ -155,8 +155,8 @@ impl HeartbeatManager {
         self.brokers.get(&id).is_some_and(Broker::is_shutting_down)
     }
 
-    /// Notes where the log stood when a broker's leaderships had been moved; only the first time
-    /// counts.
+    /// Records the log offset at which a broker's leaderships were moved. Later calls have no
+    /// effect.
     pub(crate) fn note_controlled_shutdown(&mut self, id: NodeId, offset: i64) {
         if let Some(broker) = self.brokers.get_mut(&id)
             && broker.controlled_shutdown_offset < 0
@@ -165,8 +165,7 @@ impl HeartbeatManager {
         }
     }
 
-    /// How far the slowest active broker has read the metadata log. The largest offset when no
-    /// broker is active.
+    /// Returns the lowest metadata offset of all active brokers, or `i64::MAX` if none is active.
     fn lowest_active_offset(&self) -> i64 {
         self.brokers
             .values()
@@ -176,12 +175,12 @@ impl HeartbeatManager {
             .unwrap_or(i64::MAX)
     }
 
-    /// A broker's state and the next one, after a heartbeat.
+    /// Returns a broker's current state and its next state after a heartbeat.
     pub(crate) fn next_state(&self, id: NodeId, facts: HeartbeatFacts) -> (BrokerState, BrokerState) {
         use BrokerState::{ControlledShutdown, Fenced, ShutdownNow, Unfenced};
         let Some(broker) = self.brokers.get(&id) else { return (Fenced, Fenced) };
         if broker.is_shutting_down() {
-            // The broker may end once it leads nothing and every active broker knows that.
+            // The broker may shut down once it leads nothing and every active broker has seen that.
             let done = !facts.leads && broker.controlled_shutdown_offset <= self.lowest_active_offset();
             return (ControlledShutdown, if done { ShutdownNow } else { ControlledShutdown });
         }

@@ -1,5 +1,5 @@
-//! Registrations and heartbeats of brokers, and the records that follow (`ClusterControlManager`,
-//! and the heartbeat part of `ReplicationControlManager`).
+//! Broker registration and heartbeat handling (`ClusterControlManager`, and the heartbeat part of
+//! `ReplicationControlManager`).
 
 use klamm_metadata::record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, features, is_reserved_directory};
@@ -11,11 +11,11 @@ use crate::broker_heartbeat::{BrokerState, HeartbeatFacts};
 use crate::replication_control;
 use crate::state::ClusterState;
 
-/// The broker's epoch, and the records of its registration, which end with the registration
-/// itself.
+/// Adds the records for a broker registration, ending with the `RegisterBrokerRecord`, and returns
+/// the broker epoch.
 ///
-/// `next_offset` is where the records will lie in the log: it becomes the epoch of a new
-/// incarnation.
+/// `next_offset` is the log offset at which the records will be written. It becomes the epoch of a
+/// new incarnation.
 pub(crate) fn register_broker(
     state: &ClusterState,
     version: i16,
@@ -79,7 +79,7 @@ pub(crate) fn register_broker(
         ..RegisterBrokerRecord::default()
     };
     match existing {
-        // The same process registers again: nothing about its replicas changes.
+        // The same incarnation registers again, so its replicas are unaffected.
         Some(existing) if same_incarnation => {
             record.broker_epoch = existing.epoch;
             record.fenced = existing.fenced;
@@ -121,8 +121,8 @@ fn check_directories(
     Ok(())
 }
 
-/// A broker must support every finalized feature at its level; level 0 where the cluster has not
-/// finalized it.
+/// Checks that the broker supports the finalized level of every feature. A feature that is not
+/// finalized has level 0.
 fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> Result<(), ApiError> {
     let finalized = &state.image.features;
     let check = |name: &str, min: i16, max: i16| {
@@ -153,14 +153,14 @@ fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> 
     unsupported.into_iter().try_for_each(|name| check(name, 0, 0))
 }
 
-/// What a heartbeat leads to.
+/// The response to a heartbeat, and the broker's next state.
 #[derive(Debug)]
 pub(crate) struct Heartbeat {
     pub(crate) response: BrokerHeartbeatResponse,
     pub(crate) next: BrokerState,
 }
 
-/// The answer to a heartbeat, and the records of the state that it leads to.
+/// Processes a heartbeat, and adds the records for the resulting state change.
 pub(crate) fn heartbeat(
     state: &ClusterState,
     request: &BrokerHeartbeatRequest,

@@ -14,10 +14,10 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes};
 use crate::state::ClusterState;
 use klamm_metadata::topic_name;
 
-/// The longest value that a key may have, in characters.
+/// The maximum length of a config value, in characters.
 const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
 
-/// What IncrementalAlterConfigs does to a key (`AlterConfigOp.OpType`).
+/// An IncrementalAlterConfigs operation (`AlterConfigOp.OpType`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ConfigOp {
     Set,
@@ -47,10 +47,11 @@ impl ConfigOp {
     }
 }
 
-/// Changes by key.
+/// Operations and their operands, by config key.
 pub(crate) type ConfigOps = SortedMap<StrBytes, (ConfigOp, Option<StrBytes>)>;
 
-/// The records that change some keys of a resource. `new` is a resource that is being created.
+/// Returns the records that apply `ops` to a resource. `new` is true if the resource is being
+/// created.
 pub(crate) fn incremental_alter(
     state: &ClusterState,
     resource: &ConfigResource,
@@ -66,7 +67,8 @@ pub(crate) fn incremental_alter(
             ConfigOp::Delete => None,
             ConfigOp::Append | ConfigOp::Subtract => Some(edit_list(resource, key, *op, old, operand)?),
         };
-        // A broker rereads what a key names (a certificate, say), even if the value is the same.
+        // Write broker configs even if unchanged: the broker then reloads what the key refers to,
+        // such as a certificate.
         if value.as_ref() != old || resource.kind == ConfigResourceKind::Broker {
             changed.push(config_record(resource, key, value));
         }
@@ -74,8 +76,8 @@ pub(crate) fn incremental_alter(
     finish(state, resource, changed, Vec::new(), new)
 }
 
-/// The records that make `configs` the whole configuration of a resource: AlterConfigs, the older
-/// API.
+/// Returns the records that replace a resource's entire configuration with `configs`, for the
+/// legacy AlterConfigs API.
 pub(crate) fn legacy_alter(
     state: &ClusterState,
     resource: &ConfigResource,
@@ -115,8 +117,7 @@ fn finish(
     new: bool,
 ) -> Result<Vec<MetadataRecord>, ApiError> {
     validate(state, resource, &changed, &deleted, new)?;
-    // Which replicas are eligible depends on min.insync.replicas: forget them when it changes
-    // (KIP-966).
+    // The ELR depends on min.insync.replicas, so clear it when that changes (KIP-966).
     let changes_min_isr =
         changed.iter().chain(&deleted).any(|record| &*record.name == topic::MIN_INSYNC_REPLICAS.name());
     let mut records: Vec<MetadataRecord> =
@@ -131,8 +132,8 @@ fn finish(
     Ok(records)
 }
 
-/// The records that make it safe to turn ELR on: `min.insync.replicas` is the cluster's, and no
-/// broker has one of its own (`maybeGenerateElrSafetyRecords`).
+/// Adds the records that make it safe to enable ELR: sets a cluster-level `min.insync.replicas` if
+/// there is none, and removes all broker-level overrides (`maybeGenerateElrSafetyRecords`).
 pub(crate) fn prepare_for_elr(state: &ClusterState, records: &mut Vec<MetadataRecord>) {
     let name = StrBytes::from_static_str(topic::MIN_INSYNC_REPLICAS.name());
     let has_own = |resource: &ConfigResource| {
@@ -159,7 +160,8 @@ fn key_of(kind: ConfigResourceKind, name: &str) -> Option<&'static ConfigKey> {
     }
 }
 
-/// A list with entries added or taken away; one that is not set begins with the key's default.
+/// Appends entries to, or subtracts entries from, a list config. An unset list starts from the
+/// key's default.
 fn edit_list(
     resource: &ConfigResource,
     key: &StrBytes,
@@ -224,7 +226,8 @@ fn validate(
             }
         }
     }
-    // First what Kafka's brokers check before they forward a change of their own configuration.
+    // Start with the checks that a Kafka broker runs before it forwards a change to its own
+    // configuration.
     validate_resource(state, resource, &existing, &all)?;
     for record in changed.iter().chain(deleted) {
         check_min_isr_with_elr(state, resource, record)?;
@@ -233,8 +236,8 @@ fn validate(
     if new { Ok(()) } else { check_exists(state, resource) }
 }
 
-/// With ELR, min.insync.replicas is the cluster's or a topic's, and the cluster always has one
-/// (KIP-966).
+/// Checks that, with ELR enabled, `min.insync.replicas` is neither altered at the broker level nor
+/// removed at the cluster level (KIP-966).
 fn check_min_isr_with_elr(
     state: &ClusterState,
     resource: &ConfigResource,
@@ -257,7 +260,7 @@ fn check_min_isr_with_elr(
     }
 }
 
-/// Log directories are cordoned once the cluster's metadata.version knows of it
+/// Rejects `cordoned.log.dirs` if the cluster's `metadata.version` does not support it
 /// (`isCordonedLogDirsDisabled`).
 fn check_cordons(
     state: &ClusterState,
@@ -302,7 +305,7 @@ fn validate_resource(
                     return Err(invalid("Invalid negative broker ID.".to_owned()));
                 }
             }
-            // KAFKA-13609: Kafka's brokers call a value that is not valid an invalid request.
+            // KAFKA-13609: Kafka's brokers report an invalid value as INVALID_REQUEST.
             let mut config = state.config.clone();
             config.set_dynamic(all.clone());
             validate_dynamic_broker_configs(all, !resource.name.is_empty())
@@ -322,7 +325,7 @@ fn validate_resource(
     }
 }
 
-/// Configures only what is there (`QuorumController.ConfigResourceExistenceChecker`).
+/// Checks that the resource exists (`QuorumController.ConfigResourceExistenceChecker`).
 fn check_exists(state: &ClusterState, resource: &ConfigResource) -> Result<(), ApiError> {
     match resource.kind {
         ConfigResourceKind::Topic if state.image.topics.id(&resource.name).is_none() => Err(ApiError::new(

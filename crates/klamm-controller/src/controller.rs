@@ -1,7 +1,8 @@
-//! The controller: its state, its steps, and the way from a decision to its answer.
+//! The controller's state and event loop, from writing records to responding once they are
+//! committed.
 //!
-//! Requests come in through `handlers`, which names this file; this file names no handler.
-//! `succession` has what happens when a controller becomes the active one, or is deposed.
+//! Requests enter through `handlers`, which depends on this module; this module depends on no
+//! handler. `activation` handles becoming the active controller and losing that role.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,37 +32,39 @@ use crate::snapshots::SnapshotGenerator;
 use crate::state::ClusterState;
 use crate::{decisions, replication_control, token_control};
 
-/// How soon a periodic task runs again that has more to do
+/// The delay before a periodic task runs again if it has more work
 /// (`PeriodicTask.DEFAULT_IMMEDIATE_PERIOD_NS`).
 const IMMEDIATELY: Duration = Duration::from_millis(10);
 
-/// Why the controller wants to be called.
+/// A periodic task of the active controller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// Look for a broker whose session ended (`maybeFenceStaleBroker`).
+    /// Fences a broker whose session has expired (`maybeFenceStaleBroker`).
     FenceStaleBroker,
-    /// Give leadership back to preferred replicas (`electPreferred`).
+    /// Moves leadership back to preferred replicas (`electPreferred`).
     BalanceLeaders,
-    /// Elect leaders uncleanly where that is allowed (`electUnclean`).
+    /// Runs unclean leader elections where they are enabled (`electUnclean`).
     ElectUncleanLeaders,
-    /// Remove delegation tokens whose time is over (`expireDelegationTokens`).
+    /// Removes expired delegation tokens (`expireDelegationTokens`).
     RemoveTokens,
 }
 
-/// An answer that waits until records are committed.
+/// A response that is deferred until its records are committed.
 #[derive(Debug, Clone)]
 pub(crate) struct Deferred {
     pub(crate) to: ReplyTo,
     response: Response,
     since: Timestamp,
-    /// The request in its version, for the refusal if this controller is deposed first.
+    /// The API version and the request, to build an error response if this controller loses
+    /// leadership first.
     pub(crate) request: Option<(i16, Request)>,
 }
 
-/// One controller (`QuorumController`): a state machine over requests, answers and timers.
+/// A KRaft controller (`QuorumController`): a state machine driven by requests, responses and
+/// timers.
 ///
-/// The controller that leads the quorum is the active one. It decides on a state that may be ahead
-/// of what is committed. The others follow with what is committed, so that each can take over.
+/// The quorum leader is the active controller. It works on a state that may include uncommitted
+/// records. Standby controllers apply only committed records, so any of them can take over.
 #[derive(Debug, Clone)]
 pub struct Controller {
     pub(crate) settings: ControllerSettings,
@@ -70,32 +73,32 @@ pub struct Controller {
     pub(crate) timers: TimerTable<Timer>,
     /// The epoch in which this controller is active.
     pub(crate) active: Option<i32>,
-    /// The offset of the next record to be folded into the state.
+    /// The offset of the next record to apply to the state.
     pub(crate) applied: i64,
     pub(crate) snapshots: SnapshotGenerator,
     pub(crate) registration: OwnRegistration,
-    /// How fast clients may have partitions created and deleted.
+    /// Rate limits on creating and deleting partitions.
     pub(crate) mutation_quotas: MutationQuotas,
-    /// How fast connections may be opened.
+    /// Rate limits on new connections.
     connection_quotas: ConnectionQuotas,
-    /// How its authorizer is set up; `None` for no authorizer.
+    /// The authorizer's settings, or `None` if no authorizer is configured.
     pub(crate) authorizer: Option<Arc<AuthorizerSettings>>,
-    /// Answers that wait for the records before this offset to be committed.
+    /// Deferred responses, keyed by the offset that the high watermark must reach.
     pub(crate) deferred: SortedMap<i64, Vec<Deferred>>,
-    /// Effects that wait until this controller's vote or epoch is durable.
+    /// Effects that are deferred until this controller's vote or epoch is durable.
     held: Vec<Effect>,
-    /// Whether the metadata log cannot be written any more, or is closed. Then nothing is
-    /// answered.
+    /// Whether the metadata log has failed or is closed. If so, no requests are handled.
     pub(crate) failed: bool,
 }
 
 impl Controller {
-    /// Starts a controller on its disk: opens the metadata log and joins the quorum. If it is the
-    /// only voter, it leads at once, and begins an empty log with the records of a new cluster.
+    /// Starts a controller on its disk: opens the metadata log and joins the quorum. A sole voter
+    /// becomes the leader immediately, and writes the bootstrap records if the log is empty.
     ///
     /// # Errors
-    /// When the disk fails, when it holds a log that is not this cluster's, or when a server
-    /// property has a value that its key does not take.
+    ///
+    /// Returns an error if the disk fails, the log belongs to another cluster, or a server property
+    /// has an invalid value.
     pub fn boot(
         settings: ControllerSettings,
         disk: Box<dyn Disk>,
@@ -134,38 +137,38 @@ impl Controller {
         Ok(controller)
     }
 
-    /// What the sender of a request may do.
+    /// Returns the authorizer for the sender of a request.
     pub(crate) fn authorizer(&self, origin: &Origin) -> Authorizer {
         Authorizer::new(self.authorizer.as_ref(), &self.state.image.acls, origin)
     }
 
-    /// A client connects from an address: when it is served, if at all.
+    /// Applies the connection quotas to a new connection from `address`.
     pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
         let ClusterState { image, config, .. } = &self.state;
         self.connection_quotas.admit(&image.client_quotas, config, address, now)
     }
 
-    /// Gets to know where clients reach a controller.
+    /// Sets the advertised address of a controller.
     pub fn set_address(&mut self, node: NodeId, address: Address) {
         self.settings.addresses.insert(node, address);
     }
 
-    /// Gets to know a controller that was not there at the beginning.
+    /// Adds a controller that joined after this one started to the bootstrap controllers.
     pub fn meet(&mut self, node: NodeId) {
         self.settings.contacts.push(node);
     }
 
-    /// Whether this controller decides for the cluster.
+    /// Whether this is the active controller.
     pub const fn is_active(&self) -> bool {
         self.active.is_some()
     }
 
-    /// Whether this controller works: it is the active one, or follows the active one.
+    /// Whether this controller is active, or follows the active controller.
     pub fn is_ready(&self) -> bool {
         self.is_active() || self.raft.follows()
     }
 
-    /// Runs `step`, and everything that follows from it.
+    /// Runs `step`, then processes any resulting changes in the quorum.
     pub(crate) fn step(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -178,8 +181,9 @@ impl Controller {
         self.hold_back(ctx, begin);
     }
 
-    /// Brings the controller in line with the quorum: who leads, and what is committed. The order
-    /// matters. A deposed controller refuses what waits before anything else is answered.
+    /// Synchronizes the controller with the quorum's leader and high watermark. The order matters:
+    /// a controller that has lost leadership fails its deferred requests before it sends any other
+    /// response.
     fn settle(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         if self.failed {
             return Ok(());
@@ -192,7 +196,7 @@ impl Controller {
             self.renounce(ctx)?;
         }
         self.apply_committed(ctx)?;
-        // A new leader takes over only once a record from its own epoch is committed.
+        // A new leader becomes active only after a record of its own epoch is committed.
         if self.active.is_none() && self.raft.epoch_start().is_some_and(|start| self.applied > start) {
             self.claim(ctx)?;
         }
@@ -205,8 +209,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Holds back the effects since `begin` while this controller's vote or epoch is not durable.
-    /// Once it is, the effects that were held back come first.
+    /// Defers the effects from index `first_effect` on while this controller's vote or epoch is not
+    /// durable. Once it is, releases the deferred effects ahead of the new ones.
     fn hold_back(&mut self, ctx: &mut Ctx<'_>, begin: usize) {
         if self.raft.is_persisting() && !self.failed {
             self.held.extend(ctx.effects.drain(begin..));
@@ -230,7 +234,7 @@ impl Controller {
         }
     }
 
-    /// How long a task waits for its next run, if it found nothing to do.
+    /// Returns the period of a task that has no work left.
     pub(crate) fn interval(&self, timer: Timer) -> Duration {
         match timer {
             Timer::FenceStaleBroker => self.fence_interval(),
@@ -240,7 +244,7 @@ impl Controller {
         }
     }
 
-    /// How often this controller looks for sessions that have ended.
+    /// Returns the interval between checks for expired broker sessions.
     pub(crate) fn fence_interval(&self) -> Duration {
         millis(i64::from(self.state.config.get(broker::BROKER_SESSION_TIMEOUT_MS))) / 8
     }
@@ -257,7 +261,7 @@ impl Controller {
         millis(self.state.config.get(broker::DELEGATION_TOKEN_EXPIRY_CHECK_INTERVAL_MS))
     }
 
-    /// Handles the answer to a call of this controller's.
+    /// Handles the response to a request that this controller sent.
     pub fn on_response(&mut self, ctx: &mut Ctx<'_>, call: CallId, result: Result<Response, SendError>) {
         if !self.failed {
             self.step(ctx, |controller, ctx| {
@@ -284,7 +288,7 @@ impl Controller {
         });
     }
 
-    /// Does one of the tasks of an active controller.
+    /// Runs a periodic task of the active controller.
     fn run_task(&mut self, ctx: &mut Ctx<'_>, timer: Timer) -> Result<(), LogError> {
         let mut records = Vec::new();
         match timer {
@@ -311,7 +315,7 @@ impl Controller {
         }
     }
 
-    /// Fences at most one broker at a time, so that the next decision sees the effect of this one
+    /// Fences at most one broker per run, so that the next run sees the effect of this one
     /// (`maybeFenceOneStaleBroker`).
     fn fence_stale_broker(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let expired = self.state.heartbeats.remove_expired(ctx.now);
@@ -332,13 +336,13 @@ impl Controller {
         Ok(())
     }
 
-    /// Ends a step: notes `cause` as the reason for the deadlines that the step set.
+    /// Records `cause` as the trace cause of the timers that the current step set.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
         self.timers.stamp(cause);
         self.raft.stamp_timers(cause);
     }
 
-    /// When `on_timer` wants to be called next.
+    /// Returns when `on_timer` must be called next.
     pub fn next_deadline(&self) -> Option<Timestamp> {
         if self.failed {
             return None;
@@ -347,16 +351,16 @@ impl Controller {
         [self.timers.next(), self.raft.next_deadline(), registration].into_iter().flatten().min()
     }
 
-    /// Begins an orderly shutdown: a leader resigns and waits for a successor. [`Effect::Halt`]
-    /// tells that the process has ended.
+    /// Starts a graceful shutdown: a leader resigns and waits for a successor. Emits
+    /// [`Effect::Halt`] when the process has exited.
     pub fn shut_down(&mut self, ctx: &mut Ctx<'_>) {
         if !self.failed {
             self.step(ctx, |controller, ctx| controller.raft.begin_shutdown(ctx));
         }
     }
 
-    /// Ends the process and closes the log, so that the next start need not recover it. If the
-    /// disk fails, the next start is as after a crash.
+    /// Closes the log, so that the next start can skip recovery, and halts. If the disk fails, the
+    /// next start recovers as after a crash.
     fn close(&mut self, ctx: &mut Ctx<'_>) {
         self.failed = true;
         if let Err(error) = self.raft.close(ctx.wall.millis()) {
@@ -365,22 +369,21 @@ impl Controller {
         ctx.effects.push(Effect::Halt);
     }
 
-    /// Ends the controller; its disk goes to the next incarnation.
+    /// Consumes the controller and returns its disk, for the next incarnation.
     pub fn into_disk(self) -> Box<dyn Disk> {
         self.raft.into_disk()
     }
 
-    /// The controller's disk.
     pub fn disk(&self) -> &dyn Disk {
         self.raft.disk()
     }
 
-    /// The controller's disk, for its faults and for flushes.
+    /// Returns the disk, for fault injection and flushes.
     pub fn disk_mut(&mut self) -> &mut dyn Disk {
         self.raft.disk_mut()
     }
 
-    /// Notes how an fsync ended that [`Disk::take_flush_jobs`] handed out.
+    /// Handles the completion of an fsync from [`Disk::take_flush_jobs`].
     pub fn on_flushed(&mut self, ctx: &mut Ctx<'_>, outcome: &FlushOutcome) {
         if self.failed {
             self.raft.disk_mut().complete_flush(outcome);
@@ -389,23 +392,23 @@ impl Controller {
         }
     }
 
-    /// The cluster's metadata as this controller has it.
+    /// Returns this controller's metadata image.
     pub const fn image(&self) -> &MetadataImage {
         &self.state.image
     }
 
-    /// The offset after the last committed record of the metadata log.
+    /// Returns the offset after the last committed record of the metadata log.
     pub fn high_watermark(&self) -> i64 {
         self.raft.high_watermark()
     }
 
-    /// The epoch of the metadata quorum.
+    /// Returns the epoch of the metadata quorum.
     pub const fn epoch(&self) -> i32 {
         self.raft.epoch()
     }
 
-    /// Appends records to the metadata log, folds them into the state, and answers fetches that
-    /// wait for them.
+    /// Appends records to the metadata log, applies them to the state, and completes delayed
+    /// fetches.
     pub(crate) fn write(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -431,7 +434,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Writes records that no request asked for, in a step of their own.
+    /// Writes records that do not come from a request, in a separate step.
     pub(crate) fn write_in_step(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -445,8 +448,8 @@ impl Controller {
         }
     }
 
-    /// Raises `kraft.version`, as the quorum allowed it. The records of the request that asked for
-    /// it follow.
+    /// Upgrades `kraft.version` after `check_kraft_version` has passed. The records of the
+    /// UpdateFeatures request are written afterwards.
     pub(crate) fn raise_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) {
         if let Err(error) = self.raft.raise_kraft_version(ctx, level) {
             self.halt(ctx, &error.to_string());
@@ -459,8 +462,8 @@ impl Controller {
         ctx.effects.push(Effect::Halt);
     }
 
-    /// Writes records, and answers once they are committed. A controller that cannot write its log
-    /// stops, as Kafka's does.
+    /// Writes records, and sends the response once they are committed. If the log cannot be
+    /// written, the controller halts, as Kafka's does.
     pub(crate) fn commit(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -485,7 +488,7 @@ impl Controller {
         self.answer_committed(ctx);
     }
 
-    /// Keeps a request that was just handled, if its answer waits.
+    /// Stores the request that was just handled alongside its response, if that was deferred.
     pub(crate) fn keep_request(&mut self, to: ReplyTo, version: i16, request: Request) {
         let last = self.deferred.last_entry();
         if let Some(mut answers) = last
@@ -503,14 +506,14 @@ impl Controller {
                 return;
             }
             for Deferred { to, mut response, since, .. } in entry.remove() {
-                // The time that the client waited for this answer counts
+                // Subtract the time that the client has already waited for this response
                 // (`AbstractControllerMutationQuota`).
                 let throttle_ms = throttle_time(&response);
                 if throttle_ms > 0 {
                     let waited = i32::try_from(ctx.now.since(since).as_millis()).unwrap_or(i32::MAX);
                     let left = throttle_ms.saturating_sub(waited).max(0);
                     set_throttle_time(&mut response, left);
-                    // A broker does so for its own clients.
+                    // Forwarded requests are throttled by the forwarding broker.
                     if matches!(to, ReplyTo::Client { .. }) {
                         ctx.throttle(to, Duration::from_millis(left.unsigned_abs().into()));
                     }
@@ -521,7 +524,7 @@ impl Controller {
     }
 }
 
-/// Refuses an operation whose records do not fit one batch (`MAX_RECORDS_PER_USER_OP`).
+/// Rejects an operation whose records do not fit in one batch (`MAX_RECORDS_PER_USER_OP`).
 pub(crate) fn check_size(records: &[MetadataRecord]) -> Result<(), ApiError> {
     if records.len() > MAX_RECORDS_PER_BATCH {
         return Err(ApiError::new(
@@ -532,7 +535,7 @@ pub(crate) fn check_size(records: &[MetadataRecord]) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// A setting in milliseconds as a duration of at least one.
+/// Converts a config value in milliseconds to a duration of at least 1 ms.
 pub(crate) fn millis(millis: i64) -> Duration {
     Duration::from_millis(u64::try_from(millis).unwrap_or(0).max(1))
 }

@@ -1,7 +1,8 @@
-//! Which controllers are registered (`ClusterControlManager`, KIP-919, KIP-1312).
+//! Controller registration (`ClusterControlManager`, KIP-919, KIP-1312).
 //!
-//! Kafka's controllers register when they start. Here each of them counts as registered until one
-//! is unregistered: only then can anybody tell, and the log names them all.
+//! Kafka's controllers register at startup. In klamm every controller is implicitly registered
+//! until one is unregistered. Only then is the difference observable, so only then are the
+//! registrations written to the log.
 
 use klamm_metadata::record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
@@ -14,10 +15,11 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
 
 use crate::controller::Controller;
 
-/// The record of a controller's registration, as it asked for it.
+/// Returns the record for a controller registration request.
 ///
 /// # Errors
-/// `UNSUPPORTED_VERSION` where `metadata.version` knows no such records.
+///
+/// Returns `UNSUPPORTED_VERSION` if `metadata.version` does not support controller registration.
 pub(crate) fn register(
     controller: &Controller,
     request: &ControllerRegistrationRequest,
@@ -47,10 +49,13 @@ pub(crate) fn register(
     Ok(record.into())
 }
 
-/// The records that unregister a controller. One that runs registers again at once.
+/// Returns the records that unregister a controller. A running controller registers again
+/// immediately.
 ///
 /// # Errors
-/// When it is the active one, or is not registered, or `metadata.version` knows no such record.
+///
+/// Returns an error if the controller is active or not registered, or if `metadata.version` does
+/// not support unregistration.
 pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<MetadataRecord>, ApiError> {
     let (me, image) = (controller.settings.node, &controller.state.image);
     if id == me {
@@ -76,14 +81,14 @@ pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<Meta
 }
 
 impl Controller {
-    /// Every controller of the cluster, whether or not it votes.
+    /// Returns all controllers of the cluster, both voters and observers.
     fn quorum_nodes(&self) -> SortedSet<NodeId> {
         let others = self.settings.contacts.iter().chain(self.raft.voters());
         others.copied().chain([self.settings.node]).collect()
     }
 
-    /// What a controller would register with. The ids of other processes are not known here: those
-    /// that run register again, with their own.
+    /// Builds the registration record that a controller would send. The incarnation ids of other
+    /// controllers are unknown here, so running controllers register again with their own.
     pub(crate) fn registration_of(&self, id: NodeId) -> RegisterControllerRecord {
         let endpoint = self.settings.addresses.get(&id).map(|address| ControllerEndpoint {
             name: StrBytes::from(self.raft.listener_name().to_owned()),

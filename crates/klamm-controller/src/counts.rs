@@ -1,4 +1,4 @@
-//! What a controller counts from its start on (`ControllerMetadataMetrics`, `KafkaRaftMetrics`).
+//! Controller metrics, counted since startup (`ControllerMetadataMetrics`, `KafkaRaftMetrics`).
 
 use std::collections::VecDeque;
 
@@ -7,23 +7,24 @@ use klamm_node::{NodeId, Sensor};
 
 use crate::controller::Controller;
 
-/// Elections that the metadata log tells of, by the offset of the record. Every controller counts
-/// them, not only the one that decides.
+/// Partition leader elections in the metadata log, by record offset. Standby controllers count them
+/// too.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Elections {
-    /// What lies before was counted, or happened before this controller started.
+    /// Records below this offset are already counted, or predate this controller's start.
     counted: i64,
     unclean: Vec<i64>,
     from_elr: Vec<i64>,
 }
 
 impl Elections {
-    /// None yet; those before `offset` do not count.
+    /// Creates empty metrics that ignore records below `offset`.
     pub(crate) fn since(offset: i64) -> Self {
         Self { counted: offset, ..Self::default() }
     }
 
-    /// Takes note of a record before it is applied to the image (`TopicDelta.updateElectionStats`).
+    /// Counts the election in a record, if any. Call this before applying the record to the image
+    /// (`TopicDelta.updateElectionStats`).
     pub(crate) fn note(&mut self, image: &MetadataImage, record: &MetadataRecord, offset: i64) {
         if offset < self.counted {
             return;
@@ -40,7 +41,7 @@ impl Elections {
         }
     }
 
-    /// Records from `end` on were never committed: what they told has not happened.
+    /// Removes the elections at offsets `>= end`, which were never committed.
     pub(crate) fn revert(&mut self, end: i64) {
         self.counted = self.counted.min(end);
         self.unclean.retain(|offset| *offset < end);
@@ -48,65 +49,65 @@ impl Elections {
     }
 }
 
-/// How fast the metadata log grows.
+/// Append, fetch and commit metrics of the metadata log.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct LogCounts {
     appended: Sensor,
     fetched: Sensor,
     commit_latency: Sensor,
-    /// What this controller appended and is not committed: the end of each batch, how many records
-    /// it has, and when it was appended.
+    /// The uncommitted batches that this controller appended: end offset, record count and append
+    /// time.
     uncommitted: VecDeque<(i64, i64, i64)>,
 }
 
 impl LogCounts {
-    /// This controller appended records as the leader: so many, up to `end`.
+    /// Records that this controller, as leader, appended `records` records ending at offset `end`.
     pub(crate) fn note_append(&mut self, now_ms: i64, end: i64, records: i64) {
         self.appended.record(now_ms, records as f64);
         self.uncommitted.push_back((end, records, now_ms));
     }
 
-    /// This controller got records from the leader.
+    /// Records that this controller fetched `records` records from the leader.
     pub(crate) fn note_fetch(&mut self, now_ms: i64, records: i64) {
         self.fetched.record(now_ms, records as f64);
     }
 
-    /// What lies before `committed` is committed.
+    /// Records the commit latency of the batches that end at or before `committed`.
     pub(crate) fn note_commit(&mut self, now_ms: i64, committed: i64) {
         while let Some((_, records, since)) = self.uncommitted.pop_front_if(|(end, ..)| *end <= committed) {
             self.commit_latency.record(now_ms, (now_ms - since).max(0) as f64 / records.max(1) as f64);
         }
     }
 
-    /// This controller does not lead any more.
+    /// Drops the uncommitted batches when this controller loses leadership.
     pub(crate) fn resign(&mut self) {
         self.uncommitted.clear();
     }
 }
 
-/// What a controller counted, and how the cluster stands by what it knows.
+/// A snapshot of a controller's metrics.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct ControllerCounts {
-    /// Unclean elections since it started.
+    /// Unclean leader elections since startup.
     pub unclean_elections: u64,
-    /// Elections of an eligible leader replica since it started.
+    /// Elections from the ELR since startup.
     pub elections_from_elr: u64,
-    /// Records that it appended a second, as leader.
+    /// Records appended per second, as leader.
     pub append_rate: f64,
-    /// Records that it fetched a second, as follower.
+    /// Records fetched per second, as follower.
     pub fetch_rate: f64,
-    /// How long a record took to be committed: average and greatest, in milliseconds.
+    /// The average and maximum commit latency, in milliseconds.
     pub commit_latency: Option<(f64, f64)>,
-    /// The offset after the last record that it applied.
+    /// The offset after the last applied record.
     pub applied: i64,
     /// Partitions without a leader.
     pub offline_partitions: usize,
-    /// Partitions that another than the preferred replica leads.
+    /// Partitions that are not led by their preferred replica.
     pub imbalanced_partitions: usize,
 }
 
 impl Controller {
-    /// What this controller counted, at a moment on its wall clock.
+    /// Returns this controller's metrics at the wall-clock time `now_ms`.
     pub fn counts(&self, now_ms: i64) -> ControllerCounts {
         let (elections, log) = (&self.state.elections, &self.raft.counts);
         let latency = &log.commit_latency;

@@ -1,4 +1,4 @@
-//! Says what a run of records decided, as trace events.
+//! Emits trace events for metadata changes.
 
 use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataDelta, PartitionRegistration, TopicDelta};
 use klamm_node::config::{ConfigKey, broker_key, listener_key};
@@ -7,7 +7,8 @@ use klamm_wire::{StrBytes, Uuid};
 
 use crate::state::ClusterState;
 
-/// Traces each change that `delta` made on the way to `state`; `cause` says why.
+/// Emits a trace event for each change in `delta`. `state` already includes the changes, and
+/// `cause` is the reason for them.
 pub(crate) fn trace(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDelta, cause: &'static str) {
     if !ctx.tracing() {
         return;
@@ -63,7 +64,7 @@ pub(crate) fn trace(ctx: &mut Ctx<'_>, state: &ClusterState, delta: &MetadataDel
     }
 }
 
-/// A value as anybody may see it: a broker's passwords are hidden.
+/// Returns the value to trace, with sensitive broker configs redacted.
 fn shown(resource: &ConfigResource, key: &str, value: &StrBytes) -> StrBytes {
     let key = broker_key(key).or_else(|| listener_key(key));
     match key.is_some_and(ConfigKey::is_sensitive) && resource.kind == ConfigResourceKind::Broker {

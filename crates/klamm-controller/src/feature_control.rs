@@ -1,5 +1,5 @@
-//! The levels of features: those that a new cluster begins with (`ActivationRecordsGenerator`),
-//! and how they change later (`FeatureControlManager`).
+//! Feature levels: the bootstrap levels of a new cluster (`ActivationRecordsGenerator`) and later
+//! updates (`FeatureControlManager`).
 
 use klamm_metadata::record::{
     BeginTransactionRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, NoOpRecord,
@@ -14,13 +14,14 @@ use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
 use crate::config_control;
 use crate::state::ClusterState;
 
-/// The kinds of an update (`FeatureUpdate.UpgradeType`).
+/// The upgrade types (`FeatureUpdate.UpgradeType`).
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The records of a new cluster with these features, as one metadata transaction (KIP-868).
-/// `metadata.version` comes first: it says how to read the rest.
+/// Returns the bootstrap records of a new cluster with the given features, as one metadata
+/// transaction (KIP-868). `metadata.version` comes first because it determines how the rest is
+/// read.
 pub(crate) fn bootstrap_records(
     bootstrap: &SortedMap<String, i16>,
     config: &BrokerConfig,
@@ -45,8 +46,8 @@ pub(crate) fn bootstrap_records(
             .filter(|(name, level)| **level > 0 && *name != features::METADATA_VERSION)
             .map(|(name, level)| feature(name, *level)),
     );
-    // With ELR the cluster has a min.insync.replicas of its own, so that no broker's file decides
-    // it (KIP-966).
+    // With ELR, set a cluster-level min.insync.replicas so that it does not depend on any broker's
+    // static config (KIP-966).
     if bootstrap.get(features::ELIGIBLE_LEADER_REPLICAS_VERSION).is_some_and(|level| *level > 0) {
         let min_isr = config.topic(&SortedMap::new()).get(topic::MIN_INSYNC_REPLICAS);
         records.push(MetadataRecord::Config(ConfigRecord {
@@ -60,19 +61,20 @@ pub(crate) fn bootstrap_records(
     records
 }
 
-/// The records of a cluster that is started as a release which does not know the levels of its
-/// features: it gets the highest that the release has. Kafka would not start.
+/// Returns the records that lower each feature to the highest level that `release` supports, for a
+/// cluster that is restarted as an older release. Kafka would fail to start instead.
 pub(crate) fn fit(features: &FeaturesImage, release: KafkaVersion) -> impl Iterator<Item = MetadataRecord> {
     let above = features::above(features, release).into_iter();
     above
         .map(|(name, feature_level)| MetadataRecord::FeatureLevel(FeatureLevelRecord { name, feature_level }))
 }
 
-/// The record of one feature's new level.
+/// Adds the records that update one feature's level.
 ///
 /// # Errors
-/// `INVALID_UPDATE_VERSION` where a node does not support the level, or it is not the way up or
-/// down that was asked for.
+///
+/// Returns `INVALID_UPDATE_VERSION` if a node does not support the level, or the direction of the
+/// change does not match the upgrade type.
 pub(crate) fn update(
     state: &ClusterState,
     release: KafkaVersion,
@@ -112,7 +114,8 @@ pub(crate) fn update(
         if level < current {
             return refuse("Can't downgrade the version of this feature.".to_owned());
         }
-        // The quorum writes the level down by itself. The answer waits for this record.
+        // The Raft layer writes the level itself. This record only delays the response until that
+        // is committed.
         records.push(MetadataRecord::NoOp(NoOpRecord {}));
         return Ok(());
     }
@@ -130,7 +133,8 @@ pub(crate) fn update(
     Ok(())
 }
 
-/// Which node does not support a level of a feature, in words; `None` when all do.
+/// Returns a message naming the first node that does not support a feature level, or `None` if all
+/// nodes support it.
 fn why_not_supported(
     state: &ClusterState,
     release: KafkaVersion,

@@ -1,7 +1,7 @@
-//! Requests to a controller: one file for each API key.
+//! The controller's request handlers, one file per API key.
 //!
-//! A handler asks a manager for records and an answer, and has the controller commit them.
-//! Handlers do not name each other.
+//! A handler gets the records and the response from a manager, and passes them to the controller to
+//! commit. Handlers do not depend on each other.
 
 mod acls;
 mod allocate_producer_ids;
@@ -45,9 +45,9 @@ use crate::controller::Controller;
 use crate::succession::not_active;
 
 impl Controller {
-    /// Notes a request that was read but must wait until this node can step. Kafka's request
-    /// threads do some things at once: they keep the sessions of brokers. So no session ends
-    /// because the controller is too busy for heartbeats (`trackBrokerHeartbeat`).
+    /// Handles the arrival of a request that is queued until this node can take a step. Kafka's
+    /// request handler threads refresh broker sessions immediately, so that no session expires just
+    /// because the controller is too busy to process heartbeats (`trackBrokerHeartbeat`).
     pub fn on_arrival(&mut self, now: Timestamp, incoming: &Incoming, cause: Option<EventId>) {
         if let Request::BrokerHeartbeat(request) = &*incoming.request
             && !self.failed
@@ -67,10 +67,11 @@ impl Controller {
     }
 }
 
-/// Hands a request to its handler. A controller that is not the active one refuses what only that
-/// one answers. A request that no controller answers closes its connection.
+/// Dispatches a request to its handler. A standby controller rejects requests that need the active
+/// controller. A request that controllers do not serve closes the connection.
 fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incoming) -> Result<(), LogError> {
-    // A broker passes nothing on that has no time left; a client may ask it.
+    // Brokers never forward a request that has already timed out, but a client may send one
+    // directly.
     if matches!(incoming.origin, Origin::Client { .. }) {
         incoming.arrived = incoming.arrived.or(Some(ctx.now));
     }
@@ -110,7 +111,7 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         | Request::RenewDelegationToken(_)
         | Request::ExpireDelegationToken(_)
             if delegation_tokens::refuse(ctx, &authorizer, &incoming) => {}
-        // Kafka's controllers list these two, and have no handler for them.
+        // Kafka's controllers advertise these two APIs but have no handler for them.
         Request::DescribeDelegationToken(_) | Request::DescribeUserScramCredentials(_) => {
             refuse(ctx, &incoming, ErrorCode::UnknownServerError.into());
         }
@@ -131,7 +132,7 @@ fn refuse(ctx: &mut Ctx<'_>, incoming: &Incoming, error: ApiError) {
     answer(ctx, incoming.reply_to, error_response(&incoming.request, incoming.api_version, error));
 }
 
-/// Answers a request, or closes the connection of one that has no such answer.
+/// Sends the response, or closes the connection if there is none.
 fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
     match response {
         Some(response) => ctx.reply(to, response),
@@ -139,7 +140,7 @@ fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
     }
 }
 
-/// Whether a request is one that only the active controller answers.
+/// Whether only the active controller can handle the request.
 const fn is_for_active(request: &Request) -> bool {
     matches!(
         request,
@@ -170,7 +171,7 @@ const fn is_for_active(request: &Request) -> bool {
     )
 }
 
-/// The requests that the active controller answers.
+/// Dispatches a request on the active controller.
 fn dispatch_active(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,

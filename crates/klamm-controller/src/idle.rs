@@ -1,5 +1,5 @@
-//! What a controller does while nobody asks anything of it, and how it passes over a stretch of
-//! such time at once (see [`klamm_node::idle`]).
+//! The controller's idle traffic and timers, and how it skips over idle time (see
+//! [`klamm_node::idle`]).
 
 use klamm_node::idle::{IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, first_from};
 use klamm_node::{CallId, NodeId, Timestamp};
@@ -9,7 +9,7 @@ use crate::controller::{Controller, Timer};
 use crate::replication_control;
 
 impl Controller {
-    /// The traffic of this controller that may be idle.
+    /// Returns this controller's traffic that may be idle.
     pub fn idle_traffic(&self) -> IdleTraffic {
         let mut traffic = IdleTraffic::default();
         if !self.failed {
@@ -18,7 +18,7 @@ impl Controller {
         traffic
     }
 
-    /// Whether a broker's heartbeat would change nothing but the time of the last contact.
+    /// Whether a broker's heartbeat would only update its last contact time.
     pub fn takes_idly(&self, broker: NodeId, heartbeat: &IdleHeartbeat) -> bool {
         if self.failed || !self.is_active() || self.state.check_broker_epoch(broker, heartbeat.epoch).is_err()
         {
@@ -36,8 +36,8 @@ impl Controller {
             && self.state.heartbeats.last_contact(broker, heartbeat.epoch).is_some()
     }
 
-    /// When something might happen here that is not idle. `peers` says which of the controller's
-    /// traffic is idle.
+    /// Returns the earliest time at which non-idle work may be due. `peers` lists the traffic that
+    /// is idle at both ends.
     pub fn idle_until(&self, clock: IdleClock, peers: &IdlePeers) -> Timestamp {
         if self.failed {
             return Timestamp::MAX;
@@ -65,7 +65,7 @@ impl Controller {
             .unwrap_or(Timestamp::MAX)
     }
 
-    /// Whether a look for leaders to elect finds none.
+    /// Whether the given election task would elect no leader.
     fn elects_nobody(&self, timer: Timer) -> bool {
         let mut records = Vec::new();
         let more = match timer {
@@ -75,7 +75,7 @@ impl Controller {
         records.is_empty() && !more
     }
 
-    /// Lets the idle tasks that are due before `until` have been done.
+    /// Skips the runs of idle periodic tasks that are due before `until`.
     pub fn skip_tasks(&mut self, until: Timestamp) {
         let due = self.timers.iter().take_while(|(_, at)| *at < until);
         for (timer, at) in due.map(|(timer, at)| (*timer, at)).collect::<Vec<_>>() {
@@ -87,9 +87,9 @@ impl Controller {
         }
     }
 
-    /// Passes over the time until `until` for fetches that wait here, as if each had been answered
-    /// and sent again. Each follower's fetch is named by its call, and was last sent at `asked`.
-    /// The fetches come in the order in which they were last sent.
+    /// Advances a delayed fetch to the deadline `until`, as if it had repeatedly expired and been
+    /// sent again. `from` and `call` identify the fetch, and `sent_at` is when it was last sent.
+    /// Must be called in the order in which the fetches were last sent.
     pub fn skip_parked(
         &mut self,
         clock: IdleClock,
@@ -101,13 +101,12 @@ impl Controller {
         self.raft.skip_parked(clock, from, call, until, asked);
     }
 
-    /// Passes over a stretch of time for this controller's own fetches, as if each had brought
-    /// nothing.
+    /// Skips `by` for this controller's own fetches, as if each had returned no data.
     pub fn skip_fetches(&mut self, by: std::time::Duration) {
         self.raft.skip_fetches(by);
     }
 
-    /// Lets a broker's heartbeats have come, the last at `at`.
+    /// Skips a broker's idle heartbeats, as if the last had arrived at `at`.
     pub fn skip_heartbeats(&mut self, broker: NodeId, heartbeat: &IdleHeartbeat, at: Timestamp) {
         self.state.heartbeats.contact_again(broker, heartbeat.epoch, at);
         self.state.heartbeats.touch(broker, false, heartbeat.metadata_offset);

@@ -1,26 +1,26 @@
-//! Which partitions a broker or a log directory is part of, so that fencing a broker looks at no
-//! others (`BrokersToIsrs`, `BrokersToElrs`).
+//! An index of partitions by broker and log directory, so that fencing a broker visits only its own
+//! partitions (`BrokersToIsrs`, `BrokersToElrs`).
 
 use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 use klamm_node::{NodeId, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 
-/// Partitions by broker; follows the image through each delta.
+/// An index of partitions by broker, updated from each metadata delta.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PartitionIndex {
     isr: Held<NodeId>,
     elr: Held<NodeId>,
     leaders: SortedMap<NodeId, usize>,
     leaderless: SortedSet<TopicIdPartition>,
-    /// Partitions that somebody other than the preferred replica leads.
+    /// Partitions that are not led by their preferred replica.
     imbalanced: SortedSet<TopicIdPartition>,
     reassigning: SortedSet<TopicIdPartition>,
     directories: Held<Uuid>,
 }
 
-/// Partitions by holder and topic, as sorted indexes. A new topic adds a thousand of them in
-/// order.
+/// Sorted partition indexes by holder (a broker or directory) and topic. Optimized for a new topic,
+/// which may add a thousand of them in order.
 #[derive(Debug, Clone)]
 struct Held<K>(SortedMap<(K, Uuid), Vec<i32>>);
 
@@ -50,7 +50,7 @@ impl<K: Ord + Copy> Held<K> {
         }
     }
 
-    /// What `holder` holds, in order.
+    /// Returns the partitions of `holder`, in order.
     fn of(&self, holder: K) -> Vec<TopicIdPartition> {
         let topics = self.0.range((holder, Uuid::nil())..=(holder, Uuid::max()));
         topics
@@ -61,13 +61,13 @@ impl<K: Ord + Copy> Held<K> {
     }
 }
 
-/// What was there before, and is not there now.
+/// Returns the elements of `before` that are not in `now`.
 fn gone<'a, T: PartialEq>(before: &'a [T], now: &'a [T]) -> impl Iterator<Item = &'a T> {
     before.iter().filter(|one| !now.contains(one))
 }
 
 impl PartitionIndex {
-    /// Takes in what `delta` changed on the way to `image`.
+    /// Updates the index from `delta`. `image` already includes the changes.
     pub(crate) fn follow(&mut self, delta: &MetadataDelta, image: &MetadataImage) {
         for (topic_id, topic) in &delta.topics {
             let now = image.topics.by_id(*topic_id);
@@ -107,8 +107,8 @@ impl PartitionIndex {
         }
     }
 
-    /// Forgets what `partition` was, but for the holders that it has `now`, too: most changes leave
-    /// nearly all of them.
+    /// Removes the entries for `partition`, except for the holders that are still in `now`. Most
+    /// changes keep nearly all holders.
     fn remove(
         &mut self,
         key: TopicIdPartition,
@@ -130,37 +130,37 @@ impl PartitionIndex {
         }
     }
 
-    /// Partitions with `broker` in the ISR.
+    /// Returns the partitions with `broker` in the ISR.
     pub(crate) fn in_isr(&self, broker: NodeId) -> Vec<TopicIdPartition> {
         self.isr.of(broker)
     }
 
-    /// Partitions with `broker` in the ELR.
+    /// Returns the partitions with `broker` in the ELR.
     pub(crate) fn in_elr(&self, broker: NodeId) -> Vec<TopicIdPartition> {
         self.elr.of(broker)
     }
 
-    /// Partitions with a replica in the log directory `dir`.
+    /// Returns the partitions with a replica in the log directory `dir`.
     pub(crate) fn in_directory(&self, dir: Uuid) -> Vec<TopicIdPartition> {
         self.directories.of(dir)
     }
 
-    /// Partitions without a leader.
+    /// Returns the partitions without a leader.
     pub(crate) fn leaderless(&self) -> Vec<TopicIdPartition> {
         self.leaderless.iter().copied().collect()
     }
 
-    /// Partitions that somebody other than the preferred replica leads.
+    /// Returns the partitions that are not led by their preferred replica.
     pub(crate) fn imbalanced(&self) -> impl Iterator<Item = TopicIdPartition> {
         self.imbalanced.iter().copied()
     }
 
-    /// Partitions whose replicas are being moved, by topic.
+    /// Returns the partitions that are being reassigned, ordered by topic.
     pub(crate) fn reassigning(&self) -> impl Iterator<Item = TopicIdPartition> {
         self.reassigning.iter().copied()
     }
 
-    /// Whether `broker` leads a partition.
+    /// Whether `broker` leads any partition.
     pub(crate) fn leads(&self, broker: NodeId) -> bool {
         self.leaders.contains_key(&broker)
     }

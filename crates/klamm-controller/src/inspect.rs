@@ -1,5 +1,4 @@
-//! A controller's part in the quorum as a checker outside of it sees it. Nothing here changes
-//! anything.
+//! Read-only views of a controller, for the invariant checker and other inspection.
 
 use std::time::Duration;
 
@@ -12,93 +11,92 @@ use klamm_wire::record::batch::BatchHeader;
 use crate::controller::{Controller, Timer};
 use crate::replication_control;
 
-/// A controller's part in the quorum. Offsets are exclusive ends.
+/// A controller's state in the metadata quorum. End offsets are exclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct QuorumView {
-    /// The state by Kafka's name: `Unattached`, `Prospective`, `Candidate`, `Leader`, `Follower`,
-    /// `Resigned`.
+    /// Kafka's name for the state: `Unattached`, `Prospective`, `Candidate`, `Leader`, `Follower`
+    /// or `Resigned`.
     pub state: &'static str,
-    /// The epoch that it knows.
+    /// The current epoch, as known to this controller.
     pub epoch: i32,
-    /// The leader that it knows; -1 for none. One that resigned still names itself.
+    /// The known leader, or -1 if there is none. A resigned leader still reports itself.
     pub leader: NodeId,
-    /// Whom it voted for in the epoch.
+    /// The candidate that this controller voted for in this epoch.
     pub voted_for: Option<NodeId>,
-    /// First offset of its log.
+    /// The log start offset.
     pub log_start: i64,
-    /// Log end.
+    /// The log end offset.
     pub log_end: i64,
-    /// How far the log is durable.
+    /// The offset up to which the log is flushed.
     pub flushed: i64,
-    /// High watermark; -1 where it is not known, as on a leader that has not committed a record of
-    /// its epoch yet.
+    /// The high watermark, or -1 if it is unknown, such as on a leader that has not yet committed a
+    /// record in its epoch.
     pub high_watermark: i64,
-    /// Where its epoch begins in the log, on a leader.
+    /// The start offset of the current epoch, if this controller is the leader.
     pub epoch_start: Option<i64>,
-    /// The oldest snapshot on its disk: end offset and epoch.
+    /// The end offset and epoch of the oldest snapshot on disk.
     pub earliest_snapshot: Option<(i64, i32)>,
-    /// The newest snapshot on its disk: end offset and epoch.
+    /// The end offset and epoch of the newest snapshot on disk.
     pub latest_snapshot: Option<(i64, i32)>,
 }
 
-/// A replica as a candidate for the leader of its partition.
+/// A replica as a candidate in a partition leader election.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Candidate {
-    /// The replica.
     pub id: NodeId,
-    /// Whether it has all that is committed: it is in the ISR, or in the ELR while the ISR is
-    /// empty.
+    /// Whether the replica has all committed records: it is in the ISR, or in the ELR while the ISR
+    /// is empty.
     pub has_every_record: bool,
-    /// Whether its broker can lead: not fenced, not shutting down, and the replica's directory
-    /// online.
+    /// Whether the broker can lead: it is neither fenced nor shutting down, and the replica's
+    /// directory is online.
     pub is_able: bool,
 }
 
 impl Controller {
-    /// Who could lead a partition now, in order of assignment, and whether one may that misses
-    /// records (`unclean.leader.election.enable`). `None` where there is no such partition.
+    /// Returns a partition's leader candidates in assignment order, and whether
+    /// `unclean.leader.election.enable` is set. Returns `None` if the partition does not exist.
     pub fn candidates(&self, topic: &str, partition: i32) -> Option<(Vec<Candidate>, bool)> {
         let topic_id = self.image().topics.by_name(topic)?.id;
         replication_control::candidates(&self.state, TopicIdPartition { topic_id, partition })
     }
 
-    /// `broker.session.timeout.ms`
+    /// Returns `broker.session.timeout.ms`.
     pub const fn session_timeout(&self) -> Duration {
         self.state.heartbeats.session_timeout()
     }
 
-    /// When this controller will fence a broker that sends no more heartbeats, on its monotonic
-    /// clock; `None` for a broker without a session.
+    /// Returns the monotonic time at which this controller will fence a broker that stops sending
+    /// heartbeats, or `None` if the broker has no session.
     pub fn fences_at(&self, broker: NodeId) -> Option<Timestamp> {
         let epoch = self.image().cluster.epoch(broker)?;
         let ends = self.state.heartbeats.next_expiry(|session| *session != (broker, epoch))?;
         let check = self.timers.deadline(&Timer::FenceStaleBroker)?;
-        // A session is over after its last moment, not at it.
+        // A session expires strictly after its deadline.
         Some(first_from(check, self.fence_interval(), ends + Duration::from_nanos(1)))
     }
 
-    /// This controller's part in the quorum.
+    /// Returns this controller's state in the metadata quorum.
     pub fn quorum_view(&self) -> QuorumView {
         self.raft.view()
     }
 
-    /// Who votes in the quorum, as far as this controller knows.
+    /// Returns the quorum's voters, as known to this controller.
     pub fn voters(&self) -> &[NodeId] {
         self.raft.voters()
     }
 
-    /// The id of its log directory, by which a voter is known too.
+    /// Returns the log directory id, which is part of a voter's identity.
     pub fn directory_id(&self) -> Uuid {
         self.raft.directory_id()
     }
 
-    /// The headers of the metadata log's batches, from the one that holds `from`.
+    /// Returns the metadata log's batch headers, starting with the batch that contains `from`.
     pub fn metadata_headers(&self, from: i64) -> Vec<BatchHeader> {
         self.raft.log().headers(self.raft.disk(), from).unwrap_or_default()
     }
 
-    /// Batches of the metadata log from the one that holds `from`, committed or not; empty at the
-    /// log's end.
+    /// Returns metadata log batches, committed or not, starting with the batch that contains
+    /// `from`. The result is empty at the log end.
     pub fn metadata_batches(&self, from: i64) -> Vec<Bytes> {
         let isolation = klamm_log::FetchIsolation::LogEnd;
         let read = self.raft.log().read(self.raft.disk(), from, 1 << 20, isolation, true);

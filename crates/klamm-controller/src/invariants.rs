@@ -1,12 +1,13 @@
-//! What must hold of the cluster's metadata after each change, by Kafka's rules.
+//! Kafka's invariants for cluster metadata, checked after each change.
 //!
-//! A debug build stops at the first rule that is broken, and its message names the rule. Only what
-//! has just changed is looked at.
+//! A debug build panics at the first violation, with a message that names the invariant. Only the
+//! changed entries are checked.
 
 use klamm_metadata::{MetadataDelta, MetadataImage, PartitionRegistration};
 use klamm_node::NodeId;
 
-/// Stops a debug build when something that `delta` changed on the way to `image` breaks a rule.
+/// Panics in debug builds if a change in `delta` violates an invariant. `image` already includes
+/// the changes.
 pub(crate) fn assert_sound(delta: &MetadataDelta, image: &MetadataImage) {
     if !cfg!(debug_assertions) {
         return;
@@ -24,30 +25,33 @@ pub(crate) fn assert_sound(delta: &MetadataDelta, image: &MetadataImage) {
     }
     for (id, before) in &delta.brokers {
         if let (Some(before), Some(now)) = (before, image.cluster.broker(*id)) {
-            debug_assert!(before.epoch <= now.epoch, "the epoch of broker {id} grows: {before:?}, {now:?}");
+            debug_assert!(
+                before.epoch <= now.epoch,
+                "the epoch of broker {id} must not decrease: {before:?}, {now:?}"
+            );
         }
     }
 }
 
-/// Who leads and who is in sync are replicas, and the leader is in sync with itself.
+/// Asserts that the leader, ISR, ELR and reassignment lists are consistent with the replica set.
 fn assert_members(name: std::fmt::Arguments<'_>, partition: &PartitionRegistration) {
     let are_replicas = |ids: &[NodeId]| ids.iter().all(|id| partition.has_replica(*id));
-    debug_assert!(are_replicas(&partition.isr), "{name}: the ISR holds replicas only: {partition:?}");
+    debug_assert!(are_replicas(&partition.isr), "{name}: the ISR must contain only replicas: {partition:?}");
     debug_assert!(
         !partition.has_leader() || partition.isr.contains(&partition.leader),
-        "{name}: the leader is in the ISR: {partition:?}"
+        "{name}: the leader must be in the ISR: {partition:?}"
     );
     debug_assert!(
         partition.elr.iter().all(|id| !partition.isr.contains(id)),
-        "{name}: nobody is both in the ISR and in the ELR: {partition:?}"
+        "{name}: the ISR and the ELR must be disjoint: {partition:?}"
     );
     debug_assert!(
         are_replicas(&partition.adding_replicas) && are_replicas(&partition.removing_replicas),
-        "{name}: replicas that come or go are replicas meanwhile: {partition:?}"
+        "{name}: adding and removing replicas must be in the replica set: {partition:?}"
     );
 }
 
-/// Each change gives a partition a new epoch; its leader epoch never falls.
+/// Asserts that every change bumps the partition epoch, and that the leader epoch never decreases.
 fn assert_epochs_grow(
     name: std::fmt::Arguments<'_>,
     before: &PartitionRegistration,
@@ -55,14 +59,14 @@ fn assert_epochs_grow(
 ) {
     debug_assert!(
         before.partition_epoch < now.partition_epoch,
-        "{name}: the partition epoch grows with each change: {before:?}, {now:?}"
+        "{name}: every change must bump the partition epoch: {before:?}, {now:?}"
     );
     debug_assert!(
         before.leader_epoch <= now.leader_epoch,
-        "{name}: the leader epoch never falls: {before:?}, {now:?}"
+        "{name}: the leader epoch must not decrease: {before:?}, {now:?}"
     );
     debug_assert!(
         before.leader == now.leader || before.leader_epoch < now.leader_epoch,
-        "{name}: a new leader has a new epoch: {before:?}, {now:?}"
+        "{name}: a leader change must bump the leader epoch: {before:?}, {now:?}"
     );
 }

@@ -1,11 +1,11 @@
-//! Who leads, who is in sync: the controller.
+//! The KRaft controller: broker registration, replica placement, leader election and ISR changes.
 //!
-//! The active controller answers a request by writing metadata records. Each manager has a file of
-//! its own: it works out the records and the answer from the image. [`Controller`] appends the
-//! records to the metadata log, folds them into the image, and answers once they are committed.
-//! Brokers learn of the change by fetching that log.
+//! The active controller handles a request by writing metadata records. Each manager has its own
+//! file, and computes the records and the response from the metadata image. [`Controller`] appends
+//! the records to the metadata log, applies them to the image, and responds once they are
+//! committed. Brokers learn of the change by fetching that log.
 //!
-//! A controller names no broker's code. The two share metadata records and messages.
+//! The controller does not depend on broker code. The two share only metadata records and messages.
 
 mod acl_control;
 mod broker_heartbeat;

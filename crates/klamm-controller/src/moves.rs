@@ -1,5 +1,5 @@
-//! Changes that a fault brings about and no request asked for: a leader that moves, a session that
-//! ends. They are written as records, so brokers learn of them as of any other change.
+//! Metadata changes forced by an injected fault rather than a request, such as moving a leader or
+//! expiring a session. They are written as records, so brokers see them like any other change.
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::PartitionChangeRecord;
@@ -8,25 +8,25 @@ use klamm_node::{Ctx, NodeId, TopicPartition};
 use crate::controller::Controller;
 use crate::replication_control;
 
-/// Why a partition cannot be moved like that: the broker, and what it lacks.
+/// The error for a forced leader or ISR change that is invalid for one of its brokers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Unfit {
-    /// The broker.
     pub broker: NodeId,
-    /// What it lacks, to be read before `of PARTITION`.
+    /// The reason, phrased to be followed by `of PARTITION`.
     pub why: &'static str,
 }
 
 impl Controller {
-    /// Whether it is the one that decides: it leads the quorum, and can write its log.
+    /// Whether this is the active controller and its log is writable.
     pub const fn decides(&self) -> bool {
         !self.failed && self.is_active()
     }
 
-    /// Whether [`Controller::move_leader`] could.
+    /// Checks the preconditions of [`Controller::move_leader`].
     ///
     /// # Errors
-    /// When the broker leads already, or may not: only an in-sync replica whose broker is active.
+    ///
+    /// Returns an error if the broker is already the leader, is not in the ISR, or is not active.
     pub fn can_move_leader(&self, partition: &TopicPartition, to: NodeId) -> Result<(), Unfit> {
         let unfit = |why| Err(Unfit { broker: to, why });
         let registration = self.state.image.topics.partition_by_name(&partition.topic, partition.partition);
@@ -34,38 +34,39 @@ impl Controller {
             Some(registration) if registration.leader == to => unfit("is already the leader"),
             Some(registration) if !registration.isr.contains(&to) => unfit("is not in the ISR"),
             Some(_) if !self.state.image.cluster.is_active(to) => {
-                unfit("is fenced or shuts down, so it cannot be the leader")
+                unfit("is fenced or shutting down, so it cannot be the leader")
             }
             Some(_) => Ok(()),
-            None => unfit("knows nothing"),
+            None => unfit("is not a replica"),
         }
     }
 
-    /// Makes another in-sync replica a partition's leader.
+    /// Moves a partition's leadership to another in-sync replica.
     pub fn move_leader(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, to: NodeId) {
         if self.can_move_leader(partition, to).is_ok() {
             self.change(ctx, partition, |record| record.leader = to.0, "moved by a fault");
         }
     }
 
-    /// Whether [`Controller::set_isr`] could.
+    /// Checks the preconditions of [`Controller::set_isr`].
     ///
     /// # Errors
-    /// When a broker is no replica, or the leader is left out.
+    ///
+    /// Returns an error if a broker is not a replica, or the ISR omits the leader.
     pub fn can_set_isr(&self, partition: &TopicPartition, isr: &[NodeId]) -> Result<(), Unfit> {
         let registration = self.state.image.topics.partition_by_name(&partition.topic, partition.partition);
         let Some(registration) = registration else { return Ok(()) };
         if let Some(stranger) = isr.iter().find(|id| !registration.replicas.contains(id)) {
-            return Err(Unfit { broker: *stranger, why: "is no replica" });
+            return Err(Unfit { broker: *stranger, why: "is not a replica" });
         }
         if registration.has_leader() && !isr.contains(&registration.leader) {
-            let why = "must be in the ISR, for it is the leader";
+            let why = "must be in the ISR because it is the leader";
             return Err(Unfit { broker: registration.leader, why });
         }
         Ok(())
     }
 
-    /// Sets a partition's ISR, whatever the replicas hold.
+    /// Sets a partition's ISR, regardless of what the replicas' logs contain.
     pub fn set_isr(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, isr: &[NodeId]) {
         if self.can_set_isr(partition, isr).is_ok() {
             let isr = isr.iter().map(|id| id.0).collect();
@@ -73,7 +74,7 @@ impl Controller {
         }
     }
 
-    /// Finds a broker's session expired: it is fenced, until a heartbeat of its unfences it.
+    /// Expires a broker's session. The broker stays fenced until one of its heartbeats unfences it.
     pub fn expire_session(&mut self, ctx: &mut Ctx<'_>, broker: NodeId) {
         let Some(registration) = self.state.image.cluster.broker(broker) else { return };
         let (epoch, fenced) = (registration.epoch, registration.fenced);

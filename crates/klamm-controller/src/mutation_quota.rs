@@ -1,10 +1,9 @@
-//! How fast clients may have partitions created and deleted (`ControllerMutationQuotaManager`,
-//! KIP-599).
+//! Rate limits on creating and deleting partitions (`ControllerMutationQuotaManager`, KIP-599).
 //!
-//! The quota is a token bucket for all clients that are counted together. Only the active
-//! controller has the buckets, and a new one begins with full ones. A request that finds its
-//! bucket in debt is refused (`StrictControllerMutationQuota`). Older clients do not know that
-//! error. They are let through, and told to wait (`PermissiveControllerMutationQuota`).
+//! Clients that share a quota share one token bucket. Only the active controller has buckets, and a
+//! new one starts with them full. A request is rejected if its bucket is negative
+//! (`StrictControllerMutationQuota`). Older clients do not support that error, so their requests
+//! are accepted and throttled instead (`PermissiveControllerMutationQuota`).
 
 use klamm_metadata::ClientQuotasImage;
 use klamm_metadata::quotas::{CONTROLLER_MUTATION_RATE, QuotaTags};
@@ -13,10 +12,10 @@ use klamm_node::config::{BrokerConfig, broker};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiError, ErrorCode};
 
-/// How often buckets that are full, as new ones are, are looked for and dropped, in milliseconds.
+/// The interval between purges of full buckets, which are equivalent to new ones, in milliseconds.
 const PURGE_INTERVAL_MS: i64 = 1_000;
 
-/// Permits of those who are counted together; below zero they are in debt (`TokenBucket`).
+/// The permits of the clients that share a quota. The balance can be negative (`TokenBucket`).
 #[derive(Debug, Clone, Copy)]
 struct TokenBucket {
     tokens: f64,
@@ -31,11 +30,11 @@ impl TokenBucket {
     }
 }
 
-/// Every bucket of a controller.
+/// All token buckets of a controller.
 #[derive(Debug, Clone)]
 pub(crate) struct MutationQuotas {
     buckets: SortedMap<QuotaTags, TokenBucket>,
-    /// For how long permits are saved up, in seconds.
+    /// The window over which permits accumulate, in seconds.
     window_secs: f64,
     purged_ms: i64,
 }
@@ -51,7 +50,7 @@ impl MutationQuotas {
         }
     }
 
-    /// What the client of one request may do. With `strict`, anything above the quota is refused.
+    /// Returns the quota for one request. With `strict`, mutations above the quota are rejected.
     pub(crate) fn of_request(
         &mut self,
         image: &ClientQuotasImage,
@@ -84,7 +83,7 @@ impl MutationQuotas {
     }
 }
 
-/// What one request may do, and how long its client must wait after it.
+/// The mutation quota of one request, and the resulting throttle time.
 #[derive(Debug)]
 pub(crate) struct MutationQuota<'a> {
     bucket: Option<&'a mut TokenBucket>,
@@ -94,11 +93,12 @@ pub(crate) struct MutationQuota<'a> {
 }
 
 impl MutationQuota<'_> {
-    /// Counts partitions that are created or deleted.
+    /// Charges the quota for created or deleted partitions.
     ///
     /// # Errors
-    /// `THROTTLING_QUOTA_EXCEEDED` when the quota is strict and the bucket is in debt; nothing is
-    /// counted then.
+    ///
+    /// Returns `THROTTLING_QUOTA_EXCEEDED`, and charges nothing, if the quota is strict and the
+    /// bucket is negative.
     pub(crate) fn record(&mut self, partitions: usize) -> Result<(), ApiError> {
         let Some(bucket) = &mut self.bucket else { return Ok(()) };
         if self.strict && bucket.tokens < 0.0 {
@@ -112,7 +112,6 @@ impl MutationQuota<'_> {
         Ok(())
     }
 
-    /// How long the client must wait, in milliseconds.
     pub(crate) const fn throttle_ms(&self) -> i32 {
         self.throttle_ms
     }

@@ -1,5 +1,5 @@
-//! The record that changes a partition (`PartitionChangeBuilder`): its leader, its ISR, its ELR,
-//! its replicas.
+//! Builds the record that changes a partition's leader, ISR, ELR or replicas
+//! (`PartitionChangeBuilder`).
 
 use klamm_metadata::record::PartitionChangeRecord;
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER, NO_LEADER_CHANGE, PartitionRegistration};
@@ -7,35 +7,35 @@ use klamm_node::{Era, Eras, NodeId};
 use klamm_sorted::SortedSet;
 use klamm_wire::Uuid;
 
-/// Who may be elected when the leader has to change.
+/// The strategy for electing a partition leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Election {
-    /// The preferred replica if it is eligible, else as `Online`.
+    /// The preferred replica if it is eligible, otherwise like `Online`.
     Preferred,
-    /// The current leader if it is still eligible, else the first eligible replica.
+    /// The current leader if it is still eligible, otherwise the first eligible replica.
     Online,
-    /// As `Online`. If no replica is eligible, one that may miss records leads.
+    /// Like `Online`, but falls back to a replica that may be missing records.
     Unclean,
 }
 
-/// The cluster's rules for changes of partitions.
+/// The cluster-wide settings that affect partition changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Rules {
     /// Whether `eligible.leader.replicas.version` is 1 (KIP-966).
     pub(crate) elr_enabled: bool,
-    /// Which rules are those of an older Kafka.
+    /// The legacy behaviors that are enabled.
     pub(crate) eras: Eras,
 }
 
-/// A change that is being put together. Begin with the partition as it is, set what should differ,
-/// and [`build`](Self::build) the record.
+/// A builder for a partition change. Start from the current partition, set the target values, and
+/// [`build`](Self::build) the record.
 pub(crate) struct PartitionChange<'a> {
     partition: &'a PartitionRegistration,
-    /// Whether a broker may lead: active, and the replica's directory online.
+    /// Whether a broker may lead: it is active, and the replica's directory is online.
     acceptable: &'a dyn Fn(NodeId) -> bool,
-    /// Where a broker's new replica goes.
+    /// Returns the directory for a new replica on a broker.
     default_dir: &'a dyn Fn(NodeId) -> Uuid,
-    /// min(`min.insync.replicas`, replicas).
+    /// The smaller of `min.insync.replicas` and the replica count.
     min_isr: usize,
     elr_enabled: bool,
     eras: Eras,
@@ -45,14 +45,14 @@ pub(crate) struct PartitionChange<'a> {
     removing: Vec<NodeId>,
     adding: Vec<NodeId>,
     elr: Vec<NodeId>,
-    /// A replica whose directory is to be another one.
+    /// A replica and its new log directory.
     directory: Option<(NodeId, Uuid)>,
     recovery_state: LeaderRecoveryState,
-    /// Brokers known to have lost unflushed records.
+    /// A broker that shut down uncleanly, and may have lost unflushed records.
     unclean_shutdown: Option<NodeId>,
 }
 
-/// Whom an election chose.
+/// The result of an election.
 struct Elected {
     leader: NodeId,
     unclean: bool,
@@ -125,7 +125,7 @@ impl<'a> PartitionChange<'a> {
         self
     }
 
-    /// The record; `None` when nothing changes.
+    /// Builds the record, or returns `None` if nothing changes.
     pub(crate) fn build(mut self, topic_id: Uuid, partition_id: i32) -> Option<PartitionChangeRecord> {
         let mut record = PartitionChangeRecord { topic_id, partition_id, ..PartitionChangeRecord::default() };
         self.complete_reassignment();
@@ -133,8 +133,8 @@ impl<'a> PartitionChange<'a> {
         self.elect(&mut record);
         self.bump_epoch_for_removed_replicas(&mut record);
         self.set_elr(&mut record);
-        // Without ELR the last member stays in the ISR: an empty ISR would forget who has every
-        // record.
+        // Without ELR, the last member stays in the ISR: an empty ISR would lose track of which
+        // replica has all records.
         let isr_may_be = self.elr_enabled || !self.isr.is_empty();
         if record.isr.is_none() && isr_may_be && self.isr != self.partition.isr {
             record.isr = Some(numbers(&self.isr));
@@ -147,8 +147,8 @@ impl<'a> PartitionChange<'a> {
         if is_no_op(&record) { None } else { Some(record) }
     }
 
-    /// Ends a reassignment once every added replica is in sync (`PartitionReassignmentReplicas`,
-    /// KIP-455).
+    /// Completes a reassignment once all adding replicas are in sync
+    /// (`PartitionReassignmentReplicas`, KIP-455).
     fn complete_reassignment(&mut self) {
         if self.removing.is_empty() && self.adding.is_empty() {
             return;
@@ -163,8 +163,8 @@ impl<'a> PartitionChange<'a> {
         if !self.adding.iter().all(|id| isr.contains(id)) {
             return;
         }
-        // A smaller replica set waits until all of it is in sync, so as not to shrink the ISR on
-        // the way.
+        // When the replica set shrinks, wait until all remaining replicas are in sync, to avoid
+        // shrinking the ISR.
         if self.adding.len() < self.removing.len() && !replicas.iter().all(|id| isr.contains(id)) {
             return;
         }
@@ -174,8 +174,8 @@ impl<'a> PartitionChange<'a> {
         self.adding.clear();
     }
 
-    /// Below min ISR, a replica that leaves the ISR without losing records stays eligible to lead
-    /// (KIP-966).
+    /// Updates the ELR. Below min ISR, a replica that leaves the ISR without losing records stays
+    /// eligible to lead (KIP-966).
     fn populate_elr(&mut self) {
         if !self.elr_enabled {
             return;
@@ -188,7 +188,7 @@ impl<'a> PartitionChange<'a> {
         self.elr = candidates
             .into_iter()
             .filter(|id| !self.isr.contains(id) && self.unclean_shutdown != Some(*id))
-            // Kafka keeps a replica here that a reassignment has just removed.
+            // Unlike Kafka, drop a replica that a reassignment has just removed.
             .filter(|id| self.replicas.contains(id))
             .collect();
     }
@@ -232,7 +232,7 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The current leader, the first eligible replica in order of assignment, or the last known
+    /// Elects the current leader, the first eligible replica in assignment order, or the last known
     /// leader.
     fn elect_clean(&self) -> Option<Elected> {
         if self.is_eligible(self.partition.leader) {
@@ -248,7 +248,8 @@ impl<'a> PartitionChange<'a> {
         has_every_record(&self.isr, &self.elr, id) && (self.acceptable)(id)
     }
 
-    /// The last leader, once ISR and ELR are both empty (KIP-966's balanced recovery).
+    /// Returns the last known leader if both the ISR and the ELR are empty (balanced recovery in
+    /// KIP-966).
     fn last_known_leader(&self) -> Option<NodeId> {
         if !self.elr_enabled || !self.elr.is_empty() || !self.isr.is_empty() {
             return None;
@@ -259,9 +260,9 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Names the leader again when a replica is removed, which begins a new leader epoch: the
-    /// removed replica must not continue to fetch in the old one. Older releases do so for a
-    /// replica that leaves the ISR, too.
+    /// Bumps the leader epoch, by setting the same leader again, when a replica is removed. The
+    /// removed replica must not keep fetching in the old epoch. Older releases also do this when
+    /// the ISR shrinks.
     fn bump_epoch_for_removed_replicas(&self, record: &mut PartitionChangeRecord) {
         let removed = self.partition.replicas.iter().any(|id| !self.replicas.contains(id));
         let shrunk = self.eras.on(Era::EpochBumpOnShrink)
@@ -315,7 +316,7 @@ impl<'a> PartitionChange<'a> {
     }
 }
 
-/// Whether a replica has all that is committed: it is in the ISR, or in the ELR while the ISR is
+/// Whether a replica has all committed records: it is in the ISR, or in the ELR while the ISR is
 /// empty.
 pub(crate) fn has_every_record(isr: &[NodeId], elr: &[NodeId], id: NodeId) -> bool {
     isr.contains(&id) || isr.is_empty() && elr.contains(&id)

@@ -1,14 +1,14 @@
-//! Places the replicas of new partitions evenly over brokers and racks (`StripedReplicaPlacer`).
+//! Spreads the replicas of new partitions evenly over brokers and racks (`StripedReplicaPlacer`).
 //!
-//! The first replicas go to the brokers in turn, so that leaders are spread. The other replicas go
-//! to the racks in turn, and within a rack to unfenced brokers before fenced ones. Each partition
-//! begins one place further on.
+//! First replicas are assigned to brokers round-robin, to spread the leaders. The other replicas
+//! are assigned to racks round-robin, preferring unfenced brokers within a rack. Each partition
+//! starts one position further on.
 
 use klamm_node::{NodeId, Rng};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-/// A broker that can be given replicas.
+/// A broker that can be assigned replicas.
 #[derive(Debug, Clone)]
 pub(crate) struct UsableBroker {
     pub(crate) id: NodeId,
@@ -16,7 +16,7 @@ pub(crate) struct UsableBroker {
     pub(crate) fenced: bool,
 }
 
-/// Brokers that are taken round robin from an offset that moves with each epoch; -1 is no broker.
+/// Brokers that are picked round-robin, from an offset that advances with each epoch.
 #[derive(Debug, Default)]
 struct BrokerList {
     brokers: Vec<NodeId>,
@@ -63,7 +63,7 @@ impl Rack {
     }
 }
 
-/// The racks in order of name, those without a name first.
+/// The racks, sorted by name, with the unnamed rack first.
 struct RackList {
     racks: Vec<Rack>,
     total: usize,
@@ -95,11 +95,11 @@ impl RackList {
         Self { racks, total, unfenced, epoch: 0, offset }
     }
 
-    /// Asked only while there is an unfenced broker and no more replicas are wanted than there are
-    /// brokers, so that both searches end.
+    /// Places the replicas of one partition. Both loops terminate only if there is an unfenced
+    /// broker and `replicas` does not exceed the broker count; the caller checks this.
     fn place(&mut self, replicas: usize, rng: &mut Rng) -> Vec<NodeId> {
-        // Each leader has had its turn: shuffle, so that the next round does not repeat the same
-        // sets. A single unfenced broker has nothing to shuffle.
+        // Every unfenced broker has been a leader once. Shuffle, so that the next round does not
+        // repeat the same replica sets. This is pointless with a single unfenced broker.
         if self.epoch == self.unfenced && self.unfenced > 1 {
             shuffle(&mut self.racks, rng);
             for rack in &mut self.racks {
@@ -120,7 +120,7 @@ impl RackList {
             }
             first_rack = (first_rack + 1) % self.racks.len();
         }
-        // The leader's rack is passed over once, since it has a replica already.
+        // Skip the leader's rack once, since it already has a replica.
         let mut skip = Some(first_rack);
         let mut rack = self.offset;
         while chosen.len() < replicas {
@@ -143,8 +143,8 @@ fn shuffle<T>(items: &mut [T], rng: &mut Rng) {
     }
 }
 
-/// The replicas of `partitions` new partitions, or why they cannot be placed
-/// (`INVALID_REPLICATION_FACTOR`).
+/// Returns the replicas for `partitions` new partitions, or the message for an
+/// `INVALID_REPLICATION_FACTOR` error.
 pub(crate) fn place(
     partitions: usize,
     replicas: i16,

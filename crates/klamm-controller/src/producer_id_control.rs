@@ -1,4 +1,4 @@
-//! Blocks of producer ids (`ProducerIdControlManager`).
+//! Allocation of producer id blocks (`ProducerIdControlManager`).
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::ProducerIdsRecord;
@@ -7,10 +7,10 @@ use klamm_wire::{ApiError, ErrorCode};
 
 use crate::state::ClusterState;
 
-/// How many ids a block has (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
+/// The number of ids in a block (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
 pub(crate) const BLOCK_SIZE: i32 = 1000;
 
-/// The first id of a new block for a broker, and the record that gives it out.
+/// Returns the first id of a new block for a broker, and the record that allocates the block.
 pub(crate) fn allocate(
     state: &ClusterState,
     broker: NodeId,

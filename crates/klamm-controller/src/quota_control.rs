@@ -10,7 +10,7 @@ use klamm_metadata::{ClientQuotasImage, MetadataRecord, QuotaEntity};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
-/// What a value of a quota must be (`ConfigDef.Type`).
+/// The type of a quota value (`ConfigDef.Type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Form {
     Int,
@@ -18,7 +18,7 @@ enum Form {
     Double,
 }
 
-/// The records that give an entity's keys new values; `None` removes a key.
+/// Returns the records that set an entity's quotas. A value of `None` removes the quota.
 pub(crate) fn alter(
     image: &ClientQuotasImage,
     entity: &QuotaEntity,
@@ -61,13 +61,13 @@ fn validate_entity(entity: &QuotaEntity) -> Result<(), ApiError> {
     }
     let Some(ip) = entity.part(IP) else { return Ok(()) };
     if entity.parts().len() > 1 {
-        // Kafka's words, the missing space included.
+        // Kafka's exact message, including the missing space.
         return Err(invalid(
             "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
         ));
     }
     match ip {
-        // Kafka resolves names; nothing here may ask a name server.
+        // Kafka resolves host names here, but klamm must not do DNS lookups.
         Some(ip) if ip.parse::<IpAddr>().is_err() => {
             Err(invalid(format!("{ip} is not a valid IP or resolvable host.")))
         }

@@ -1,4 +1,4 @@
-//! How a controller keeps itself registered once the log names the registered controllers
+//! Keeps this controller registered once the log contains controller registrations
 //! (`ControllerRegistrationManager`).
 
 use std::time::Duration;
@@ -12,29 +12,27 @@ use klamm_wire::{Response, Uuid};
 
 use crate::controller::Controller;
 
-/// How long an answer may take (`ControllerServer`).
+/// The request timeout (`ControllerServer`).
 const TIMEOUT_MS: u32 = 5_000;
-/// The first pause after a failure; each one doubles it.
+/// The initial retry backoff, which doubles after each failure.
 const BACKOFF: Duration = Duration::from_millis(100);
-/// The longest pause.
 const BACKOFF_MAX: Duration = Duration::from_secs(120);
 
-/// What a controller knows of its own registration.
+/// The state of this controller's own registration.
 #[derive(Debug, Clone)]
 pub(crate) struct OwnRegistration {
-    /// The id of this process.
     incarnation_id: Uuid,
-    /// The request that is under way.
+    /// The in-flight request.
     asked: Option<CallId>,
-    /// How often in a row it failed.
+    /// The number of consecutive failures.
     failures: u32,
-    /// When to ask again.
+    /// When to retry.
     again_at: Option<Timestamp>,
 }
 
 impl OwnRegistration {
-    /// Of a process that starts now, with this log directory. It draws from no stream that others
-    /// draw from.
+    /// Creates the state for an incarnation that starts now. The incarnation id comes from a
+    /// dedicated random stream.
     pub(crate) fn new(node: NodeId, directory_id: Uuid, now: Timestamp) -> Self {
         let stream = format!("incarnation of controller {node} from {}", now.0);
         let incarnation_id = Rng::stream(directory_id.as_u64_pair().1, &stream).uuid();
@@ -45,13 +43,13 @@ impl OwnRegistration {
         self.incarnation_id
     }
 
-    /// When the controller has to ask again.
+    /// Returns when to retry the registration.
     pub(crate) const fn next_deadline(&self) -> Option<Timestamp> {
         self.again_at
     }
 
-    /// The pause before the next request. One that went well needs none, unless the log does not
-    /// bring what it led to.
+    /// Returns the delay before the next request. After a success, a retry is needed only if the
+    /// record does not appear in the log.
     fn pause(&mut self, went_well: bool) -> Duration {
         if went_well {
             self.failures = 0;
@@ -64,8 +62,8 @@ impl OwnRegistration {
 }
 
 impl Controller {
-    /// Registers this controller if others are registered, and it is not. The active one writes
-    /// that down itself.
+    /// Registers this controller if the log contains registrations but not its own. The active
+    /// controller writes the record itself.
     pub(crate) fn keep_registered(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let (me, controllers) = (self.settings.node, &self.state.image.controllers);
         let own = self.registration.incarnation_id;
@@ -91,8 +89,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Takes the answer to this controller's registration; false when the call was for something
-    /// else. Once it is in the log, the log brings it here too.
+    /// Handles the response to this controller's registration, or returns `false` if `call` is
+    /// another request. The registration itself arrives through the metadata log.
     pub(crate) fn takes_registration(
         &mut self,
         now: Timestamp,

@@ -1,4 +1,4 @@
-//! Topics, ISRs and leaders: works out the records that change them (`ReplicationControlManager`).
+//! Computes the records that change topics, ISRs and leaders (`ReplicationControlManager`).
 
 mod alter_partition;
 mod balance;
@@ -31,12 +31,12 @@ use klamm_wire::{ApiError, ErrorCode, KafkaVersion, Uuid};
 use crate::placement::UsableBroker;
 use crate::state::ClusterState;
 
-/// The most partitions that one CreateTopics or CreatePartitions request may make
+/// The maximum number of partitions that one CreateTopics or CreatePartitions request may create
 /// (`MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_BATCH: i64 = 10_000;
 
-/// Brokers that can be given replicas: all but those on their way down, and those with all their
-/// log directories cordoned.
+/// Returns the brokers that can be assigned replicas: those that are not shutting down and have an
+/// uncordoned log directory.
 fn usable_brokers(state: &ClusterState) -> impl Iterator<Item = UsableBroker> {
     state
         .image
@@ -46,12 +46,12 @@ fn usable_brokers(state: &ClusterState) -> impl Iterator<Item = UsableBroker> {
         .map(|broker| UsableBroker { id: broker.id, rack: broker.rack.clone(), fenced: broker.fenced })
 }
 
-/// Where a broker's new replicas go.
+/// Returns the directory for a new replica on a broker.
 fn default_dir(cluster: &ClusterImage, broker: NodeId) -> Uuid {
     cluster.broker(broker).map_or(DIRECTORY_UNASSIGNED, |broker| broker.default_dir())
 }
 
-/// The record of a new partition, led by the first member of its ISR; `None` when no replica is
+/// Returns the record for a new partition, led by the first ISR member, or `None` if no replica is
 /// active.
 fn new_partition(
     cluster: &ClusterImage,
@@ -73,8 +73,8 @@ fn new_partition(
     })
 }
 
-/// Checks replicas that a request names itself (`validateManualPartitionAssignment`). Kafka 4.3
-/// let them be on brokers whose log directories are all cordoned.
+/// Validates a manual replica assignment (`validateManualPartitionAssignment`). Kafka 4.3 allowed
+/// brokers whose log directories are all cordoned.
 fn validate_assignment(
     state: &ClusterState,
     replicas: &[NodeId],

@@ -1,4 +1,4 @@
-//! What a controller is started with.
+//! Controller startup settings.
 
 use klamm_metadata::features::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use klamm_metadata::supported_features;
@@ -6,37 +6,34 @@ use klamm_node::{Address, Era, Eras, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 
-/// A controller's settings.
 #[derive(Debug, Clone)]
 pub struct ControllerSettings {
-    /// The controller's node id.
     pub node: NodeId,
-    /// The cluster's id.
     pub cluster_id: StrBytes,
-    /// The node ids of the controllers that vote, until the metadata log names others. A controller
-    /// that is not among them follows.
+    /// The node ids of the voters, until the metadata log contains a voter set. A controller that
+    /// is not listed is an observer.
     pub voters: Vec<NodeId>,
-    /// Controllers that can tell who leads, beside the voters
+    /// Controllers to query for the leader, in addition to the voters
     /// (`controller.quorum.bootstrap.servers`).
     pub contacts: Vec<NodeId>,
-    /// Where clients reach the controllers that have a listener.
+    /// The advertised addresses of the controllers that have a listener.
     pub addresses: SortedMap<NodeId, Address>,
     /// Server properties, as in `server.properties`.
     pub config: SortedMap<String, String>,
-    /// Features of a new cluster and their levels, written once into an empty metadata log.
+    /// The feature levels of a new cluster, written once to an empty metadata log.
     pub bootstrap_features: SortedMap<String, i16>,
-    /// Which release of Kafka it is: its defaults.
+    /// The Kafka release to emulate, which determines the defaults.
     pub kafka_version: KafkaVersion,
-    /// Which rules are those of an older Kafka.
+    /// The legacy behaviors that are enabled.
     pub eras: Eras,
-    /// Brokers that registered before this offset of the metadata log are known to have ended.
-    /// They are fenced at once, and may register again without waiting for their old sessions to
-    /// end. 0 for none.
+    /// Brokers that registered before this metadata log offset are known to have stopped. They are
+    /// fenced immediately, and may register again without waiting for their old sessions to expire.
+    /// 0 disables this.
     pub ended_before: i64,
 }
 
 impl ControllerSettings {
-    /// A controller alone in its quorum, with every default.
+    /// Returns the default settings for the only controller of a quorum.
     pub fn new(node: NodeId, cluster_id: impl Into<StrBytes>) -> Self {
         Self {
             node,
@@ -53,7 +50,7 @@ impl ControllerSettings {
         .of_release(KafkaVersion::NEWEST, Eras::NEWEST)
     }
 
-    /// These settings, with the defaults, features and rules of a release.
+    /// Applies the defaults, features and legacy behaviors of a release.
     #[must_use]
     pub fn of_release(mut self, kafka_version: KafkaVersion, eras: Eras) -> Self {
         let mut features = supported_features(kafka_version);

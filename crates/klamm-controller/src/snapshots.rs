@@ -1,15 +1,15 @@
-//! When a snapshot of the metadata is due (`SnapshotGenerator`).
+//! Decides when a metadata snapshot is due (`SnapshotGenerator`).
 
 use std::time::Duration;
 
 use klamm_node::Timestamp;
 use klamm_node::config::{BrokerConfig, broker};
 
-/// What was written since the last snapshot.
+/// The bytes written and the time elapsed since the last snapshot.
 #[derive(Debug, Clone)]
 pub(crate) struct SnapshotGenerator {
     max_bytes: u64,
-    /// `None` where time alone is no reason.
+    /// `None` if time-based snapshots are disabled.
     max_interval: Option<Duration>,
     bytes: u64,
     last: Timestamp,
@@ -28,7 +28,7 @@ impl SnapshotGenerator {
         }
     }
 
-    /// Notes records that were folded in: their size, and the wall time of the last.
+    /// Counts applied records, given their size and the timestamp of the last one.
     pub(crate) const fn note_records(&mut self, bytes: u64, timestamp_ms: i64) {
         self.bytes += bytes;
         self.last_record_ms = timestamp_ms;
@@ -39,8 +39,8 @@ impl SnapshotGenerator {
             || (self.bytes > 0 && self.max_interval.is_some_and(|interval| self.last + interval <= now))
     }
 
-    /// When a snapshot is due because of its age alone; `None` if nothing was written since the
-    /// last one.
+    /// Returns when a time-based snapshot is due, or `None` if nothing was written since the last
+    /// snapshot.
     pub(crate) fn due_at(&self) -> Option<Timestamp> {
         self.max_interval.filter(|_| self.bytes > 0).map(|interval| self.last + interval)
     }

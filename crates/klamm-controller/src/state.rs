@@ -1,7 +1,6 @@
-//! What the controller knows: the image of the metadata, and what follows from it.
+//! The controller's in-memory state: the metadata image and the data derived from it.
 //!
-//! Managers read this state and never change it. Records are replayed into it, and that is the
-//! change.
+//! Managers only read this state. It changes when records are replayed into it.
 
 use std::time::Duration;
 
@@ -22,11 +21,11 @@ use crate::invariants;
 use crate::partition_change::Rules;
 use klamm_metadata::topic_name;
 
-/// The most bytes that one batch may decompress to. A controller writes batches of at most 8 MiB.
+/// The maximum decompressed size of a batch. A controller writes batches of at most 8 MiB.
 const MAX_BATCH_BYTES: usize = 64 << 20;
 
-/// The state that every manager reads. Only [`replay`](Self::replay) changes what the metadata log
-/// determines.
+/// The state that every manager reads. The parts that derive from the metadata log change only
+/// through [`replay`](Self::replay).
 #[derive(Debug, Clone)]
 pub(crate) struct ClusterState {
     pub(crate) node: NodeId,
@@ -35,13 +34,13 @@ pub(crate) struct ClusterState {
     pub(crate) index: PartitionIndex,
     pub(crate) heartbeats: HeartbeatManager,
     pub(crate) config: BrokerConfig,
-    /// Which rules are those of an older Kafka.
+    /// The legacy behaviors that are enabled.
     pub(crate) eras: Eras,
     /// The offset of each broker's latest registration.
     register_offsets: SortedMap<NodeId, i64>,
-    /// Topics that contain `.` or `_`, by the form that colliding names share.
+    /// Topics whose names contain `.` or `_`, by collision key.
     collisions: SortedMap<String, SortedSet<StrBytes>>,
-    /// The elections that were decided since this controller started.
+    /// The partition leader elections since this controller started.
     pub(crate) elections: Elections,
     /// The records of the open metadata transaction, with their offsets.
     transaction: Option<Vec<(i64, MetadataRecord)>>,
@@ -65,8 +64,7 @@ impl ClusterState {
         }
     }
 
-    /// Folds in a run of records that lies at `base_offset` in the log, and returns what it
-    /// changed.
+    /// Applies consecutive records that start at `base_offset` in the log, and returns the delta.
     pub(crate) fn replay(
         &mut self,
         base_offset: i64,
@@ -100,8 +98,8 @@ impl ClusterState {
         Ok(delta)
     }
 
-    /// Folds in a batch of the log. The records of a metadata transaction wait for its end
-    /// (KIP-868).
+    /// Applies a batch from the log. The records of a metadata transaction are buffered until it
+    /// ends (KIP-868).
     pub(crate) fn replay_batch(&mut self, batch: &RecordBatch) -> Result<(), MetadataError> {
         let header = &batch.header;
         let epoch = header.partition_leader_epoch;
@@ -127,7 +125,7 @@ impl ClusterState {
         Ok(())
     }
 
-    /// Drops what an open metadata transaction holds; whether there was one.
+    /// Discards the records of the open metadata transaction. Returns `true` if there was one.
     pub(crate) fn abort_open_transaction(&mut self) -> bool {
         self.transaction.take().is_some()
     }
@@ -137,7 +135,7 @@ impl ClusterState {
         self.transaction.is_none()
     }
 
-    /// Takes over what was loaded from the log.
+    /// Adopts the image that `publisher` has loaded.
     pub(crate) fn load(&mut self, mut publisher: MetadataPublisher) {
         let delta = publisher.publish();
         self.register_offsets = publisher.register_offsets().clone();
@@ -166,7 +164,8 @@ impl ClusterState {
         for (id, before) in &delta.brokers {
             match self.image.cluster.broker(*id) {
                 Some(now) => {
-                    // A new incarnation begins anew; the same one keeps its progress.
+                    // A new incarnation starts with fresh heartbeat state. The same incarnation
+                    // keeps its progress.
                     if before.as_ref().is_some_and(|before| before.epoch != now.epoch) {
                         self.heartbeats.remove(*id);
                     }
@@ -185,8 +184,8 @@ impl ClusterState {
         }
     }
 
-    /// Gives every registered broker a new session, because a new controller cannot know when
-    /// brokers were last heard of. The sessions follow from `cause`.
+    /// Starts a new session for every unfenced broker, because a new active controller does not
+    /// know the time of their last heartbeats. `cause` is the trace cause of the sessions.
     pub(crate) fn activate(&mut self, now: Timestamp, cause: Option<EventId>) {
         self.heartbeats.clear();
         for broker in self.image.cluster.brokers() {
@@ -197,34 +196,34 @@ impl ClusterState {
         }
     }
 
-    /// The offset of a broker's latest registration.
+    /// Returns the offset of a broker's latest registration.
     pub(crate) fn register_offset(&self, broker: NodeId) -> Option<i64> {
         self.register_offsets.get(&broker).copied()
     }
 
-    /// A topic whose name collides with `name`: they differ in `.` and `_` only.
+    /// Returns a topic whose name collides with `name`, meaning that they differ only in `.` and
+    /// `_`.
     pub(crate) fn colliding_topic(&self, name: &str) -> Option<&StrBytes> {
         self.collisions.get(&topic_name::collision_key(name)?)?.first()
     }
 
-    /// The keys set on a resource, as the config tables take them.
+    /// Returns a resource's dynamic configs, in the form that the config tables accept.
     pub(crate) fn configs(&self, resource: &ConfigResource) -> SortedMap<String, String> {
         let Some(keys) = self.image.configs.get(resource) else { return SortedMap::new() };
         keys.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect()
     }
 
-    /// Whether the configuration of a topic allows unclean elections.
+    /// Whether `unclean.leader.election.enable` is true for a topic.
     pub(crate) fn unclean_election_enabled(&self, topic: &StrBytes) -> bool {
         let own = self.configs(&ConfigResource::topic(topic.clone()));
         self.config.topic(&own).get(topic::UNCLEAN_LEADER_ELECTION_ENABLE)
     }
 
-    /// The rules for changes of partitions.
     pub(crate) fn partition_rules(&self) -> Rules {
         Rules { elr_enabled: self.image.features.elr_enabled(), eras: self.eras }
     }
 
-    /// min(`min.insync.replicas`, replicas) of a topic.
+    /// Returns the smaller of a topic's `min.insync.replicas` and its replica count.
     pub(crate) fn effective_min_isr(&self, topic_id: Uuid) -> usize {
         let Some(topic) = self.image.topics.by_id(topic_id) else { return 1 };
         let own = self.configs(&ConfigResource::topic(topic.name.clone()));
@@ -233,7 +232,7 @@ impl ClusterState {
         usize::try_from(configured).unwrap_or(1).min(replicas)
     }
 
-    /// Refuses a request of a broker that is not registered, or of an earlier incarnation.
+    /// Rejects a request from an unregistered broker, or with a stale broker epoch.
     pub(crate) fn check_broker_epoch(&self, broker: NodeId, epoch: i64) -> Result<(), ApiError> {
         match self.image.cluster.epoch(broker) {
             None => Err(ApiError::new(
@@ -249,7 +248,7 @@ impl ClusterState {
     }
 }
 
-/// The records of a batch with their offsets.
+/// Decodes the records of a batch, with their offsets.
 fn decode(batch: &RecordBatch) -> Result<Vec<(i64, MetadataRecord)>, MetadataError> {
     let malformed = |error: &dyn std::fmt::Display| MetadataError::Malformed(error.to_string());
     let records = batch.records(MAX_BATCH_BYTES).map_err(|error| malformed(&error))?;

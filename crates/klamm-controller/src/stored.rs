@@ -1,5 +1,5 @@
-//! The metadata on the disks of controllers that do not run: reading it, and copying it to other
-//! controllers.
+//! Offline access to the metadata on stopped controllers' disks: reading it, and copying it to
+//! other controllers.
 
 use std::sync::Arc;
 
@@ -15,33 +15,34 @@ use klamm_wire::record::inspect::inspect_batches;
 
 use crate::raft::{ElectionState, LOG_DIR, QUORUM_STATE, storage_error};
 
-/// The metadata as a controller left it on its disk.
+/// The metadata on the disk of a stopped controller.
 #[derive(Debug, Clone)]
 pub struct StoredMetadata {
-    /// The cluster, with everything that is in the log.
+    /// The image after applying the entire log.
     pub image: MetadataImage,
     /// The offset after the log's last record.
     pub end_offset: i64,
-    /// The epoch of the log's last record; -1 where there is none.
+    /// The epoch of the log's last record, or -1 if there is none.
     last_epoch: i32,
-    /// The last epoch that the controller knew.
+    /// The epoch in the controller's `quorum-state`.
     epoch: i32,
-    /// The controllers of its quorum, itself among them, in order of their ids.
+    /// The voters of the controller's quorum, including itself, sorted by id.
     voters: Vec<NodeId>,
 }
 
 impl StoredMetadata {
-    /// Reads it. `None` where no controller has written anything. A record that a crash cut off
-    /// ends the log, as it does when the log is opened.
+    /// Reads the metadata, or returns `None` if no controller has written any. A record that a
+    /// crash left incomplete ends the log, as in log recovery.
     ///
     /// # Errors
-    /// When the disk fails, and when a record makes no sense.
+    ///
+    /// Returns an error if the disk fails or a record is invalid.
     pub fn read(disk: &dyn Disk) -> Result<Option<Self>, LogError> {
-        // A broker's copy of the log has no such file.
+        // A broker's copy of the metadata log has no quorum-state file.
         if disk.exists(&format!("{}/{QUORUM_STATE}", dir())) { Self::read_log(disk) } else { Ok(None) }
     }
 
-    /// As [`read`](Self::read), of a disk that is known to be a controller's.
+    /// Like [`read`](Self::read), for a disk that is known to belong to a controller.
     fn read_log(disk: &dyn Disk) -> Result<Option<Self>, LogError> {
         let dir = dir();
         let voters = ElectionState::read_voters(disk, &dir)?;
@@ -56,17 +57,18 @@ impl StoredMetadata {
         Ok(Some(Self { image, end_offset, last_epoch, epoch, voters }))
     }
 
-    /// The epoch of the last record and the end offset. Of two logs of a quorum, the one with the
-    /// greater pair has every committed record of the other (`OffsetAndEpoch`).
+    /// Returns the last epoch and the end offset. Of two logs in a quorum, the one with the greater
+    /// pair has all committed records of the other (`OffsetAndEpoch`).
     const fn end(&self) -> (i32, i64) {
         (self.last_epoch, self.end_offset)
     }
 
-    /// Whether a broker's copy of the metadata log, in its log directory `dir`, has more than this
-    /// log. Then this log is older than the broker's data, or lost its end in a power failure.
+    /// Whether a broker's copy of the metadata log, in its log directory `dir`, is ahead of this
+    /// log. If so, this log is older than the broker's data, or lost its tail in a power failure.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn is_outrun_by(&self, disk: &dyn Disk, dir: &str) -> Result<bool, LogError> {
         let (mut end, dir) = ((-1, 0), format!("{dir}/{METADATA_TOPIC}-0"));
         for entry in disk.list(&dir)? {
@@ -84,13 +86,12 @@ impl StoredMetadata {
     }
 }
 
-/// The metadata log's directory on a controller's disk.
+/// Returns the metadata log's directory on a controller's disk.
 fn dir() -> String {
     format!("{LOG_DIR}/{METADATA_TOPIC}-0")
 }
 
-/// Folds together what a log's directory holds: the newest snapshot, and the batches from there
-/// on.
+/// Loads the latest snapshot in a log directory, and the batches after it.
 fn fold(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
     let corrupt = |name: &str, error: &dyn std::fmt::Display| LogError::Corrupt {
         path: format!("{dir}/{name}"),
@@ -105,7 +106,7 @@ fn fold(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
         let name = id.file_name();
         publisher.load_snapshot(&read(&name)?, id).map_err(|error| corrupt(&name, &error))?;
     }
-    // Their names are in the order of their offsets.
+    // Segment names sort by base offset.
     for name in names.iter().filter(|name| name.ends_with(".log")) {
         let mut batches = BatchIter::new(read(name)?);
         for batch in &mut batches {
@@ -119,8 +120,8 @@ fn fold(disk: &dyn Disk, dir: &str) -> Result<MetadataPublisher, LogError> {
     Ok(publisher)
 }
 
-/// Ends a log with the word that the voters are fixed (`kraft.version` 0): those that it names are
-/// not the controllers that start next.
+/// Appends a record that makes the voters static (`kraft.version` 0), because the voter set in the
+/// log does not match the controllers that are about to start.
 fn fix_voters(disk: &mut dyn Disk, epoch: i32) -> Result<(), LogError> {
     let config = Arc::new(LogConfig { retention_ms: -1, retention_bytes: -1, ..LogConfig::default() });
     let settings = LogManagerSettings::new(LOG_DIR);
@@ -134,10 +135,10 @@ fn fix_voters(disk: &mut dyn Disk, epoch: i32) -> Result<(), LogError> {
     manager.close(disk, &mut [&mut log], None, 0)
 }
 
-/// A plan to give the stored metadata to the controllers that are about to start.
+/// A plan for distributing the stored metadata to the controllers that are about to start.
 ///
-/// Controllers of the last run keep their logs. Any other set of controllers starts with copies of
-/// the most complete log, so that every majority of them has every committed record.
+/// If the controllers are the same as in the previous run, they keep their logs. Otherwise each
+/// starts with a copy of the most complete log, so that every majority has all committed records.
 #[derive(Debug)]
 pub struct Handover {
     /// The controller with the most complete log.
@@ -145,16 +146,17 @@ pub struct Handover {
     metadata: StoredMetadata,
     voters: Vec<NodeId>,
     are_the_same: bool,
-    /// A new epoch: nobody has voted in it, and nobody waits for its leader.
+    /// A new epoch, in which no controller has voted or is waiting for a leader.
     epoch: i32,
 }
 
 impl Handover {
-    /// Reads the disks and changes nothing. No node may run on them. `None` where there is no
-    /// metadata.
+    /// Builds the plan from the disks without modifying them. No node may be running on them.
+    /// Returns `None` if there is no metadata.
     ///
     /// # Errors
-    /// When a disk fails, and when the metadata makes no sense.
+    ///
+    /// Returns an error if a disk fails or the metadata is invalid.
     pub fn plan(
         disks: &SortedMap<NodeId, Box<dyn Disk>>,
         controllers: &[NodeId],
@@ -173,8 +175,8 @@ impl Handover {
             }
         }
         let has_these_voters = |id: &NodeId| found.get(id).is_some_and(|stored| stored.voters == voters);
-        // With 100 brokers or more, the controllers have other ids. A folder that was a
-        // controller's may have become a broker's.
+        // With 100 or more brokers, the controllers get different ids, so a directory that belonged
+        // to a controller may since have been used by a broker.
         let last = voters.iter().filter_map(|id| found.get(id)).map(StoredMetadata::end).max();
         let has_been_broker = |id: &NodeId| {
             let mut later = found.values().filter(|stored| Some(stored.end()) > last);
@@ -182,10 +184,10 @@ impl Handover {
         };
         let are_the_same = voters.iter().all(|id| has_these_voters(id) && !has_been_broker(id));
         if are_the_same {
-            // The others are of an earlier quorum.
+            // The other disks belong to an earlier quorum.
             found.retain(|id, _| voters.contains(id));
         } else if let Some(error) = failed {
-            // That one may have been it.
+            // The unreadable disk may have had the most complete log.
             return Err(error);
         }
         let known = found.values().map(|stored| stored.epoch.max(stored.last_epoch)).max();
@@ -199,16 +201,17 @@ impl Handover {
         }))
     }
 
-    /// The cluster's metadata.
+    /// Returns the metadata of the most complete log.
     pub const fn metadata(&self) -> &StoredMetadata {
         &self.metadata
     }
 
-    /// Carries the plan out. Each of the controllers must have a disk. After an interruption, a
-    /// new plan completes the work.
+    /// Executes the plan. Every controller must have a disk. After an interruption, a new plan
+    /// completes the work.
     ///
     /// # Errors
-    /// When a disk fails.
+    ///
+    /// Returns an error if a disk fails.
     pub fn carry_out(&self, disks: &mut SortedMap<NodeId, Box<dyn Disk>>) -> Result<(), LogError> {
         if self.are_the_same && self.voters.len() == 1 {
             return Ok(());
@@ -233,7 +236,8 @@ impl Handover {
             disks.insert(*id, disk);
             done?;
         }
-        // The source names its new voters last: until then the work counts as not done.
+        // Write the source's new voters last, so that an interrupted handover is detected as
+        // incomplete.
         if self.voters.contains(&self.source)
             && let Some(disk) = disks.get_mut(&self.source)
         {

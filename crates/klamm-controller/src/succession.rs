@@ -1,5 +1,5 @@
-//! Becoming the active controller, and being deposed (`QuorumController.claim`, `renounce`). In
-//! between, following what is committed.
+//! Becoming the active controller and giving up that role (`QuorumController.claim`, `renounce`),
+//! and applying committed records as a standby.
 
 use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
@@ -15,7 +15,7 @@ use crate::raft::join;
 use crate::state::ClusterState;
 use crate::{feature_control, replication_control};
 
-/// The refusal of a controller that is not the active one, or is no longer
+/// Returns the `NOT_CONTROLLER` error of a controller that is not, or no longer, active
 /// (`ControllerExceptions.newWrongControllerException`).
 pub(crate) fn not_active(leader: Option<NodeId>) -> ApiError {
     let message = match leader {
@@ -26,9 +26,10 @@ pub(crate) fn not_active(leader: Option<NodeId>) -> ApiError {
 }
 
 impl Controller {
-    /// Becomes the active controller of the epoch. Every unfenced broker gets a whole session, a
-    /// transaction that an earlier controller left open is aborted, a new cluster gets its first
-    /// records, and one that is started as an older release gets features that fit it.
+    /// Becomes the active controller for the epoch. Starts a full session for every unfenced
+    /// broker, aborts a transaction that the previous controller left open, and writes the
+    /// bootstrap records of a new cluster. A cluster that is restarted as an older release has its
+    /// features downgraded to match.
     pub(crate) fn claim(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         self.active = Some(self.raft.epoch());
         ctx.trace(TraceKind::ControllerElected { epoch: self.raft.epoch() });
@@ -52,8 +53,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Fences the brokers that are known to have ended, highest id first. The last one stays in
-    /// the ISR longest, so the partitions stay available when fewer brokers are started.
+    /// Fences the brokers that are known to have stopped, highest id first. The lowest id stays in
+    /// the ISR longest, so partitions remain available if the cluster restarts with fewer brokers.
     fn fence_the_ended(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let ended_before = self.settings.ended_before;
         let brokers = self.state.image.cluster.brokers();
@@ -70,8 +71,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Stops being the active controller: refuses the requests whose answers wait, and undoes what
-    /// is not committed.
+    /// Stops being the active controller: fails the requests with deferred responses, and reverts
+    /// uncommitted records.
     pub(crate) fn renounce(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let Some(epoch) = self.active.take() else { return Ok(()) };
         let deferred = std::mem::take(&mut self.deferred).into_values().flatten();
@@ -94,7 +95,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Empties the state, which is then folded together again from what is committed.
+    /// Clears the state, so that it can be rebuilt from the committed records.
     fn reset_state(&mut self) -> Result<(), LogError> {
         let config = BrokerConfig::of_release(self.settings.kafka_version, self.settings.config.clone())
             .map_err(|error| LogError::Invalid(error.to_string()))?;
@@ -107,7 +108,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Folds in what is committed and not part of the state yet.
+    /// Applies the committed records that are not yet in the state.
     pub(crate) fn apply_committed(&mut self, ctx: &Ctx<'_>) -> Result<(), LogError> {
         let committed = self.raft.high_watermark();
         if self.applied >= committed {
@@ -136,8 +137,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Folds in what the quorum wrote by itself after this active controller's last records: who
-    /// votes.
+    /// Applies the batches that the Raft layer appended after the active controller's last records,
+    /// such as voter sets.
     pub(crate) fn fold_own(&mut self) -> Result<(), LogError> {
         while self.applied < self.raft.next_offset() {
             for batch in BatchIter::new(join(&self.raft.read_all(self.applied)?)) {
@@ -149,7 +150,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Begins again from the newest snapshot, if there is one.
+    /// Rebuilds the state from the latest snapshot, if there is one.
     fn load_snapshot(&mut self, ctx: &Ctx<'_>) -> Result<(), LogError> {
         let Some(id) = self.raft.latest_snapshot() else { return Ok(()) };
         if id.end_offset > self.raft.high_watermark() {
@@ -165,8 +166,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Writes a snapshot of what is committed, if enough was written since the last one, or that
-    /// one is old.
+    /// Writes a snapshot of the committed state if enough bytes or time have accumulated since the
+    /// last one.
     pub(crate) fn maybe_take_snapshot(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         if self.snapshots.is_due(ctx.now)
             && self.applied == self.raft.high_watermark()

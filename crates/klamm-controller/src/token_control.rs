@@ -1,4 +1,4 @@
-//! Delegation tokens: new ones, longer ones, and those that go (`DelegationTokenControlManager`).
+//! Creation, renewal and expiry of delegation tokens (`DelegationTokenControlManager`).
 
 use klamm_metadata::record::RemoveDelegationTokenRecord;
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
@@ -9,26 +9,28 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::state::ClusterState;
 
-/// How many tokens go at once (`MAX_RECORDS_PER_EXPIRATION`).
+/// The maximum number of tokens removed in one sweep (`MAX_RECORDS_PER_EXPIRATION`).
 const MAX_REMOVED: usize = 1000;
-/// How many bytes the names of a token's people may take: as many as one batch of the metadata log
-/// holds (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
+/// The maximum total size of a token's principal names, in bytes. It equals the maximum size of a
+/// metadata log batch (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 const MAX_NAMES: usize = 8 << 20;
 
-/// A token that is to be, and what is asked of it.
+/// The parameters of a token to create.
 #[derive(Debug)]
 pub(crate) struct Asked {
     pub(crate) owner: Principal,
     pub(crate) requester: Principal,
     pub(crate) renewers: Vec<Principal>,
-    /// For how long it can be renewed; the cluster's own limit where it is not above zero.
+    /// The requested maximum lifetime. Zero or less selects the cluster's limit.
     pub(crate) lifetime_ms: i64,
 }
 
-/// The key of the tokens' passwords.
+/// Returns the secret key for token HMACs.
 ///
 /// # Errors
-/// Where there are no tokens: without a key, or in metadata that is too old.
+///
+/// Returns an error if no key is configured, or `metadata.version` does not support delegation
+/// tokens.
 pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, ErrorCode> {
     let key = TokenKey::read(&state.config).ok_or(ErrorCode::DelegationTokenAuthDisabled)?;
     if !state.image.features.knows_tokens() {
@@ -37,10 +39,11 @@ pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, ErrorCode> {
     Ok(key)
 }
 
-/// A new token.
+/// Creates a token.
 ///
 /// # Errors
-/// When somebody is to renew it who is no user, or too many are.
+///
+/// Returns an error if a renewer is not of type `User`, or the principal names are too large.
 pub(crate) fn create(
     state: &ClusterState,
     rng: &mut Rng,
@@ -63,11 +66,12 @@ pub(crate) fn create(
     Ok(DelegationToken { id, owner, requester, renewers, issued_ms: now_ms, max_ms, expires_ms })
 }
 
-/// When a token ends that somebody has renewed for a time; the cluster's own where it is not above
-/// zero.
+/// Returns a token's expiry time after `principal` renews it for `period_ms`. A period of zero or
+/// less selects the cluster's default.
 ///
 /// # Errors
-/// When it has ended already, or is not theirs.
+///
+/// Returns an error if the token has expired, or `principal` is neither its owner nor a renewer.
 pub(crate) fn renew(
     state: &ClusterState,
     token: &DelegationToken,
@@ -85,11 +89,12 @@ pub(crate) fn renew(
     Ok(token.max_ms.min(now_ms.saturating_add(period)))
 }
 
-/// When a token ends that somebody has ended after a time; `None` for one that goes at once, as a
-/// time below zero has it.
+/// Returns a token's expiry time after `principal` sets it to expire in `period_ms`. Returns `None`
+/// for a negative period, which removes the token immediately.
 ///
 /// # Errors
-/// When it has ended already, or is not theirs.
+///
+/// Returns an error if the token has expired, or `principal` is neither its owner nor a renewer.
 pub(crate) fn expire(
     token: &DelegationToken,
     somebody: &Principal,
@@ -108,19 +113,19 @@ pub(crate) fn expire(
     Ok(Some(token.max_ms.min(now_ms.saturating_add(period_ms))))
 }
 
-/// The records that remove tokens whose time is over, and whether there may be more of them.
+/// Adds records that remove expired tokens. Returns `true` if there may be more.
 pub(crate) fn remove_the_ended(tokens: &TokensImage, now_ms: i64, records: &mut Vec<MetadataRecord>) -> bool {
     let ended = tokens.iter().filter(|token| token.is_over(now_ms)).take(MAX_REMOVED);
     records.extend(ended.map(|token| removal(token.id.clone())));
     records.len() >= MAX_REMOVED
 }
 
-/// The record that removes a token.
+/// Returns the record that removes a token.
 pub(crate) fn removal(token_id: StrBytes) -> MetadataRecord {
     RemoveDelegationTokenRecord { token_id }.into()
 }
 
-/// A limit, or what was asked for below it.
+/// Returns `requested` capped at `limit`, or `limit` if `requested` is not positive.
 fn at_most(limit: i64, asked: i64) -> i64 {
     if asked > 0 { limit.min(asked) } else { limit }
 }

@@ -1,4 +1,4 @@
-//! DescribeAcls (key 29), CreateAcls (key 30) and DeleteAcls (key 31). Answers to `AclApis`.
+//! DescribeAcls (key 29), CreateAcls (key 30) and DeleteAcls (key 31). Corresponds to `AclApis`.
 
 use klamm_metadata::Acl;
 use klamm_metadata::answers::acls::{describe, disabled, names_the_unknown};
@@ -15,7 +15,8 @@ use klamm_wire::{ApiError, ErrorCode, Request};
 use crate::acl_control;
 use crate::controller::{Controller, check_size};
 
-/// Answers what any controller answers; false for what is the active one's.
+/// Handles the ACL requests that any controller can respond to. Returns `false` if the request
+/// needs the active controller.
 pub(super) fn answer(
     controller: &Controller,
     ctx: &mut Ctx<'_>,
@@ -36,7 +37,7 @@ pub(super) fn answer(
     true
 }
 
-/// Makes ACLs.
+/// Handles CreateAcls.
 pub(super) fn create(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -65,8 +66,8 @@ pub(super) fn create(
     controller.commit(ctx, to, &records, "ACL created", ResponseKind::CreateAcls(response));
 }
 
-/// Whether an ACL that is to be made names what only a filter can mean: no such ACL can be thought
-/// of in Kafka (`ResourcePattern`, `AccessControlEntry`).
+/// Whether an ACL to be created uses `ANY` or `MATCH`, which are valid only in filters. Kafka
+/// cannot construct such an ACL (`ResourcePattern`, `AccessControlEntry`).
 const fn names_any(acl: &AclCreation) -> bool {
     acl.resource_type == 1
         || matches!(acl.resource_pattern_type, 1 | 2)
@@ -74,7 +75,7 @@ const fn names_any(acl: &AclCreation) -> bool {
         || acl.permission_type == 1
 }
 
-/// Removes ACLs.
+/// Handles DeleteAcls.
 pub(super) fn delete(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,

@@ -1,4 +1,4 @@
-//! AllocateProducerIds (key 67): a block of producer ids for a broker (KIP-730).
+//! AllocateProducerIds (key 67): allocates a block of producer ids to a broker (KIP-730).
 
 use klamm_node::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{

@@ -11,8 +11,8 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes};
 use crate::controller::Controller;
 use crate::quota_control;
 
-/// Each entity is answered once; of one that is named again the first word counts, and the answer
-/// is that of the last.
+/// Responds once per entity. For a duplicate entity, the first entry is applied, and the response
+/// carries the result of the last.
 pub(super) fn handle(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -34,7 +34,7 @@ pub(super) fn handle(
                     Err(error) => Some(error),
                 }
             }
-            // What Kafka says of a key that is named twice as well.
+            // Kafka returns the same error for a duplicate key.
             _ => Some(ApiError::new(
                 ErrorCode::InvalidRequest,
                 format!("Ignoring duplicate entity ClientQuotaEntity(entries={})", java_map(&entity)),
@@ -50,7 +50,7 @@ pub(super) fn handle(
     controller.commit(ctx, to, &records, "client quotas", ResponseKind::AlterClientQuotas(response));
 }
 
-/// What is asked of an entity, by key; `None` when a key is named twice.
+/// Returns the requested values by key, or `None` if a key appears twice.
 fn values(asked: &Asked) -> Option<SortedMap<StrBytes, Option<f64>>> {
     let mut seen = SortedSet::new();
     let once = asked.ops.iter().all(|op| seen.insert(&op.key));
@@ -67,7 +67,7 @@ fn entry(entity: &QuotaEntity, error: Option<&ApiError>) -> EntryData {
         .with_entity(parts.collect())
 }
 
-/// An entity as Java prints a map.
+/// Formats an entity like Java's `Map.toString`.
 fn java_map(entity: &QuotaEntity) -> String {
     let parts: Vec<String> = entity
         .parts()

@@ -1,5 +1,5 @@
-//! AlterConfigs (key 33): replaces the whole configuration of a resource. IncrementalAlterConfigs
-//! took its place.
+//! AlterConfigs (key 33): replaces the entire configuration of a resource. Superseded by
+//! IncrementalAlterConfigs.
 
 use klamm_metadata::Authorizer;
 use klamm_node::{Ctx, Incoming};

@@ -1,4 +1,4 @@
-//! AlterPartition (key 56): a leader asks for another ISR (KIP-497, KIP-841, KIP-903).
+//! AlterPartition (key 56): a partition leader requests an ISR change (KIP-497, KIP-841, KIP-903).
 
 use klamm_node::{Ctx, NodeId, ReplyTo, TopicPartition, TraceKind};
 use klamm_wire::ErrorCode;

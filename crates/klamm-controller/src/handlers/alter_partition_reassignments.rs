@@ -1,4 +1,4 @@
-//! AlterPartitionReassignments (key 45): replicas move, or stop moving (KIP-455, KIP-860).
+//! AlterPartitionReassignments (key 45): starts or cancels reassignments (KIP-455, KIP-860).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
@@ -33,7 +33,7 @@ pub(super) fn handle(
     controller.commit(ctx, to, &records, "reassignment", response);
 }
 
-/// The same error for everything that was asked.
+/// Builds a response with the same error for every requested partition.
 fn refused(
     request: &AlterPartitionReassignmentsRequest,
     error: &ApiError,

@@ -1,4 +1,4 @@
-//! AlterUserScramCredentials (key 51, KIP-554): sets and removes what users log in with by SCRAM
+//! AlterUserScramCredentials (key 51, KIP-554): sets and deletes SCRAM credentials
 //! (`ScramControlManager`).
 
 use klamm_metadata::record::RemoveUserScramCredentialRecord;
@@ -17,10 +17,10 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
 use crate::controller::Controller;
 
-/// How many rounds of hashing a password takes at least and at most.
+/// The allowed range of the SCRAM iteration count.
 const ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16384;
 
-/// Each user is answered once. One that is named again loses what was asked before.
+/// Responds once per user. If a user appears more than once, none of its changes is applied.
 pub(super) fn handle(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -35,7 +35,7 @@ pub(super) fn handle(
         let result = match results.get(user) {
             None => result,
             Some(Ok(_)) => Err(ApiError::new(ErrorCode::DuplicateResource, TWICE)),
-            // One that is refused stays so, however often it is named.
+            // The first error for a user is kept, however often the user appears.
             Some(Err(_)) => continue,
         };
         results.insert(user, result);

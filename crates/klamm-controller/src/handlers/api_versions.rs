@@ -1,5 +1,6 @@
-//! ApiVersions (key 18): which requests a controller answers, and which features there are. Another
-//! controller asks it of one that is to vote. Answers to `ControllerApis.handleApiVersionsRequest`.
+//! ApiVersions (key 18): the APIs and features that a controller supports. The quorum leader also
+//! sends it to a controller that is being added as a voter. Corresponds to
+//! `ControllerApis.handleApiVersionsRequest`.
 
 use klamm_metadata::answers::api_versions::{answer, is_valid};
 use klamm_node::{Ctx, ReplyTo};

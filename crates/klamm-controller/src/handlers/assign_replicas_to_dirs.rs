@@ -1,5 +1,4 @@
-//! AssignReplicasToDirs (key 73): a broker says in which log directories its replicas are
-//! (KIP-858).
+//! AssignReplicasToDirs (key 73): a broker reports the log directories of its replicas (KIP-858).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ResponseKind};

@@ -1,12 +1,12 @@
-//! What whoever asks a controller must be allowed to do with the cluster (`ControllerApis`). What
-//! is asked of topics and configurations is asked by their handlers.
+//! Cluster-level authorization of controller requests (`ControllerApis`). Topic and config
+//! permissions are checked by the individual handlers.
 
 use klamm_metadata::answers::acls::names_the_unknown;
 use klamm_metadata::authorizer::lacks;
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_wire::{ApiError, Request};
 
-/// Why a request is refused; `None` where it is not.
+/// Returns the authorization error for the request, or `None` if it is authorized.
 pub(super) fn refusal(authorizer: &Authorizer, request: &Request) -> Option<ApiError> {
     if !authorizer.is_on() {
         return None;
@@ -37,7 +37,7 @@ fn needed(request: &Request) -> Option<AclOperation> {
         | Request::AddRaftVoter(_)
         | Request::RemoveRaftVoter(_)
         | Request::DescribeCluster(_) => AclOperation::Alter,
-        // Kafka cannot read such a request.
+        // Kafka fails to parse such a request, so it never reaches authorization.
         request if names_the_unknown(request) => return None,
         Request::DescribeAcls(_) => AclOperation::Describe,
         Request::CreateAcls(_) | Request::DeleteAcls(_) => AclOperation::Alter,

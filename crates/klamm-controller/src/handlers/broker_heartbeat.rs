@@ -1,5 +1,5 @@
-//! BrokerHeartbeat (key 63): keeps a broker's session, and moves it between fenced, unfenced and
-//! shut down.
+//! BrokerHeartbeat (key 63): keeps a broker's session alive, and moves the broker between the
+//! fenced, unfenced and shutdown states.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use crate::broker_heartbeat::BrokerState;
 use crate::cluster_control;
 use crate::controller::Controller;
 
-/// Keeps a broker's session as soon as its heartbeat has arrived, even if the heartbeat must wait
-/// (`ClusterControlManager.trackBrokerHeartbeat`).
+/// Refreshes a broker's session as soon as its heartbeat arrives, even if the heartbeat is then
+/// queued (`ClusterControlManager.trackBrokerHeartbeat`).
 pub(crate) fn track(
     controller: &mut Controller,
     now: Timestamp,
@@ -25,9 +25,9 @@ pub(crate) fn track(
     }
 }
 
-/// Answers a heartbeat that waited for too long
-/// (`ReplicationControlManager.processExpiredBrokerHeartbeat`). Nothing changes: no broker is
-/// fenced or unfenced by old news.
+/// Responds to a heartbeat that expired in the queue
+/// (`ReplicationControlManager.processExpiredBrokerHeartbeat`). A stale heartbeat never fences or
+/// unfences a broker.
 pub(super) fn expire(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -64,11 +64,11 @@ pub(super) fn handle(
         }
     };
     if heartbeat.next == BrokerState::ShutdownNow {
-        // The process ends now. Its successor need not wait until the session runs out, as it
-        // would in Kafka.
+        // The broker exits now. Unlike in Kafka, its next incarnation need not wait for the session
+        // to expire.
         controller.state.heartbeats.end_session(id, request.broker_epoch);
     } else if waited.is_zero() {
-        // One that had to wait was noted when it came.
+        // A queued heartbeat was already tracked on arrival.
         controller.state.heartbeats.contact(id, request.broker_epoch, ctx.now, ctx.trace.effect());
     }
     controller.state.heartbeats.touch(id, heartbeat.next.is_fenced(), request.current_metadata_offset);

@@ -1,4 +1,4 @@
-//! BrokerRegistration (key 62): a broker process joins the cluster and gets its epoch.
+//! BrokerRegistration (key 62): a broker incarnation joins the cluster and receives its epoch.
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::{BrokerRegistrationRequest, BrokerRegistrationResponse, ResponseKind};

@@ -1,6 +1,6 @@
-//! What AlterConfigs and IncrementalAlterConfigs have in common, the checks of the forwarding
-//! broker included (`ConfigAdminManager.preprocess`): klamm's brokers pass the request on as it
-//! is.
+//! Code shared by AlterConfigs and IncrementalAlterConfigs. It includes the checks of the
+//! forwarding broker (`ConfigAdminManager.preprocess`), because klamm's brokers forward these
+//! requests unchanged.
 
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_node::{NodeId, Origin};
@@ -13,18 +13,19 @@ use crate::controller::check_size;
 pub(super) struct Asked {
     pub(super) kind: i8,
     pub(super) name: StrBytes,
-    /// Each key, and whether it is given a value where it needs one.
+    /// Each key, and whether it has a value or needs none.
     pub(super) keys: Vec<(StrBytes, bool)>,
 }
 
-/// The answer for one resource.
+/// The result for one resource.
 pub(super) struct Answer {
     pub(super) kind: i8,
     pub(super) name: StrBytes,
     pub(super) error: Option<ApiError>,
 }
 
-/// Works through resources, each on its own: one that fails does not stop the others.
+/// Validates, authorizes and alters each resource independently: an error for one does not affect
+/// the others.
 pub(super) fn each_resource<T>(
     release: KafkaVersion,
     authorizer: &Authorizer,
@@ -79,7 +80,7 @@ fn target(release: KafkaVersion, origin: &Origin, asked: &Asked) -> Result<Confi
         return Err(invalid(format!("Null value not supported for : {}", nulls.join(", "))));
     }
     let kind = ConfigResourceKind::from_code_in(asked.kind, release)
-        // There is no runtime logger to set the level of.
+        // klamm has no runtime loggers whose level could be set.
         .filter(|kind| *kind != ConfigResourceKind::BrokerLogger)
         .ok_or_else(|| invalid(format!("Unknown resource type {}", asked.kind)))?;
     if kind == ConfigResourceKind::Broker && !asked.name.is_empty() {
@@ -88,8 +89,8 @@ fn target(release: KafkaVersion, origin: &Origin, asked: &Asked) -> Result<Confi
     Ok(ConfigResource { kind, name: asked.name.clone() })
 }
 
-/// A broker changes its own configuration only: the forwarding broker must be the one that is
-/// named. A controller changes any broker's.
+/// Checks that a forwarded request names the forwarding broker, because a broker alters only its
+/// own configuration. A request sent directly to a controller may name any broker.
 fn check_broker(origin: &Origin, name: &str) -> Result<(), ApiError> {
     let id: i32 = name.parse().map_err(|_| match origin {
         Origin::Node(_) | Origin::Forwarded { .. } => {

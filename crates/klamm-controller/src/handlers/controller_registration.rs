@@ -1,4 +1,4 @@
-//! ControllerRegistration (key 70): a controller tells the active one that it is there (KIP-919).
+//! ControllerRegistration (key 70): a controller registers with the active controller (KIP-919).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::ApiError;

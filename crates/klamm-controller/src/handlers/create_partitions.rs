@@ -1,4 +1,4 @@
-//! CreatePartitions (key 37): gives topics more partitions.
+//! CreatePartitions (key 37): adds partitions to existing topics.
 
 use klamm_metadata::Authorizer;
 use klamm_node::{Ctx, Incoming};
@@ -9,7 +9,7 @@ use klamm_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse, Re
 use crate::controller::{Controller, check_size};
 use crate::replication_control;
 
-/// From this version on a client understands `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
+/// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
 const STRICT_QUOTA_SINCE: i16 = 3;
 
 pub(super) fn handle(

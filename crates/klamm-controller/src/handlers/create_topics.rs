@@ -8,7 +8,7 @@ use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse, ResponseKi
 use crate::controller::{Controller, check_size};
 use crate::replication_control::{self, not_created};
 
-/// From this version on a client understands `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
+/// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
 const STRICT_QUOTA_SINCE: i16 = 6;
 
 pub(super) fn handle(

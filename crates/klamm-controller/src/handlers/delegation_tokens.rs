@@ -1,5 +1,5 @@
 //! CreateDelegationToken (key 38), RenewDelegationToken (39) and ExpireDelegationToken (40).
-//! Answers to `ControllerApis`.
+//! Corresponds to `ControllerApis`.
 
 use klamm_metadata::answers::delegation_tokens::{creation, owner, refusal};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
@@ -14,14 +14,14 @@ use klamm_wire::{ErrorCode, StrBytes};
 use crate::controller::Controller;
 use crate::token_control::{self, Asked};
 
-/// Refuses whoever may not ask; false for whoever may.
+/// Sends an error response and returns `true` if the principal may not make this token request.
 pub(super) fn refuse(ctx: &mut Ctx<'_>, rights: &Authorizer, incoming: &Incoming) -> bool {
     let asker = incoming.origin.principal();
     let refusal = refusal(incoming.api_version, &incoming.request, &asker, rights);
     refusal.map(|refusal| ctx.reply(incoming.reply_to, refusal)).is_some()
 }
 
-/// Makes a token.
+/// Handles CreateDelegationToken.
 pub(super) fn create(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -54,7 +54,7 @@ pub(super) fn create(
     controller.commit(ctx, incoming.reply_to, &records, "delegation token created", response);
 }
 
-/// Lets a token live longer.
+/// Handles RenewDelegationToken.
 pub(super) fn renew(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -75,7 +75,7 @@ pub(super) fn renew(
     controller.commit(ctx, incoming.reply_to, &records, "delegation token renewed", response);
 }
 
-/// Ends a token, now or later.
+/// Handles ExpireDelegationToken, which removes a token now or sets a new expiry time.
 pub(super) fn expire(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
@@ -103,8 +103,8 @@ fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationTok
     key.find(&controller.state.image.tokens, hmac).ok_or(ErrorCode::DelegationTokenNotFound)
 }
 
-/// What is committed where a token gets another end, and what is answered: a code, and when it
-/// ends.
+/// Splits the result of an expiry change into the records to commit, the error code and the expiry
+/// time.
 fn changed(ending: Result<(MetadataRecord, i64), ErrorCode>) -> (Vec<MetadataRecord>, i16, i64) {
     match ending {
         Ok((record, expires_ms)) => (vec![record], ErrorCode::None.code(), expires_ms),
@@ -112,7 +112,7 @@ fn changed(ending: Result<(MetadataRecord, i64), ErrorCode>) -> (Vec<MetadataRec
     }
 }
 
-/// The record of a token that ends at another time.
+/// Returns the record that sets a token's expiry time.
 fn ending(token: &DelegationToken, expires_ms: i64) -> MetadataRecord {
     DelegationToken { expires_ms, ..token.clone() }.record().into()
 }

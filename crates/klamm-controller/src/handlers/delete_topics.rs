@@ -9,7 +9,7 @@ use klamm_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse, ResponseKi
 use crate::controller::{Controller, check_size};
 use crate::replication_control;
 
-/// From this version on a client understands `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
+/// The first version that supports `THROTTLING_QUOTA_EXCEEDED` (KIP-599).
 const STRICT_QUOTA_SINCE: i16 = 5;
 
 pub(super) fn handle(

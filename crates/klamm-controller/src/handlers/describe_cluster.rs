@@ -1,5 +1,5 @@
-//! DescribeCluster (key 60): where the controllers are, and which of them leads (KIP-919). Answers
-//! to `ControllerApis.handleDescribeCluster`.
+//! DescribeCluster (key 60): the controllers' endpoints and the active controller (KIP-919).
+//! Corresponds to `ControllerApis.handleDescribeCluster`.
 
 use klamm_metadata::acl::CLUSTER_NAME;
 use klamm_metadata::answers::describe_cluster::{EndpointType, begin};
@@ -46,7 +46,7 @@ fn describe(
             .with_host(address.host.clone())
             .with_port(address.port.into())
     });
-    // A leader that nobody could be sent to is not named.
+    // Omit a leader that has no endpoint, because clients could not reach it.
     let leader = controller.raft.leader().filter(|leader| addresses.contains_key(leader));
     Ok(response
         .with_cluster_id(controller.state.cluster_id.clone())

@@ -1,4 +1,4 @@
-//! DescribeConfigs (key 32): any controller tells what it knows
+//! DescribeConfigs (key 32): any controller responds from its own image
 //! (`ControllerApis.handleDescribeConfigsRequest`).
 
 use klamm_metadata::Authorizer;

@@ -1,5 +1,5 @@
-//! DescribeQuorum (key 55): who votes, who watches, and how far each has come (KIP-595, KIP-836,
-//! KIP-853).
+//! DescribeQuorum (key 55): the voters, the observers and their replication progress (KIP-595,
+//! KIP-836, KIP-853).
 
 use klamm_metadata::METADATA_TOPIC;
 use klamm_node::{Ctx, NodeId, ReplyTo};
@@ -32,8 +32,8 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
     let mut nodes = Vec::new();
     match raft.described(ctx) {
         Some((mut voters, mut observers)) => {
-            // Directories and the list of nodes came with version 2, and an older answer cannot
-            // carry them.
+            // Directory ids and the node list were added in version 2, and cannot be encoded in
+            // older responses.
             for replica in voters.iter_mut().chain(&mut observers).filter(|_| version < 2) {
                 replica.replica_directory_id = Uuid::nil();
             }
@@ -59,7 +59,7 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
     DescribeQuorumResponse::default().with_topics(vec![topic]).with_nodes(nodes)
 }
 
-/// A voter, and where it listens.
+/// Returns a voter with its listener.
 fn node(controller: &Controller, id: NodeId) -> Node {
     let listener = controller.settings.addresses.get(&id).map(|address| {
         Listener::default()
@@ -74,7 +74,7 @@ fn topic_name() -> klamm_wire::messages::TopicName {
     klamm_wire::messages::TopicName(StrBytes::from_static_str(METADATA_TOPIC))
 }
 
-/// Says of every partition that was asked about that there is no quorum for it.
+/// Builds a response with `UNKNOWN_TOPIC_OR_PARTITION` for every requested partition.
 fn refuse(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
     let error = ErrorCode::UnknownTopicOrPartition;
     let topics = request.topics.iter().map(|topic| {

@@ -17,7 +17,7 @@ pub(super) fn handle(
 ) {
     let mut records = Vec::new();
     let elected = if request.topic_partitions.as_ref().is_some_and(Vec::is_empty) {
-        // Nothing is asked, so nothing can be wrong with it.
+        // An empty request succeeds without validation.
         Ok(ElectLeadersResponse::default())
     } else {
         replication_control::elect_leaders(&controller.state, request, &mut records)
@@ -30,7 +30,7 @@ pub(super) fn handle(
     controller.commit(ctx, to, &records, "election on request", ResponseKind::ElectLeaders(response));
 }
 
-/// The same error for everything that was asked.
+/// Builds a response with the same error for every requested partition.
 fn refused(request: &ElectLeadersRequest, error: &ApiError) -> ElectLeadersResponse {
     let topic = |topic: &TopicPartitions| {
         let partitions = topic.partitions.iter().map(|index| {

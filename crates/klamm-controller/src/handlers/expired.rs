@@ -1,5 +1,5 @@
-//! Requests that waited in the controller's queue for longer than they may (`KafkaEventQueue`,
-//! `ControllerApis`). They are not carried out, whether the controller is still active or not.
+//! Requests that time out in the controller's event queue (`KafkaEventQueue`, `ControllerApis`).
+//! They are not executed, whether or not the controller is still active.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use klamm_wire::{ErrorCode, Request};
 use crate::controller::{Controller, millis};
 
 impl Controller {
-    /// When a waiting request expires. Expired requests are answered before all others.
+    /// Returns when a queued request expires. Expired requests are handled before all others.
     ///
-    /// Heartbeats have a deadline, and so do requests with a timeout of their own. Others have
-    /// none (`ControllerApis`, `ControllerRequestContext.requestTimeoutMsToDeadlineNs`). A request
-    /// that asks for nothing is never queued (`QuorumController.createTopics` and so on).
+    /// Only heartbeats and requests with their own timeout have a deadline (`ControllerApis`,
+    /// `ControllerRequestContext.requestTimeoutMsToDeadlineNs`). An empty request is never queued (`QuorumController.createTopics`
+    /// and others).
     pub fn deadline(&self, incoming: &Incoming) -> Option<Timestamp> {
         let timeout_ms = match &*incoming.request {
             Request::BrokerHeartbeat(_) => return Some(incoming.arrived? + self.heartbeat_patience()),
@@ -32,7 +32,7 @@ impl Controller {
         Some(incoming.arrived? + patience)
     }
 
-    /// Whether a request has waited for too long.
+    /// Whether a request's deadline has passed.
     pub(crate) fn is_expired(&self, now: Timestamp, incoming: &Incoming) -> bool {
         self.deadline(incoming).is_some_and(|deadline| deadline <= now)
     }
@@ -42,8 +42,8 @@ impl Controller {
     }
 }
 
-/// Refuses an expired request with REQUEST_TIMED_OUT; false for any other request. Heartbeats are
-/// answered elsewhere (`broker_heartbeat::expire`).
+/// Responds with `REQUEST_TIMED_OUT` and returns `true` if the request has expired. Heartbeats are
+/// handled by `broker_heartbeat::expire` instead.
 pub(super) fn answer(controller: &Controller, ctx: &mut Ctx<'_>, incoming: &Incoming) -> bool {
     let api = match *incoming.request {
         Request::CreateTopics(_) => "CreateTopics",

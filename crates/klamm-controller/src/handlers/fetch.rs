@@ -1,5 +1,5 @@
-//! Fetch (key 1) of the metadata log, by brokers and other controllers. A fetch that finds nothing
-//! waits until there is something, or its time is over.
+//! Fetch (key 1) of the metadata log, by brokers and other controllers. A fetch that finds no new
+//! data is delayed until there is some or its max wait time expires.
 
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_node::{Ctx, NodeId, ReplyTo};
@@ -27,8 +27,8 @@ pub(super) fn handle(
     controller.raft.fetch_or_wait(ctx, to, wanted, request.max_wait_ms);
 }
 
-/// The metadata log is the only one that a controller has; `None` for a request that is not for
-/// exactly it.
+/// Extracts the fetch parameters. Returns `None` unless the request is for exactly the metadata
+/// partition, the only log that a controller has.
 fn wanted(version: i16, request: &FetchRequest) -> Option<Wanted> {
     let [topic] = request.topics.as_slice() else { return None };
     let [partition] = topic.partitions.as_slice() else { return None };

@@ -1,4 +1,4 @@
-//! IncrementalAlterConfigs (key 44): sets, deletes, appends to and subtracts from single keys
+//! IncrementalAlterConfigs (key 44): sets, deletes, appends to and subtracts from individual keys
 //! (KIP-339).
 
 use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};

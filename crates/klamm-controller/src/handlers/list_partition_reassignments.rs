@@ -1,4 +1,4 @@
-//! ListPartitionReassignments (key 46): the reassignments under way (KIP-455).
+//! ListPartitionReassignments (key 46): lists the reassignments in progress (KIP-455).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::{ListPartitionReassignmentsRequest, ResponseKind};

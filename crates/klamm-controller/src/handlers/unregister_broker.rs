@@ -1,4 +1,4 @@
-//! UnregisterBroker (key 64): removes a broker from the cluster for good.
+//! UnregisterBroker (key 64): permanently removes a broker from the cluster.
 
 use klamm_node::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{ResponseKind, UnregisterBrokerRequest, UnregisterBrokerResponse};

@@ -1,4 +1,4 @@
-//! UnregisterController (key 94): the cluster forgets a controller that does not come back
+//! UnregisterController (key 94): removes the registration of a decommissioned controller
 //! (KIP-1312).
 
 use klamm_node::{Ctx, NodeId, ReplyTo};

@@ -1,5 +1,5 @@
-//! UpdateFeatures (key 57): raises or lowers the levels of features (KIP-584). All of a request's
-//! features, or none.
+//! UpdateFeatures (key 57): upgrades or downgrades feature levels (KIP-584). A request is applied
+//! atomically.
 
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::features::KRAFT_VERSION;
@@ -37,7 +37,7 @@ pub(super) fn handle(
         );
         response = response.with_error_code(error.code.code()).with_error_message(Some(message.into()));
     } else if version <= 1 {
-        // Since version 2 the one error code says it all.
+        // From version 2 on, the response has only the top-level error code.
         let results = request.feature_updates.iter().map(|update| {
             UpdatableFeatureResult::default()
                 .with_feature(update.feature.clone())

@@ -1,4 +1,4 @@
-//! UpdateRaftVoter (key 82): a voter tells the quorum's leader where it listens (KIP-853).
+//! UpdateRaftVoter (key 82): a voter reports its listeners to the quorum leader (KIP-853).
 
 use klamm_log::LogError;
 use klamm_node::{Ctx, ReplyTo};

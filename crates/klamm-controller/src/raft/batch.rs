@@ -1,4 +1,4 @@
-//! Batches of the metadata log.
+//! Encoding of metadata log batches.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_log::AppendError;
@@ -11,10 +11,10 @@ use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::control::{ControlType, control_batch};
 use klamm_wire::record::varint::write_unsigned;
 
-/// The most records of one batch (`QuorumController.MAX_RECORDS_PER_USER_OP`).
+/// The maximum number of records in a batch (`QuorumController.MAX_RECORDS_PER_USER_OP`).
 pub(crate) const MAX_RECORDS_PER_BATCH: usize = 10_000;
 
-/// Records as one batch.
+/// Encodes records as one batch.
 pub(super) fn encode(records: &[MetadataRecord], now_ms: i64) -> Result<RecordBatch, AppendError> {
     let failed =
         |error: &dyn std::fmt::Display| AppendError::new(ErrorCode::UnknownServerError, error.to_string());
@@ -26,7 +26,7 @@ pub(super) fn encode(records: &[MetadataRecord], now_ms: i64) -> Result<RecordBa
     builder.build().map_err(|error| failed(&error))
 }
 
-/// The control batch that a leader's epoch begins with.
+/// Builds the LeaderChange control batch that starts an epoch.
 pub(super) fn leader_change(
     leader: NodeId,
     voters: &[NodeId],
@@ -51,7 +51,7 @@ fn put_voters(out: &mut BytesMut, voters: &[NodeId]) {
     }
 }
 
-/// Slices of a log as one.
+/// Concatenates log slices.
 pub(crate) fn join(slices: &[Bytes]) -> Bytes {
     if let [only] = slices {
         return only.clone();

@@ -1,17 +1,16 @@
-//! The requests under way to other controllers (`RequestManager`): one at a time to each, and a
-//! pause after a failure.
+//! In-flight requests to other controllers (`RequestManager`): at most one per controller, with a
+//! backoff after a failure.
 
 use std::time::Duration;
 
 use klamm_node::{CallId, NodeId, Rng, Timestamp};
 use klamm_sorted::SortedMap;
 
-/// The first pause after a connection broke (`KafkaRaftManager.buildNetworkClient`).
+/// The initial reconnect backoff (`KafkaRaftManager.buildNetworkClient`).
 const RECONNECT_BACKOFF: Duration = Duration::from_millis(50);
-/// The longest such pause.
 const RECONNECT_BACKOFF_MAX: Duration = Duration::from_millis(500);
 
-/// What a call to another controller was for.
+/// The type of an in-flight request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
     Vote {
@@ -21,7 +20,7 @@ pub(super) enum Purpose {
     EndQuorumEpoch,
     Fetch,
     FetchSnapshot,
-    /// To a controller that is to become a voter.
+    /// Sent to a controller that is being added as a voter.
     ApiVersions,
 }
 
@@ -31,11 +30,11 @@ enum Connection {
     BackingOff(Timestamp),
 }
 
-/// The state of the way to each other controller; one that is not listed is free.
+/// The connection state for each other controller. A controller without an entry is ready.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Connections {
     open: SortedMap<NodeId, Connection>,
-    /// How often in a row a node could not be reached.
+    /// The number of consecutive connection failures, by node.
     unreachable: SortedMap<NodeId, u32>,
 }
 
@@ -49,7 +48,7 @@ impl Connections {
         }
     }
 
-    /// Whether a fetch is under way to anybody.
+    /// Whether a Fetch or FetchSnapshot request is in flight to any node.
     pub(super) fn is_fetching(&self) -> bool {
         let fetching = |connection: &Connection| {
             matches!(connection, Connection::Awaiting(_, Purpose::Fetch | Purpose::FetchSnapshot))
@@ -57,7 +56,7 @@ impl Connections {
         self.open.values().any(fetching)
     }
 
-    /// The fetch of the log that is under way to a node.
+    /// Returns the in-flight Fetch request to a node.
     pub(super) fn fetching_from(&self, node: NodeId) -> Option<CallId> {
         match self.open.get(&node) {
             Some(Connection::Awaiting(call, Purpose::Fetch)) => Some(*call),
@@ -69,7 +68,8 @@ impl Connections {
         self.open.insert(node, Connection::Awaiting(call, purpose));
     }
 
-    /// Whose answer a call brings and what it was for; `None` when nobody waits for it any more.
+    /// Completes an in-flight request, and returns its destination and type. Returns `None` if the
+    /// response is no longer expected.
     pub(super) fn answered(&mut self, call: CallId) -> Option<(NodeId, Purpose)> {
         let waiting = self.open.iter().find_map(|(node, connection)| match connection {
             Connection::Awaiting(id, purpose) if *id == call => Some((*node, *purpose)),
@@ -81,22 +81,22 @@ impl Connections {
         waiting
     }
 
-    /// A node answered, whatever it said.
+    /// Resets a node's failure count after any response from it.
     pub(super) fn reached(&mut self, node: NodeId) {
         self.unreachable.remove(&node);
     }
 
-    /// Whether a node could not be reached the last time.
+    /// Whether the last request to a node failed to reach it.
     pub(super) fn is_unreachable(&self, node: NodeId) -> bool {
         self.unreachable.contains_key(&node)
     }
 
-    /// Asks a node nothing more until a given time.
+    /// Blocks requests to a node until the given time.
     pub(super) fn back_off(&mut self, node: NodeId, until: Timestamp) {
         self.open.insert(node, Connection::BackingOff(until));
     }
 
-    /// A node could not be reached: the pause doubles from time to time, give or take a fifth.
+    /// Backs off exponentially, with 20% jitter, after a failure to reach a node.
     pub(super) fn disconnected(&mut self, node: NodeId, now: Timestamp, rng: &mut Rng) {
         let failures = self.unreachable.entry(node).or_default();
         let pause = RECONNECT_BACKOFF.saturating_mul(1 << (*failures).min(4)).min(RECONNECT_BACKOFF_MAX);
@@ -106,12 +106,12 @@ impl Connections {
         self.back_off(node, now + pause);
     }
 
-    /// Forgets what is under way: answers to it are not heeded any more.
+    /// Drops all in-flight requests and backoffs. Responses to those requests will be ignored.
     pub(super) fn reset(&mut self) {
         self.open.clear();
     }
 
-    /// When the next pause ends.
+    /// Returns when the next backoff ends.
     pub(super) fn next_ready(&self, now: Timestamp) -> Option<Timestamp> {
         let pauses = self.open.values().filter_map(|connection| match connection {
             Connection::BackingOff(until) if *until > now => Some(*until),

@@ -1,5 +1,5 @@
-//! Elections: who stands, and who gets a vote. Also what any answer tells about the epoch and its
-//! leader.
+//! Leader election in the metadata quorum, and the epoch and leader handling that is common to all
+//! responses.
 
 use std::time::Duration;
 
@@ -17,19 +17,19 @@ use super::connections::Purpose;
 use super::leader::LeaderState;
 use super::quorum_state::State;
 
-/// The version of Vote that has pre-votes, and the one before.
+/// The Vote version that supports pre-vote. The next constant is the version before it.
 const VOTE_VERSION: i16 = 2;
 const VOTE_VERSION_WITHOUT_PRE_VOTE: i16 = 1;
 
 /// The votes of one election (`EpochElection`).
 #[derive(Debug, Clone)]
 pub(super) struct Election {
-    /// Each voter's answer, once it is known.
+    /// Each voter's vote, or `None` if it has not responded.
     votes: SortedMap<NodeId, Option<bool>>,
 }
 
 impl Election {
-    /// An election in which `me` votes for itself.
+    /// Creates an election in which `me` votes for itself.
     fn new(voters: &[NodeId], me: NodeId) -> Self {
         Self { votes: voters.iter().map(|voter| (*voter, (*voter == me).then_some(true))).collect() }
     }
@@ -46,7 +46,7 @@ impl Election {
         self.count(Some(true)) >= self.majority()
     }
 
-    /// Whether it cannot be won any more.
+    /// Whether the election can no longer be won.
     pub(super) fn is_rejected(&self) -> bool {
         self.count(Some(true)) + self.count(None) < self.majority()
     }
@@ -71,8 +71,8 @@ pub(super) fn metadata_topic() -> TopicName {
 }
 
 impl Raft {
-    /// Begins to look for votes: with a pre-vote where there are such, else as a candidate of a
-    /// new epoch.
+    /// Starts an election: as a prospective candidate if pre-vote is enabled, otherwise as a
+    /// candidate in a new epoch.
     pub(super) fn stand(&mut self, ctx: &mut Ctx<'_>, cause: &'static str) -> Result<(), LogError> {
         if !self.config.pre_vote {
             return self.become_candidate(ctx, 0, cause);
@@ -85,7 +85,7 @@ impl Raft {
         if won { self.become_candidate(ctx, 0, "has a majority of pre-votes") } else { Ok(()) }
     }
 
-    /// Begins a new epoch, with a vote for itself.
+    /// Bumps the epoch and votes for itself.
     pub(super) fn become_candidate(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -99,7 +99,7 @@ impl Raft {
         self.lead_if_elected(ctx)
     }
 
-    /// Goes on as a candidate that a restart interrupted, in the same epoch.
+    /// Resumes a candidacy that a restart interrupted, in the same epoch.
     pub(super) fn resume_candidacy(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let election = Election::new(&self.voters, self.me);
         let deadline = self.election_deadline(ctx);
@@ -116,14 +116,14 @@ impl Raft {
         let granting = election.granting();
         let epoch_start = self.log.log_end_offset();
         let leader = LeaderState::new(ctx.now, epoch_start, &self.voter_sets, self.me, &self.config);
-        // The high watermark is not known again until a majority has a record of this epoch.
+        // The high watermark is unknown until a majority has a record of this epoch.
         self.high_watermark = None;
         self.transition(ctx, self.epoch, None, State::Leader(leader), "has a majority of votes")?;
         self.log.assign_epoch_start_offset(self.disk.as_mut(), self.epoch, epoch_start)?;
         self.append_leader_change(ctx, &granting)
     }
 
-    /// Asks the voters that have not answered yet.
+    /// Sends Vote requests to the voters that have not responded yet.
     pub(super) fn send_votes(&mut self, ctx: &mut Ctx<'_>) {
         let (election, pre_vote) = match &self.state {
             State::Prospective { election, .. } => (election, true),
@@ -157,7 +157,7 @@ impl Raft {
         }
     }
 
-    /// Answers a request for our vote (`handleVoteRequest`).
+    /// Handles a Vote request (`handleVoteRequest`).
     pub(crate) fn on_vote(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -184,8 +184,7 @@ impl Raft {
         let (candidate, epoch) = (NodeId(asked.replica_id.0), asked.replica_epoch);
         let (last_epoch, last_offset, pre_vote) =
             (asked.last_offset_epoch, asked.last_offset, asked.pre_vote);
-        // A candidate has begun an epoch without records. One that only asks for pre-votes has
-        // not.
+        // A candidate has bumped its epoch past its last record. The sender of a pre-vote has not.
         let impossible = if pre_vote { last_epoch > epoch } else { last_epoch >= epoch };
         let refused = if last_offset < 0 || last_epoch < 0 || impossible {
             Some(ErrorCode::InvalidRequest)
@@ -225,13 +224,13 @@ impl Raft {
         Ok(())
     }
 
-    /// Whether a request for a voter is for this one: a disk that was lost took its vote along
-    /// (`isValidVoterKey`).
+    /// Whether a request's voter id and directory id identify this controller. A replaced disk has
+    /// lost its votes, so it counts as a different voter (`isValidVoterKey`).
     fn is_meant(&self, voter: BrokerId, directory_id: Uuid) -> bool {
         voter.0 == self.me.0 && (directory_id.is_nil() || directory_id == self.directory_id)
     }
 
-    /// Whether a candidate gets our vote, and why (`EpochState.canGrantVote`).
+    /// Returns whether to grant a vote to a candidate, and the reason (`EpochState.canGrantVote`).
     fn can_grant_vote(&self, candidate: NodeId, up_to_date: bool, pre_vote: bool) -> (bool, &'static str) {
         let by_log =
             if up_to_date { (true, "its log is up to date") } else { (false, "its log ends before ours") };
@@ -255,8 +254,8 @@ impl Raft {
         }
     }
 
-    /// Notes this controller's vote. The candidate's log is no worse than its own, so the
-    /// candidate gets the time of one election before this controller stands itself.
+    /// Records this controller's vote. The candidate's log is at least as up to date as its own, so
+    /// this controller waits one election timeout before it starts an election itself.
     fn vote_for(&mut self, ctx: &mut Ctx<'_>, candidate: NodeId) -> Result<(), LogError> {
         let new_deadline = self.election_deadline(ctx);
         match &mut self.state {
@@ -271,8 +270,7 @@ impl Raft {
         self.persist()
     }
 
-    /// Handles a voter's answer (`handleVoteResponse`). False when that voter should be left alone
-    /// for a while.
+    /// Handles a Vote response (`handleVoteResponse`). Returns `false` to back off from that voter.
     pub(super) fn on_vote_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -311,7 +309,7 @@ impl Raft {
         Ok(true)
     }
 
-    /// Follows the known leader again, or waits for one
+    /// Follows the known leader again after a lost pre-vote, or becomes unattached
     /// (`prospectiveTransitionAfterElectionLoss`).
     pub(super) fn give_up_prospect(
         &mut self,
@@ -324,8 +322,8 @@ impl Raft {
         }
     }
 
-    /// Before KIP-996 a candidate that lost stood again by itself after a pause that grew from
-    /// time to time (`binaryExponentialElectionBackoffMs`).
+    /// Backs off exponentially before a candidate that lost starts another election, as Kafka did
+    /// before KIP-996 (`binaryExponentialElectionBackoffMs`).
     pub(super) fn back_off_candidacy(&mut self, ctx: &Ctx<'_>) {
         const BASE: u64 = 100;
         let State::Candidate { deadline, retries, backing_off, .. } = &mut self.state else { return };
@@ -337,7 +335,7 @@ impl Raft {
         *deadline = ctx.now + Duration::from_millis(BASE * slots).min(self.config.election_backoff_max);
     }
 
-    /// What a request asks about the one partition that there is, if it is meant for this cluster.
+    /// Checks a request's cluster id, and returns its data for the metadata partition.
     pub(super) fn of_this_quorum<'a, P>(
         &self,
         cluster_id: Option<&StrBytes>,
@@ -349,8 +347,9 @@ impl Raft {
         asked.ok_or(ErrorCode::InvalidRequest)
     }
 
-    /// What any answer of another controller says of the epoch (`maybeHandleCommonResponse`):
-    /// `None` when the rest of it is to be read, otherwise whether it went well.
+    /// Handles the epoch and leader in any response from another controller
+    /// (`maybeHandleCommonResponse`). Returns `None` if the caller must process the rest of the
+    /// response, otherwise whether the request succeeded.
     pub(super) fn on_common_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -361,8 +360,7 @@ impl Raft {
         let error = ErrorCode::from_code(error).unwrap_or(ErrorCode::UnknownServerError);
         let leader = (leader >= 0).then_some(NodeId(leader));
         if epoch < self.epoch || error == ErrorCode::UnknownLeaderEpoch {
-            // The answer belongs to an epoch that is over. The same question would bring the same
-            // answer.
+            // The response is from an older epoch. An immediate retry would get the same response.
             return Ok(Some(false));
         }
         if epoch > self.epoch
@@ -386,8 +384,8 @@ impl Raft {
         })
     }
 
-    /// Follows what another controller says of the epoch and its leader (`maybeTransition`). True
-    /// when it was news.
+    /// Transitions to the epoch and leader that another controller reported (`maybeTransition`).
+    /// Returns `true` if the state changed.
     pub(super) fn learn_leader(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -396,7 +394,7 @@ impl Raft {
         cause: &'static str,
     ) -> Result<bool, LogError> {
         if epoch > self.epoch {
-            // A voter that this log does not name yet may lead.
+            // The leader may be a voter that is not in the local log yet.
             match leader.filter(|leader| *leader != self.me) {
                 Some(leader) => self.become_follower(ctx, epoch, leader, cause)?,
                 None => self.become_unattached(ctx, epoch, None, cause)?,
@@ -414,7 +412,7 @@ impl Raft {
         Ok(false)
     }
 
-    /// The leader's id, -1 where none is known.
+    /// Returns the leader's id, or -1 if it is unknown.
     pub(crate) fn leader_or_none(&self) -> i32 {
         self.leader().map_or(-1, |leader| leader.0)
     }

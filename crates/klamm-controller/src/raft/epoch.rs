@@ -1,5 +1,5 @@
-//! How a new leader of the quorum makes itself known (BeginQuorumEpoch), and how a leader resigns
-//! (EndQuorumEpoch).
+//! BeginQuorumEpoch, with which a new quorum leader announces itself, and EndQuorumEpoch, with
+//! which a leader resigns.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use super::election::metadata_topic;
 use super::quorum_state::State;
 
 impl Raft {
-    /// Tells voters that have not fetched for a while who leads
+    /// Sends BeginQuorumEpoch to the voters that have not fetched recently
     /// (`maybeSendBeginQuorumEpochRequests`).
     pub(super) fn send_begin_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let State::Leader(leader) = &mut self.state else { return };
@@ -48,7 +48,7 @@ impl Raft {
         }
     }
 
-    /// Another controller says that it leads (`handleBeginQuorumEpochRequest`).
+    /// Handles a new leader's announcement (`handleBeginQuorumEpochRequest`).
     pub(crate) fn on_begin_epoch(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -77,7 +77,7 @@ impl Raft {
         Ok(())
     }
 
-    /// A controller says that it leads an epoch, or did so until now.
+    /// Validates and applies the leader and epoch of a BeginQuorumEpoch or EndQuorumEpoch request.
     fn hear_of_leader(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -94,8 +94,8 @@ impl Raft {
         Ok(ErrorCode::None)
     }
 
-    /// Tells the others that this controller has resigned, and in which order they should stand
-    /// for election.
+    /// Sends EndQuorumEpoch, with the preferred successors in order, to the voters that have not
+    /// acknowledged it.
     pub(super) fn send_end_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let State::Resigned { unacked, successors, .. } = &self.state else { return };
         let (unacked, successors) = (unacked.clone(), successors.clone());
@@ -120,8 +120,8 @@ impl Raft {
         }
     }
 
-    /// Handles a leader's resignation (`handleEndQuorumEpochRequest`). The first of its successors
-    /// stands at once.
+    /// Handles a leader's resignation (`handleEndQuorumEpochRequest`). The first preferred
+    /// successor starts an election immediately.
     pub(crate) fn on_end_epoch(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -160,7 +160,8 @@ impl Raft {
         Ok(())
     }
 
-    /// How long we let others come first (`strictExponentialElectionBackoffMs`).
+    /// Returns how long to wait before starting an election, based on this controller's position
+    /// among the preferred successors (`strictExponentialElectionBackoffMs`).
     fn successor_backoff(&self, successors: &[i32]) -> Duration {
         let longest = self.config.election_backoff_max;
         match successors.iter().position(|id| *id == self.me.0) {
@@ -173,7 +174,7 @@ impl Raft {
         }
     }
 
-    /// A voter heard that we resigned. False when it is to be asked again later.
+    /// Handles an EndQuorumEpoch response. Returns `false` to retry after a backoff.
     pub(super) fn on_end_epoch_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -193,7 +194,7 @@ impl Raft {
         Ok(answer.error_code == 0)
     }
 
-    /// A voter heard that we lead.
+    /// Handles a BeginQuorumEpoch response.
     pub(super) fn on_begin_epoch_response(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -1,4 +1,4 @@
-//! Fetches of the metadata log that wait for news (`fetchPurgatory`).
+//! Delayed fetches of the metadata log, which wait for new data (`fetchPurgatory`).
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use klamm_wire::Uuid;
 use super::Raft;
 use super::replication::Wanted;
 
-/// Fetches that wait.
+/// The delayed fetches and their deadlines.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ParkedFetches {
     parked: SortedMap<u64, (ReplyTo, Wanted)>,
@@ -18,12 +18,12 @@ pub(super) struct ParkedFetches {
 }
 
 impl ParkedFetches {
-    /// Every fetch that waits, with its asker and its deadline.
+    /// Returns each delayed fetch with its sender and deadline.
     pub(super) fn iter(&self) -> impl Iterator<Item = (ReplyTo, &Wanted, Timestamp)> {
         self.parked.iter().filter_map(|(id, (to, wanted))| Some((*to, wanted, self.deadlines.deadline(id)?)))
     }
 
-    /// Moves the deadline of a fetch; the directory that it is for.
+    /// Postpones the deadline of a fetch, and returns the fetcher's directory id.
     pub(super) fn wait_until(&mut self, to: ReplyTo, until: Timestamp) -> Option<Uuid> {
         let (id, (_, wanted)) = self.parked.iter().find(|(_, (asker, _))| *asker == to)?;
         self.deadlines.postpone(id, until);
@@ -40,7 +40,8 @@ impl ParkedFetches {
 }
 
 impl Raft {
-    /// Answers a fetch, now or when there is something to learn, within `max_wait_ms`.
+    /// Responds to a fetch immediately, or delays it for up to `max_wait_ms` until there is new
+    /// data.
     pub(crate) fn fetch_or_wait(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, wanted: Wanted, max_wait_ms: i32) {
         let before = self.high_watermark;
         let (response, worth_sending) = self.read_for(ctx, wanted, true);
@@ -58,7 +59,7 @@ impl Raft {
         }
     }
 
-    /// Answers the waiting fetches that have something to learn now.
+    /// Completes the delayed fetches that now have new data.
     pub(super) fn complete_fetches(&mut self, ctx: &mut Ctx<'_>) {
         let parked = std::mem::take(&mut self.fetches.parked);
         for (id, (to, wanted)) in parked {
@@ -72,7 +73,7 @@ impl Raft {
         }
     }
 
-    /// Answers the waiting fetches whose time is over: there is no news.
+    /// Completes the delayed fetches whose max wait time has expired.
     pub(super) fn expire_fetches(&mut self, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.fetches.deadlines.pop_due(ctx.now) {
             ctx.follow(cause);

@@ -1,4 +1,4 @@
-//! The quorum's part in passing over a stretch of time in which nothing is decided.
+//! The Raft client's part in skipping over idle time.
 
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use super::snapshot::CLEAN_INTERVAL;
 use super::voter_changes::VoterChange;
 
 impl Raft {
-    /// The fetches that wait here for what is not there, and our own.
+    /// Adds the delayed fetches that are fully caught up, and this controller's own fetch, to
+    /// `traffic`.
     pub(crate) fn idle_traffic(&self, traffic: &mut IdleTraffic) {
         if self.is_persisting() || self.closing.is_some() {
             return;
@@ -38,7 +39,7 @@ impl Raft {
         }
     }
 
-    /// The first moment at which something might happen here that is not idle.
+    /// Returns the earliest time at which non-idle work may be due.
     pub(crate) fn idle_until(&self, clock: IdleClock, peers: &IdlePeers) -> Timestamp {
         let state = match &self.state {
             State::Unattached { deadline, .. }
@@ -75,7 +76,7 @@ impl Raft {
         self.connections.fetching_from(follower.leader).is_some_and(|call| peers.fetches.contains(&call))
     }
 
-    /// When a look at old snapshots might find one to delete.
+    /// Returns the earliest time at which snapshot cleanup may delete something.
     fn cleans_at(&self, clock: IdleClock) -> Timestamp {
         let sizes = self.snapshots.total_size() + self.log.size();
         let several = self.snapshots.oldest_of_several_ms();
@@ -86,13 +87,12 @@ impl Raft {
             _ => i64::MAX,
         });
         let next = [too_old, self.log.next_on_time_ms()].into_iter().flatten().min();
-        // With nothing left to look after, the next look is the last.
+        // With nothing left to clean, the next run is the last.
         let last = self.snapshots.next_deadline().filter(|_| several.is_none() && next.is_none());
         last.unwrap_or_else(|| next.map_or(Timestamp::MAX, |millis| clock.when(millis)))
     }
 
-    /// Lets the looks at old snapshots that are due before `until` have been taken, and voters
-    /// have been told that they fetch.
+    /// Skips the snapshot cleanups and BeginQuorumEpoch checks that are due before `until`.
     pub(crate) fn skip_tasks(&mut self, until: Timestamp) {
         if let Some(at) = self.snapshots.next_deadline() {
             self.snapshots.clean_later(first_from(at, CLEAN_INTERVAL, until));
@@ -103,7 +103,7 @@ impl Raft {
         }
     }
 
-    /// Lets a fetch that waits here have been answered and asked again.
+    /// Advances a delayed fetch as if it had expired and been sent again.
     pub(crate) fn skip_parked(
         &mut self,
         clock: IdleClock,
@@ -120,7 +120,7 @@ impl Raft {
         }
     }
 
-    /// Lets our own fetches have been answered for so much longer.
+    /// Extends the fetch deadline by `by`, as if this controller's fetches had kept succeeding.
     pub(crate) fn skip_fetches(&mut self, by: Duration) {
         if let State::Follower(follower) = &mut self.state {
             follower.fetch_deadline += by;

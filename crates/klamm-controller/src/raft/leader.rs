@@ -1,4 +1,4 @@
-//! What a leader of the quorum knows of those who fetch from it (`LeaderState`).
+//! The quorum leader's view of its voters and observers (`LeaderState`).
 
 use std::time::Duration;
 
@@ -13,18 +13,18 @@ use super::quorum_state::State;
 use super::voters::VoterSets;
 use super::{Raft, RaftConfig};
 
-/// After this long without a fetch an observer is forgotten
+/// The time without a fetch after which an observer is dropped
 /// (`LeaderState.OBSERVER_SESSION_TIMEOUT_MS`).
 const OBSERVER_SESSION: Duration = Duration::from_secs(300);
 
-/// What a leader knows of one that fetches from it.
+/// The leader's state for one voter or observer.
 #[derive(Debug, Clone, Default)]
 struct Replica {
-    /// The log directory that its fetches come from.
+    /// The directory id in the replica's fetches.
     directory_id: Uuid,
-    /// The one that makes it a voter, where that is written down.
+    /// The directory id in the voter set, if the log records one.
     voting_directory: Option<Uuid>,
-    /// Its log end; `None` before its first fetch.
+    /// The log end offset, or `None` before the first fetch.
     end_offset: Option<i64>,
     last_fetch: Option<Timestamp>,
     last_fetch_ms: i64,
@@ -37,26 +37,26 @@ impl Replica {
         Self { voting_directory, last_fetch_ms: -1, last_caught_up_ms: -1, ..Self::default() }
     }
 
-    /// Whether what fetches from this directory is the voter (`ReplicaState.matchesKey`).
+    /// Whether a fetch with this directory id comes from the voter (`ReplicaState.matchesKey`).
     fn votes_from(&self, directory_id: Uuid) -> bool {
         self.voting_directory.is_none_or(|voting| voting == directory_id)
     }
 }
 
-/// What a voter keeps while it leads an epoch.
+/// The state of the quorum leader during its epoch.
 #[derive(Debug, Clone)]
 pub(super) struct LeaderState {
     me: NodeId,
-    /// Where the epoch begins in the log.
+    /// The start offset of the epoch.
     pub(super) epoch_start: i64,
     voters: SortedMap<NodeId, Replica>,
     observers: SortedMap<(NodeId, Uuid), Replica>,
-    /// The voters that fetched since the quorum was last known to be there.
+    /// The voters that have fetched since the check-quorum timer was last reset.
     fetched: SortedSet<NodeId>,
-    /// When the leader resigns unless a majority fetches before; never where it is the only voter.
+    /// When the leader resigns unless a majority fetches first. `None` if it is the only voter.
     check_quorum_at: Option<Timestamp>,
     check_quorum_timeout: Option<Duration>,
-    /// When voters that do not fetch are told again who leads.
+    /// When to send BeginQuorumEpoch again to voters that are not fetching.
     pub(super) begin_epoch_at: Timestamp,
 }
 
@@ -85,8 +85,7 @@ impl LeaderState {
         }
     }
 
-    /// Takes up another set of voters. What is known of each replica stays
-    /// (`updateVoterAndObserverStates`).
+    /// Switches to a new voter set, keeping each replica's state (`updateVoterAndObserverStates`).
     pub(super) fn follow_voters(&mut self, voters: &VoterSets, now: Timestamp) {
         let before = std::mem::take(&mut self.voters);
         let before = before.into_iter().filter(|(_, replica)| replica.last_fetch.is_some());
@@ -102,7 +101,7 @@ impl LeaderState {
         self.check_quorum_at = timeout.map(|timeout| self.check_quorum_at.unwrap_or(now + timeout));
     }
 
-    /// The log directory that a voter fetches from; `None` before its first fetch.
+    /// Returns the directory id in a voter's fetches, or `None` before its first fetch.
     pub(super) fn directory_of(&self, voter: NodeId) -> Option<Uuid> {
         self.voters.get(&voter).map(|replica| replica.directory_id).filter(|directory| !directory.is_nil())
     }
@@ -111,8 +110,8 @@ impl LeaderState {
         self.voters.get(&id).is_some_and(|voter| voter.votes_from(directory_id))
     }
 
-    /// Whether an observer could vote without holding the others up: it has caught up, and fetched
-    /// within the last hour (`isReplicaCaughtUp`).
+    /// Whether an observer can become a voter without delaying commits: it has caught up, and has
+    /// fetched within the last hour (`isReplicaCaughtUp`).
     fn is_caught_up(&self, voter: Voter, now_ms: i64) -> bool {
         const HOUR_MS: i64 = 3_600_000;
         self.observers.get(&(voter.id, voter.directory_id)).is_some_and(|replica| {
@@ -120,7 +119,8 @@ impl LeaderState {
         })
     }
 
-    /// What is known of a node with this log directory: as a voter, or as an observer.
+    /// Returns the voter or observer state for a node and directory id, adding an observer if
+    /// needed.
     fn replica_mut(&mut self, id: NodeId, directory_id: Uuid) -> &mut Replica {
         match self.voters.get_mut(&id).filter(|voter| voter.votes_from(directory_id)) {
             Some(voter) => voter,
@@ -132,26 +132,26 @@ impl LeaderState {
         self.check_quorum_at
     }
 
-    /// The other voters, those whose logs reach furthest first.
+    /// Returns the other voters in descending order of log end offset.
     pub(super) fn voters_by_progress(&self, me: NodeId) -> Vec<NodeId> {
         let mut voters: Vec<_> = self.voters.iter().filter(|(voter, _)| **voter != me).collect();
         voters.sort_by_key(|(voter, replica)| (std::cmp::Reverse(replica.end_offset), **voter));
         voters.into_iter().map(|(voter, _)| *voter).collect()
     }
 
-    /// The other voters that have not fetched for `interval`.
+    /// Returns the other voters that have not fetched for `interval`.
     pub(super) fn silent_voters(&self, me: NodeId, now: Timestamp, interval: Duration) -> Vec<NodeId> {
         let silent = |replica: &Replica| replica.last_fetch.is_none_or(|last| last + interval <= now);
         self.voters.iter().filter(|(id, r)| **id != me && silent(r)).map(|(id, _)| *id).collect()
     }
 
-    /// A voter is there (`updateCheckQuorumForFollowingVoter`).
+    /// Counts a voter as reachable for check quorum (`updateCheckQuorumForFollowingVoter`).
     pub(super) fn note_contact(&mut self, voter: NodeId, now: Timestamp) {
         if !self.voters.contains_key(&voter) {
             return;
         }
         self.fetched.insert(voter);
-        // The leader itself counts towards the majority, as long as it votes.
+        // The leader counts towards the majority as long as it is a voter.
         let majority = self.voters.len() / 2 + usize::from(!self.voters.contains_key(&self.me));
         if self.fetched.len() >= majority && self.check_quorum_at.is_some() {
             self.fetched.clear();
@@ -159,7 +159,7 @@ impl LeaderState {
         }
     }
 
-    /// Notes what a fetch says of its sender (`ReplicaState.updateFollowerState`).
+    /// Updates a replica's state from its fetch (`ReplicaState.updateFollowerState`).
     pub(super) fn note_fetch(
         &mut self,
         ctx: &Ctx<'_>,
@@ -185,7 +185,7 @@ impl LeaderState {
         }
     }
 
-    /// Notes that one that held everything still asked for more at a moment.
+    /// Records a skipped idle fetch, at time `at`, from a replica that is caught up.
     pub(super) fn note_idle_fetch(&mut self, from: NodeId, directory_id: Uuid, at: Timestamp, wall_ms: i64) {
         let votes = self.is_voter(from, directory_id);
         let replica =
@@ -200,7 +200,8 @@ impl LeaderState {
         }
     }
 
-    /// The offset that a majority of the voters has, the leader's durable end among them.
+    /// Returns the highest offset that a majority of the voters has reached. `own_end` is the
+    /// leader's flushed end offset.
     pub(super) fn majority_offset(&self, me: NodeId, own_end: i64) -> Option<i64> {
         let end =
             |(id, replica): (&NodeId, &Replica)| if *id == me { Some(own_end) } else { replica.end_offset };
@@ -211,12 +212,13 @@ impl LeaderState {
 }
 
 impl Raft {
-    /// Whether a controller that is to become a voter has what this leader has.
+    /// Whether a controller that is being added as a voter has caught up with this leader.
     pub(super) fn is_caught_up(&self, ctx: &Ctx<'_>, voter: Voter) -> bool {
         matches!(&self.state, State::Leader(leader) if leader.is_caught_up(voter, ctx.wall.millis()))
     }
 
-    /// Everybody who fetches, for DescribeQuorum: the voters, then the observers.
+    /// Returns the states of the voters and the observers for DescribeQuorum, or `None` if this is
+    /// not the leader.
     pub(crate) fn described(
         &mut self,
         ctx: &Ctx<'_>,
@@ -240,7 +242,7 @@ impl Raft {
                 .with_last_fetch_timestamp(fetched)
                 .with_last_caught_up_timestamp(caught_up)
         };
-        // Voters that are fixed (`controller.quorum.voters`) are known by their ids alone.
+        // Static voters (`controller.quorum.voters`) have no directory id.
         let voter = |(id, replica): (&NodeId, &Replica)| {
             describe(*id, replica.voting_directory.unwrap_or_default(), replica)
         };

@@ -1,10 +1,11 @@
-//! The metadata quorum (`KafkaRaftClient`): who leads it, and which records are committed.
+//! The Raft implementation of the metadata quorum (`KafkaRaftClient`): leader election and log
+//! replication.
 //!
-//! [`Raft`] answers the requests of other controllers, and sends its own. [`Raft::poll`] does what
-//! is due after each event. The controller then reads who leads in which epoch, and how far the
-//! log is committed.
+//! [`Raft`] handles requests from other controllers, and sends its own. [`Raft::poll`] runs the
+//! work that is due after each event. The controller then reads the leader, the epoch and the high
+//! watermark.
 //!
-//! Nothing here knows what a record means.
+//! This module does not interpret metadata records.
 
 mod batch;
 mod connections;
@@ -50,11 +51,10 @@ use voters::VoterSets;
 
 /// The controller's log directory on its disk.
 pub(crate) const LOG_DIR: &str = "logs";
-/// How long a leader that shuts down waits for a successor (`QuorumController`,
+/// The maximum time that a leader waits for a successor during shutdown (`QuorumController`,
 /// `KafkaRaftManager.shutdown`).
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The quorum's settings.
 #[derive(Debug, Clone)]
 struct RaftConfig {
     election_timeout: Duration,
@@ -95,7 +95,7 @@ impl RaftConfig {
     }
 }
 
-/// This controller's part in the quorum.
+/// This controller's Raft client.
 #[derive(Debug, Clone)]
 pub(crate) struct Raft {
     disk: Box<dyn Disk>,
@@ -104,41 +104,40 @@ pub(crate) struct Raft {
     me: NodeId,
     directory_id: Uuid,
     cluster_id: StrBytes,
-    /// Who votes now, by `voter_sets`.
+    /// The current voters, derived from `voter_sets`.
     voters: Vec<NodeId>,
     voter_sets: VoterSets,
-    /// A change of the voters that this leader is about.
+    /// The voter change in progress on this leader.
     change: Option<VoterChange>,
-    /// Controllers that know who leads (`controller.quorum.bootstrap.servers`).
+    /// Controllers to query for the leader (`controller.quorum.bootstrap.servers`).
     contacts: Vec<NodeId>,
     config: RaftConfig,
-    /// Its own stream, so that elections do not disturb other draws.
+    /// A dedicated random stream, so that elections do not affect other random values.
     rng: Rng,
     epoch: i32,
-    /// Whom we voted for in the epoch.
+    /// The candidate that this controller voted for in this epoch.
     voted: Option<NodeId>,
     state: State,
-    /// The end of what is known to be committed.
+    /// The end of the known committed range.
     high_watermark: Option<i64>,
     snapshots: Snapshots,
     connections: Connections,
     fetches: ParkedFetches,
-    /// What `quorum-state` holds, or will hold once the write under way is done.
+    /// The contents of `quorum-state`, including a write in progress.
     written: Option<ElectionState>,
-    /// The write of `quorum-state` that is under way.
+    /// The write of `quorum-state` in progress.
     persisting: Option<FlushId>,
-    /// When there is something to be sent again.
+    /// When the next request backoff ends.
     retry_at: Option<Timestamp>,
-    /// The event of the last change of state, from which the state's deadlines follow.
+    /// The trace event of the last state transition, which is the cause of the state's deadlines.
     since: Option<EventId>,
-    /// When a shutdown in order stops waiting.
+    /// The deadline of a graceful shutdown in progress.
     closing: Option<Timestamp>,
-    /// How fast the log grows.
     pub(crate) counts: LogCounts,
 }
 
 impl Raft {
-    /// Opens the log on a disk, new or left by an earlier incarnation.
+    /// Opens the metadata log on a disk that is new or was used by an earlier incarnation.
     pub(crate) fn open(
         settings: &ControllerSettings,
         config: &BrokerConfig,
@@ -198,7 +197,7 @@ impl Raft {
         Ok(raft)
     }
 
-    /// Takes up the state that the last incarnation left (`QuorumState.initialize`).
+    /// Restores the election state of the previous incarnation (`QuorumState.initialize`).
     pub(crate) fn start(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let left = ElectionState::read(self.disk.as_ref(), self.log.dir())?;
         self.epoch = left.epoch;
@@ -208,12 +207,12 @@ impl Raft {
         let deadline = self.election_deadline(ctx);
         let last_epoch = self.last_epoch();
         if left.epoch < last_epoch {
-            // The log knows of a later epoch than the file does.
+            // The log has a later epoch than the quorum-state file.
             let state = State::Unattached { leader: None, deadline };
             self.transition(ctx, last_epoch, None, state, "started")?;
         } else if left.leader == Some(self.me) {
-            // This controller led the epoch. It must not vote for another in it, nor write a
-            // second record at an offset of it.
+            // This controller was the leader of the epoch. It must neither vote for another
+            // candidate in that epoch, nor write a different record at one of its offsets.
             let successors: Vec<NodeId> = self.others().collect();
             let state =
                 State::Resigned { unacked: successors.iter().copied().collect(), successors, deadline };
@@ -240,7 +239,8 @@ impl Raft {
         self.voters == [self.me]
     }
 
-    /// Does what is due, and sends what the state asks for (`pollCurrentState`).
+    /// Runs the work that is due, and sends the requests for the current state
+    /// (`pollCurrentState`).
     pub(crate) fn poll(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         self.expire_fetches(ctx);
         self.clean_snapshots(ctx)?;
@@ -248,8 +248,7 @@ impl Raft {
         if [self.state_deadline(), self.retry_at].into_iter().flatten().any(|at| at <= ctx.now) {
             ctx.follow(self.since);
         }
-        // This ends soon: each state leads to one whose deadline lies in the future, or that has
-        // none.
+        // This converges quickly: each state leads to one with a future deadline or none.
         for _ in 0..4 {
             let before = (self.epoch, self.state.name());
             self.poll_state(ctx)?;
@@ -325,22 +324,22 @@ impl Raft {
         }
     }
 
-    /// When [`poll`](Self::poll) wants to be called next.
+    /// Returns when [`poll`](Self::poll) must be called next.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let change = self.change.as_ref().map(VoterChange::deadline);
         let others = [self.retry_at, self.fetches.next_deadline(), self.snapshots.next_deadline(), change];
         others.into_iter().flatten().chain(self.state_deadline()).min()
     }
 
-    /// Ends a step: the deadlines that it set follow from `cause`.
+    /// Records `cause` as the trace cause of the timers that the current step set.
     pub(crate) fn stamp_timers(&mut self, cause: Option<EventId>) {
         self.fetches.stamp(cause);
     }
 
-    /// When this controller's state has something to do next.
+    /// Returns the next deadline of the current state.
     fn state_deadline(&self) -> Option<Timestamp> {
         let state = match &self.state {
-            // Who does not vote follows, and never stands.
+            // Observers never start an election.
             State::Unattached { .. } | State::Follower(_) if !self.is_voter() => None,
             State::Unattached { deadline, .. }
             | State::Prospective { deadline, .. }
@@ -361,7 +360,7 @@ impl Raft {
         self.connections.sent(to, call, purpose);
     }
 
-    /// Another controller answered a call of ours, or did not.
+    /// Handles the response to, or failure of, a request to another controller.
     pub(crate) fn on_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -408,30 +407,30 @@ impl Raft {
             _ => false,
         };
         if !well && before == self.epoch {
-            // Asked again at once it would only say the same.
+            // An immediate retry would get the same response.
             self.connections.back_off(from, ctx.now + self.config.retry_backoff);
         }
         Ok(())
     }
 
-    /// The disk, for its faults and for flushes.
+    /// Returns the disk, for fault injection and flushes.
     pub(crate) fn disk_mut(&mut self) -> &mut dyn Disk {
         self.disk.as_mut()
     }
 
-    /// Ends the process; its disk goes to the next incarnation.
+    /// Consumes the client and returns its disk, for the next incarnation.
     pub(crate) fn into_disk(self) -> Box<dyn Disk> {
         self.disk
     }
 
-    /// Begins to leave in order: a leader resigns and waits for a successor.
+    /// Starts a graceful shutdown: a leader resigns and waits for a successor.
     pub(crate) fn begin_shutdown(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         self.closing = Some(ctx.now + SHUTDOWN_TIMEOUT);
         self.poll(ctx)
     }
 
-    /// Whether a shutdown in order need not wait any longer (`maybeCompleteShutdown`): another
-    /// leads, nobody else can, or the time is over.
+    /// Whether a graceful shutdown can complete (`maybeCompleteShutdown`): another controller is
+    /// the leader, no other voter is reachable, or the timeout has expired.
     pub(crate) fn may_close(&self, now: Timestamp) -> bool {
         let Some(deadline) = self.closing else { return false };
         let another_leads = self.leader().is_some_and(|leader| leader != self.me);
@@ -440,17 +439,15 @@ impl Raft {
         deadline <= now || another_leads || !was_leader || alone
     }
 
-    /// Ends the process in order.
+    /// Closes the log cleanly.
     pub(crate) fn close(&mut self, now_ms: i64) -> Result<(), LogError> {
         self.manager.close(self.disk.as_mut(), &mut [&mut self.log], None, now_ms)
     }
 
-    /// The metadata log.
     pub(crate) const fn log(&self) -> &Log {
         &self.log
     }
 
-    /// The disk.
     pub(crate) fn disk(&self) -> &dyn Disk {
         self.disk.as_ref()
     }

@@ -1,5 +1,5 @@
-//! The states of a voter (`QuorumState`, `EpochState`), and `quorum-state`: what it must remember
-//! across restarts (`FileQuorumStateStore`).
+//! The Raft states (`QuorumState`, `EpochState`), and the `quorum-state` file, which persists the
+//! election state across restarts (`FileQuorumStateStore`).
 
 use klamm_log::disk::FlushState;
 use klamm_log::{Disk, LogError};
@@ -11,7 +11,7 @@ use super::election::Election;
 use super::leader::LeaderState;
 use super::snapshot::SnapshotDownload;
 
-/// What a voter does in its epoch.
+/// A controller's role in the current epoch.
 #[derive(Debug, Clone)]
 pub(super) enum State {
     /// Waits for a leader, and votes for the first candidate.
@@ -19,14 +19,14 @@ pub(super) enum State {
         leader: Option<NodeId>,
         deadline: Timestamp,
     },
-    /// Asks whether it would be elected, without beginning an epoch (KIP-996).
+    /// Requests pre-votes without bumping the epoch (KIP-996).
     Prospective {
         leader: Option<NodeId>,
         election: Election,
         deadline: Timestamp,
     },
-    /// Stands for election and has voted for itself. Without pre-votes it may also be waiting to
-    /// stand again.
+    /// Has voted for itself and requests votes. Without pre-vote, it may also be backing off after
+    /// a lost election.
     Candidate {
         election: Election,
         deadline: Timestamp,
@@ -35,7 +35,8 @@ pub(super) enum State {
     },
     Leader(LeaderState),
     Follower(FollowerState),
-    /// Has led the epoch and resigned. It tells the others, and lets one of them stand first.
+    /// Has resigned as the leader of the epoch. Notifies the other voters, and lets one of them
+    /// start the next election.
     Resigned {
         unacked: SortedSet<NodeId>,
         successors: Vec<NodeId>,
@@ -43,14 +44,14 @@ pub(super) enum State {
     },
 }
 
-/// A voter that follows a leader.
+/// The state of a controller that follows a leader.
 #[derive(Debug, Clone)]
 pub(super) struct FollowerState {
     pub(super) leader: NodeId,
-    /// When it gives its leader up.
+    /// When the fetch timeout expires.
     pub(super) fetch_deadline: Timestamp,
-    /// Whether the leader has answered a fetch. Then the leader is alive, and no other gets this
-    /// voter's pre-vote.
+    /// Whether a fetch from the leader has succeeded. If so, the leader is alive, and this voter
+    /// rejects pre-votes.
     pub(super) has_fetched: bool,
     pub(super) download: Option<SnapshotDownload>,
 }
@@ -68,10 +69,10 @@ impl State {
     }
 }
 
-/// The file in the metadata log's directory that holds an [`ElectionState`].
+/// The file in the metadata log's directory that stores an [`ElectionState`].
 pub(crate) const QUORUM_STATE: &str = "quorum-state";
 
-/// Whom a voter follows and voted for: what `quorum-state` holds.
+/// The contents of `quorum-state`: the leader, the epoch and this controller's vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ElectionState {
     pub(crate) leader: Option<NodeId>,
@@ -84,7 +85,7 @@ impl ElectionState {
         format!("{log_dir}/{QUORUM_STATE}")
     }
 
-    /// Reads the file in a log's directory; epoch 0 without a leader where there is none.
+    /// Reads the file in a log directory. Returns epoch 0 and no leader if it does not exist.
     pub(crate) fn read(disk: &dyn Disk, log_dir: &str) -> Result<Self, LogError> {
         let path = Self::path(log_dir);
         let Some(bytes) = disk.read_file(&path)? else {
@@ -103,8 +104,8 @@ impl ElectionState {
         })
     }
 
-    /// The voters that the file in a log's directory names, in order of their ids; none where
-    /// there is no file.
+    /// Reads the voter ids, sorted, from the file in a log directory. Returns none if it does not
+    /// exist.
     pub(crate) fn read_voters(disk: &dyn Disk, log_dir: &str) -> Result<Vec<NodeId>, LogError> {
         let bytes = disk.read_file(&Self::path(log_dir))?.unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
@@ -115,13 +116,12 @@ impl ElectionState {
         Ok(voters)
     }
 
-    /// Writes the file.
     fn write(&self, disk: &mut dyn Disk, log_dir: &str, voters: &[NodeId]) -> Result<FlushState, LogError> {
         Ok(disk.replace_file(&Self::path(log_dir), self.render(voters).as_bytes())?)
     }
 
-    /// The file's contents, as Kafka writes them where the voters are fixed (`kraft.version` 0,
-    /// hence data version 0).
+    /// Formats the file as Kafka does for a static quorum (`kraft.version` 0, hence data version
+    /// 0).
     pub(crate) fn render(&self, voters: &[NodeId]) -> String {
         let id = |node: Option<NodeId>| node.map_or(-1, |node| node.0);
         let voters: Vec<String> = voters.iter().map(|voter| format!("{{\"voterId\":{voter}}}")).collect();
@@ -136,7 +136,7 @@ impl ElectionState {
     }
 }
 
-/// The integer that follows `marker`.
+/// Parses the integer that follows `marker`.
 fn number_after(text: &str, marker: &str) -> Option<i32> {
     let rest = text[text.find(marker)? + marker.len()..].trim_start();
     let end = rest.find(|c: char| c != '-' && !c.is_ascii_digit()).unwrap_or(rest.len());
@@ -144,8 +144,8 @@ fn number_after(text: &str, marker: &str) -> Option<i32> {
 }
 
 impl Raft {
-    /// The leader of the epoch, if it is known. A leader that has resigned is still the leader of
-    /// its epoch.
+    /// Returns the leader of the epoch, if known. A resigned leader is still the leader of its
+    /// epoch.
     pub(crate) const fn leader(&self) -> Option<NodeId> {
         match &self.state {
             State::Unattached { leader, .. } | State::Prospective { leader, .. } => *leader,
@@ -156,14 +156,14 @@ impl Raft {
     }
 
     fn election_state(&self) -> ElectionState {
-        // A leader does not need its vote for itself any more.
+        // A leader no longer needs to persist its vote for itself.
         let voted =
             if matches!(self.state, State::Leader(_) | State::Resigned { .. }) { None } else { self.voted };
         ElectionState { leader: self.leader(), epoch: self.epoch, voted }
     }
 
-    /// Changes to another state. What must outlive this process is being written when this
-    /// returns. Until it is durable, nobody hears of the change.
+    /// Transitions to another state, and starts persisting the election state. No other node can
+    /// observe the transition until that write is durable.
     pub(super) fn transition(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -172,10 +172,10 @@ impl Raft {
         state: State,
         cause: &'static str,
     ) -> Result<(), LogError> {
-        debug_assert!(epoch >= self.epoch, "the quorum's epoch never falls: {} to {epoch}", self.epoch);
+        debug_assert!(epoch >= self.epoch, "the quorum epoch must not decrease: {} to {epoch}", self.epoch);
         debug_assert!(
             epoch > self.epoch || self.voted.is_none() || voted.is_none() || self.voted == voted,
-            "a voter votes once in epoch {epoch}: for {:?}, then for {voted:?}",
+            "a voter must vote only once in epoch {epoch}: voted for {:?}, then for {voted:?}",
             self.voted
         );
         let from = self.state.name();
@@ -195,11 +195,11 @@ impl Raft {
         self.persist()
     }
 
-    /// Writes down what changed of the epoch, its leader and our vote.
+    /// Writes `quorum-state` if the epoch, leader or vote has changed.
     pub(super) fn persist(&mut self) -> Result<(), LogError> {
         let state = self.election_state();
         if self.written == Some(state) || self.persisting.is_some() {
-            // A write that is under way is followed by another when it is done.
+            // If a write is in progress, this is called again when it completes.
             return Ok(());
         }
         self.written = Some(state);
@@ -210,8 +210,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Waits for a leader: a greater epoch was seen, or this controller has given up its
-    /// candidacy.
+    /// Becomes unattached, after seeing a higher epoch or abandoning a candidacy.
     pub(super) fn become_unattached(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -251,7 +250,7 @@ impl Raft {
         self.transition(ctx, epoch, voted, State::Follower(follower), cause)
     }
 
-    /// Resigns, without knowing who will lead next.
+    /// Resigns leadership. The next leader is not known yet.
     pub(super) fn become_resigned(&mut self, ctx: &mut Ctx<'_>, cause: &'static str) -> Result<(), LogError> {
         let State::Leader(leader) = &self.state else { return Ok(()) };
         let successors = leader.voters_by_progress(self.me);
@@ -261,7 +260,8 @@ impl Raft {
         self.transition(ctx, self.epoch, voted, State::Resigned { unacked, successors, deadline }, cause)
     }
 
-    /// One to two election timeouts from now, at random so that voters do not stand all at once.
+    /// Returns a deadline one to two election timeouts from now. It is randomized so that voters do
+    /// not all start elections simultaneously.
     pub(super) fn election_deadline(&mut self, ctx: &Ctx<'_>) -> Timestamp {
         let timeout = self.config.election_timeout;
         let millis = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);

@@ -1,4 +1,4 @@
-//! Replication of the metadata log: what a leader answers, and what a follower fetches.
+//! Metadata log replication: handling fetches as the leader, and fetching as a follower.
 
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
@@ -12,13 +12,14 @@ use super::Raft;
 use super::connections::Purpose;
 use super::quorum_state::State;
 
-/// How long a leader may wait for something to answer a fetch with, in milliseconds
+/// The maximum time that the leader may delay a fetch, in milliseconds
 /// (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 pub(super) const MAX_FETCH_WAIT_MS: i32 = 500;
-/// The version that the metadata log is fetched with: 18 tells the high watermark (KIP-1166).
+/// The Fetch version for the metadata log. Version 18 carries the fetcher's high watermark
+/// (KIP-1166).
 const FETCH_VERSION: i16 = 18;
 
-/// A fetch of the log, by a voter or an observer.
+/// The parameters of a fetch from a voter or an observer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Wanted {
     pub(crate) from: NodeId,
@@ -27,12 +28,12 @@ pub(crate) struct Wanted {
     pub(crate) last_fetched_epoch: i32,
     pub(crate) current_leader_epoch: i32,
     pub(crate) max_bytes: usize,
-    /// The high watermark that the fetcher knows (KIP-1166); one that does not say is not told of
-    /// a newer one alone.
+    /// The fetcher's high watermark (KIP-1166). If the request omits it, a higher high watermark
+    /// alone does not complete the fetch.
     pub(crate) high_watermark: i64,
 }
 
-/// Where a fetcher's log leaves ours.
+/// The result of validating a fetch offset and epoch against the local log.
 enum Validity {
     Valid,
     Diverging { epoch: i32, end_offset: i64 },
@@ -40,8 +41,8 @@ enum Validity {
 }
 
 impl Raft {
-    /// Moves the high watermark to what a majority has, once that includes a record of this epoch.
-    /// True when it moved.
+    /// Advances the high watermark to the offset that a majority has reached, once that covers a
+    /// record of this epoch. Returns `true` if it advanced.
     pub(super) fn update_leader_high_watermark(&mut self) -> bool {
         let State::Leader(leader) = &self.state else { return false };
         let Some(offset) = leader.majority_offset(self.me, self.log.recovery_point()) else { return false };
@@ -50,7 +51,7 @@ impl Raft {
         }
         debug_assert!(
             offset <= self.log.log_end_offset(),
-            "what a majority has, the leader has: {offset} is above its log end {}",
+            "the majority offset {offset} must not exceed the leader's log end offset {}",
             self.log.log_end_offset()
         );
         self.high_watermark = Some(offset);
@@ -58,7 +59,8 @@ impl Raft {
         true
     }
 
-    /// Whether a request of this leader epoch may be answered by us (`validateLeaderOnlyRequest`).
+    /// Returns the error for a leader-only request with the given leader epoch, or `None` if this
+    /// controller can handle it (`validateLeaderOnlyRequest`).
     pub(super) const fn leader_only_error(&self, epoch: i32) -> Option<ErrorCode> {
         if epoch < self.epoch {
             Some(ErrorCode::FencedLeaderEpoch)
@@ -71,10 +73,11 @@ impl Raft {
         }
     }
 
-    /// The answer to a fetch as of now, and whether it is worth sending at once
-    /// (`tryCompleteFetchRequest`). `note` says whether the fetch counts as news of its sender.
+    /// Builds the response to a fetch, and returns whether it can be sent immediately
+    /// (`tryCompleteFetchRequest`). If `update_state` is true, also updates the fetcher's replica
+    /// state.
     pub(super) fn read_for(&mut self, ctx: &Ctx<'_>, wanted: Wanted, note: bool) -> (FetchResponse, bool) {
-        // Who asks with no epoch asks whoever leads.
+        // An epoch of -1 matches any leader epoch.
         let asked_epoch =
             if wanted.current_leader_epoch == -1 { self.epoch } else { wanted.current_leader_epoch };
         if let Some(error) = self.leader_only_error(asked_epoch) {
@@ -122,7 +125,7 @@ impl Raft {
         (self.fetch_response(partition), worth_sending)
     }
 
-    /// Where the log of one whose last record at `offset - 1` is of `epoch` leaves ours
+    /// Checks for divergence from a fetcher whose last record, at `offset - 1`, has the given epoch
     /// (`RaftLog.validateOffsetAndEpoch`).
     fn validate_offset(&self, offset: i64, epoch: i32) -> Validity {
         let latest = self.snapshots.latest();
@@ -150,12 +153,13 @@ impl Raft {
         })
     }
 
-    /// The end of an epoch in our log, as (offset, epoch) (`KafkaRaftLog.endOffsetForEpoch`).
+    /// Returns the end of an epoch in the local log, as `(offset, epoch)`
+    /// (`KafkaRaftLog.endOffsetForEpoch`).
     fn end_offset_for_epoch(&self, epoch: i32) -> (i64, i32) {
         match self.log.end_offset_for_epoch(epoch) {
             Some(end) => match self.snapshots.earliest() {
-                // The epoch is older than any in the log: the snapshot at the log's start knows
-                // which it was.
+                // The epoch is older than any in the log, so use the epoch of the snapshot at the
+                // log start.
                 Some(earliest) if end.end_offset == earliest.end_offset && end.epoch == epoch => {
                     (earliest.end_offset, earliest.epoch)
                 }
@@ -179,10 +183,10 @@ impl Raft {
         FetchResponse { topics: vec![topic], ..FetchResponse::default() }
     }
 
-    /// Fetches from the leader, or asks anybody where it is, unless a fetch is under way
-    /// (`maybeSendFetchToBestNode`).
+    /// Fetches from the leader, or from another controller to discover the leader, unless a fetch
+    /// is in flight (`maybeSendFetchToBestNode`).
     pub(super) fn send_fetch(&mut self, ctx: &mut Ctx<'_>) {
-        // What was appended must be durable before the leader may count it.
+        // Appended records must be durable before the leader counts them as replicated.
         if self.connections.is_fetching() || self.log.recovery_point() < self.log.log_end_offset() {
             return;
         }
@@ -225,7 +229,7 @@ impl Raft {
         self.send(ctx, to, FETCH_VERSION, request.into(), Purpose::Fetch);
     }
 
-    /// Some other voter that can be asked now (`findReadyBootstrapServer`).
+    /// Picks a random other controller that is ready for a request (`findReadyBootstrapServer`).
     fn anybody(&mut self, ctx: &Ctx<'_>) -> Option<NodeId> {
         let contacts = self.contacts.iter().filter(|contact| !self.voters.contains(contact));
         let others = self.voters.iter().chain(contacts).copied().filter(|other| *other != self.me);
@@ -239,8 +243,8 @@ impl Raft {
         from.iter().chain(before).copied().find(ready)
     }
 
-    /// A fetch was answered (`handleFetchResponse`). False when the node is to be left alone for a
-    /// while.
+    /// Handles a Fetch response (`handleFetchResponse`). Returns `false` to back off from that
+    /// node.
     pub(super) fn on_fetch_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -282,7 +286,7 @@ impl Raft {
         Ok(true)
     }
 
-    /// The leader is there: it is followed for another timeout.
+    /// Resets the fetch timeout after a successful fetch from the leader.
     pub(super) fn note_successful_fetch(&mut self, ctx: &Ctx<'_>) {
         let timeout = self.config.fetch_timeout;
         if let State::Follower(follower) = &mut self.state {
@@ -291,7 +295,7 @@ impl Raft {
         }
     }
 
-    /// Takes over the leader's word on what is committed, as far as our log reaches.
+    /// Adopts the leader's high watermark, capped at the local log end offset.
     fn update_follower_high_watermark(&mut self, high_watermark: i64) {
         let offset = high_watermark.min(self.log.log_end_offset());
         if offset >= 0 && self.high_watermark.is_none_or(|known| known < offset) {
@@ -300,8 +304,8 @@ impl Raft {
         }
     }
 
-    /// Drops what the leader does not have (`RaftLog.truncateToEndOffset`). What is committed it
-    /// must have.
+    /// Truncates the log where it diverges from the leader's (`RaftLog.truncateToEndOffset`). Fails
+    /// if that would remove committed records.
     fn truncate_to_divergence(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -1,5 +1,5 @@
-//! Snapshots of the metadata (KIP-630): files beside the log, what of the log they make
-//! superfluous, and how one that lags too far gets the newest.
+//! Metadata snapshots (KIP-630): the snapshot files, deletion of the log prefix that they cover,
+//! and FetchSnapshot for followers that are too far behind.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use klamm_wire::messages::{fetch_snapshot_request, fetch_snapshot_response};
 use super::Raft;
 use super::quorum_state::State;
 
-/// How often old snapshots are looked for (`RaftMetadataLogCleanerManager`).
+/// The interval between snapshot cleanups (`RaftMetadataLogCleanerManager`).
 pub(super) const CLEAN_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A snapshot that a follower is fetching.
@@ -25,7 +25,7 @@ pub(super) struct SnapshotDownload {
     bytes: BytesMut,
 }
 
-/// A snapshot that is written and not known to be durable yet.
+/// A snapshot that is written but not yet durable.
 #[derive(Debug, Clone, Copy)]
 struct Pending {
     flush: FlushId,
@@ -36,15 +36,15 @@ struct Pending {
 /// The snapshots on the disk.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Snapshots {
-    /// In order of their ends, with their sizes in bytes and the wall time of the last record in
-    /// them, in milliseconds.
+    /// Each snapshot's id, size in bytes, and last record timestamp in milliseconds, sorted by id.
     files: Vec<(SnapshotId, u64, i64)>,
     pending: Option<Pending>,
     clean_at: Option<Timestamp>,
 }
 
 impl Snapshots {
-    /// Finds the snapshots in a log's directory. What an interrupted write left is removed.
+    /// Lists the snapshots in a log directory, and deletes the files left by interrupted
+    /// operations.
     pub(super) fn open(disk: &mut dyn Disk, log_dir: &str) -> Result<Self, LogError> {
         let mut files = Vec::new();
         for entry in disk.list(log_dir)? {
@@ -67,12 +67,13 @@ impl Snapshots {
         self.files.first().map(|(id, ..)| *id)
     }
 
-    /// What all of them take, in bytes.
+    /// Returns the total size of all snapshots, in bytes.
     pub(super) fn total_size(&self) -> u64 {
         self.files.iter().map(|(_, size, _)| size).sum()
     }
 
-    /// The wall time of the last record in the oldest, in milliseconds, where there are several.
+    /// Returns the last record timestamp of the oldest snapshot, in milliseconds, if there are
+    /// several snapshots.
     pub(super) fn oldest_of_several_ms(&self) -> Option<i64> {
         match self.files[..] {
             [(_, _, timestamp), _, ..] => Some(timestamp),
@@ -80,12 +81,12 @@ impl Snapshots {
         }
     }
 
-    /// Moves the next look for old ones.
+    /// Reschedules the next cleanup.
     pub(super) const fn clean_later(&mut self, at: Timestamp) {
         self.clean_at = Some(at);
     }
 
-    /// When old ones are looked for next.
+    /// Returns when the next cleanup is due.
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
         self.clean_at
     }
@@ -96,12 +97,11 @@ impl Raft {
         format!("{}/{}", self.log.dir(), id.file_name())
     }
 
-    /// The newest snapshot.
     pub(crate) fn latest_snapshot(&self) -> Option<SnapshotId> {
         self.snapshots.latest()
     }
 
-    /// The contents of a snapshot on the disk.
+    /// Reads a snapshot from disk.
     pub(crate) fn read_snapshot(&self, id: SnapshotId) -> Result<Option<Bytes>, LogError> {
         if !self.snapshots.files.iter().any(|(known, ..)| *known == id) {
             return Ok(None);
@@ -109,7 +109,7 @@ impl Raft {
         Ok(self.disk.read_file(&self.snapshot_path(id))?.map(Bytes::from))
     }
 
-    /// Writes a snapshot of an image that is committed.
+    /// Writes a snapshot of a committed image.
     pub(crate) fn take_snapshot(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -142,7 +142,7 @@ impl Raft {
         }
     }
 
-    /// A snapshot's file is durable: from now on it counts.
+    /// Registers a snapshot once its file is durable, and installs it if it was fetched.
     fn note_written(&mut self, ctx: &mut Ctx<'_>, id: SnapshotId, installs: bool) -> Result<(), LogError> {
         let bytes = self.disk.read_file(&self.snapshot_path(id))?.unwrap_or_default();
         let timestamp = snapshot::last_timestamp(&bytes).unwrap_or(0);
@@ -160,7 +160,7 @@ impl Raft {
         Ok(())
     }
 
-    /// A write of a snapshot ended. True when it was that.
+    /// Handles a completed flush. Returns `true` if it was the flush of the pending snapshot.
     pub(super) fn on_snapshot_written(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -176,12 +176,12 @@ impl Raft {
         Ok(true)
     }
 
-    /// Begins the log anew where the snapshot ends (`truncateToLatestSnapshot`).
+    /// Truncates the log fully and restarts it at the snapshot's end offset
+    /// (`truncateToLatestSnapshot`).
     fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, id: SnapshotId) -> Result<(), LogError> {
         let now_ms = ctx.wall.millis();
         self.log.truncate_fully_and_start_at(self.disk.as_mut(), id.end_offset, None, now_ms)?;
-        // Nothing of the empty log is left to be made durable, and the next fetch waits for
-        // exactly that.
+        // The next fetch waits until the log is flushed, even though it is empty.
         self.flush(now_ms)?;
         self.forget_snapshots_before(id)?;
         self.high_watermark =
@@ -196,8 +196,8 @@ impl Raft {
         Ok(())
     }
 
-    /// Begins the log anew at the newest snapshot where that is ahead of it: a crash came between
-    /// the two.
+    /// Restarts the log at the latest snapshot if that is ahead of the log, which happens after a
+    /// crash between writing and installing it.
     pub(super) fn truncate_to_latest_snapshot(&mut self, now_ms: i64) -> Result<(), LogError> {
         let Some(latest) = self.snapshots.latest() else { return Ok(()) };
         let end = (self.log.latest_epoch().unwrap_or(0), self.log.log_end_offset());
@@ -218,8 +218,8 @@ impl Raft {
         Ok(())
     }
 
-    /// Deletes old snapshots, and what of the log lies before the oldest that stays, by size and
-    /// by age (`KafkaRaftLog.maybeClean`).
+    /// Deletes old snapshots by size and age, along with the log before the oldest remaining one
+    /// (`KafkaRaftLog.maybeClean`).
     pub(super) fn clean_snapshots(&mut self, ctx: &Ctx<'_>) -> Result<(), LogError> {
         if self.snapshots.clean_at.is_none_or(|at| at > ctx.now) {
             return Ok(());
@@ -234,7 +234,7 @@ impl Raft {
             if !(too_large || too_old) || next.end_offset > self.log.high_watermark() {
                 break;
             }
-            // An error here is one of the caller's making, and none of the disk: the offset is
+            // This can fail only for an invalid offset, not because of the disk, and the offset is
             // committed.
             let _ = self.log.maybe_increment_log_start_offset(self.disk.as_mut(), next.end_offset);
             self.log.delete_old_segments(self.disk.as_mut(), now_ms)?;
@@ -247,7 +247,8 @@ impl Raft {
         Ok(())
     }
 
-    /// The leader has no records for us any more, only a snapshot.
+    /// Starts fetching a snapshot, because the leader no longer has the records that this follower
+    /// needs.
     pub(super) fn begin_download(&mut self, end_offset: i64, epoch: i32) {
         let id = SnapshotId { end_offset, epoch };
         if let State::Follower(follower) = &mut self.state {
@@ -275,7 +276,7 @@ impl Raft {
             .with_topics(vec![topic])
     }
 
-    /// Answers a request for a piece of a snapshot (`handleFetchSnapshotRequest`).
+    /// Handles a request for a chunk of a snapshot (`handleFetchSnapshotRequest`).
     pub(crate) fn on_fetch_snapshot(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -325,7 +326,7 @@ impl Raft {
         Ok(())
     }
 
-    /// A piece of a snapshot came. False when the leader is to be left alone for a while.
+    /// Handles a FetchSnapshot response. Returns `false` to back off from the leader.
     pub(super) fn on_fetch_snapshot_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -344,7 +345,8 @@ impl Raft {
         let id = &answer.snapshot_id;
         let expected = (download.id.end_offset, download.id.epoch, download.bytes.len() as i64);
         if answer.error_code != 0 || (id.end_offset, id.epoch, answer.position) != expected {
-            // The leader dropped the snapshot in the meantime: its next answer names another.
+            // The leader has deleted the snapshot in the meantime. Its next Fetch response names
+            // another.
             follower.download = None;
             return Ok(answer.error_code == ErrorCode::SnapshotNotFound.code());
         }

@@ -1,5 +1,5 @@
-//! The metadata log on its disk: whose directory it is, what is appended, made durable, and read
-//! again.
+//! Storage of the metadata log: appending, flushing, reading, and checking the log directory's
+//! identity.
 
 use bytes::Bytes;
 use klamm_log::disk::FlushOutcome;
@@ -16,12 +16,12 @@ use klamm_wire::record::inspect::inspect_batches;
 use super::{Raft, batch};
 use crate::settings::ControllerSettings;
 
-/// How much is read at a time when the log is loaded, in bytes.
+/// The read size when loading the log, in bytes.
 pub(super) const LOAD_BYTES: usize = 1 << 20;
 
 impl Raft {
-    /// Appends records as one batch: all of them or none. The offset of the first.
-    /// [`advance`](Self::advance) lets the others know.
+    /// Appends records atomically as one batch, and returns the first offset. Call
+    /// [`advance`](Self::advance) afterwards to replicate them.
     pub(crate) fn append(&mut self, records: &[MetadataRecord], now_ms: i64) -> Result<i64, AppendError> {
         let batch = batch::encode(records, now_ms)?;
         self.append_batch(&batch.to_bytes(), now_ms)
@@ -47,8 +47,8 @@ impl Raft {
         Ok(info.first_offset)
     }
 
-    /// Makes what was appended durable, commits what a majority has, and answers fetches that
-    /// waited for either.
+    /// Flushes the log, advances the high watermark, and completes the delayed fetches that waited
+    /// for either.
     pub(crate) fn advance(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         self.flush(ctx.wall.millis())?;
         self.update_leader_high_watermark();
@@ -56,13 +56,13 @@ impl Raft {
         Ok(())
     }
 
-    /// Asks that the log become durable, one flush at a time: what is appended meanwhile goes with
-    /// the next.
+    /// Starts a flush unless one is in progress. Records appended in the meantime are covered by
+    /// the next flush.
     pub(super) fn flush(&mut self, now_ms: i64) -> Result<(), LogError> {
         if self.log.is_flushing() { Ok(()) } else { self.log.flush(self.disk.as_mut(), now_ms) }
     }
 
-    /// Notes how an fsync ended, and asks for the next one where more was appended.
+    /// Handles a completed fsync, and starts the next one if more records were appended.
     pub(crate) fn on_flushed(&mut self, ctx: &mut Ctx<'_>, outcome: &FlushOutcome) -> Result<(), LogError> {
         let now_ms = ctx.wall.millis();
         self.disk.complete_flush(outcome);
@@ -89,7 +89,7 @@ impl Raft {
         Ok(())
     }
 
-    /// Committed batches from `offset` on, as many as are worth loading at a time.
+    /// Reads up to `LOAD_BYTES` of committed batches, starting at `offset`.
     pub(crate) fn read_committed(&self, offset: i64) -> Result<Vec<Bytes>, LogError> {
         self.log
             .read(self.disk.as_ref(), offset, LOAD_BYTES, FetchIsolation::HighWatermark, true)
@@ -97,12 +97,12 @@ impl Raft {
             .map_err(|error| self.corrupt(&error))
     }
 
-    /// As [`read_committed`](Self::read_committed), with what is not committed.
+    /// Like [`read_committed`](Self::read_committed), but includes uncommitted batches.
     pub(crate) fn read_all(&self, offset: i64) -> Result<Vec<Bytes>, LogError> {
         self.read_log(offset, LOAD_BYTES).map_err(|error| self.corrupt(&error))
     }
 
-    /// An error about the log's contents.
+    /// Wraps an error as corruption of the metadata log.
     pub(crate) fn corrupt(&self, error: &dyn std::fmt::Display) -> LogError {
         LogError::Corrupt { path: self.log.dir().to_owned(), message: error.to_string() }
     }
@@ -116,8 +116,8 @@ impl Raft {
     }
 }
 
-/// A log directory that belongs to another node or cluster is refused; a new one is made ours. Its
-/// id.
+/// Returns the log directory's id, writing `meta.properties` if the directory is new. Rejects a
+/// directory that belongs to another node or cluster.
 pub(super) fn check_or_write_meta(
     manager: &LogManager,
     settings: &ControllerSettings,
@@ -142,8 +142,8 @@ pub(super) fn check_or_write_meta(
     )))
 }
 
-/// What of the metadata log goes is decided by its snapshots, not by the age or size of its
-/// segments.
+/// Returns the metadata log's config. Time and size retention are disabled, because snapshots
+/// determine what is deleted.
 pub(super) fn log_config(config: &BrokerConfig) -> LogConfig {
     LogConfig {
         retention_ms: -1,

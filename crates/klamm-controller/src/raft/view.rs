@@ -1,4 +1,4 @@
-//! What a controller's part in the quorum looks like from outside.
+//! Read-only accessors for the Raft state.
 
 use klamm_metadata::SnapshotId;
 use klamm_node::NodeId;
@@ -9,33 +9,32 @@ use super::quorum_state::State;
 use crate::inspect::QuorumView;
 
 impl Raft {
-    /// Whether a change of `quorum-state` is not durable yet: until it is, nobody may hear of what
-    /// followed from it.
+    /// Whether a write of `quorum-state` is not yet durable. Until it is, no effect of the change
+    /// may leave this node.
     pub(crate) const fn is_persisting(&self) -> bool {
         self.persisting.is_some()
     }
 
-    /// What the controllers call their listener.
+    /// Returns the name of the controller listener.
     pub(crate) fn listener_name(&self) -> &str {
         &self.config.listener_name
     }
 
-    /// Whether this controller leads the quorum.
+    /// Whether this controller is the quorum leader.
     pub(crate) const fn is_leader(&self) -> bool {
         matches!(self.state, State::Leader(_))
     }
 
-    /// Whether this controller follows a leader that has answered it.
+    /// Whether this controller is a follower that has successfully fetched from its leader.
     pub(crate) const fn follows(&self) -> bool {
         matches!(&self.state, State::Follower(follower) if follower.has_fetched)
     }
 
-    /// The epoch.
     pub(crate) const fn epoch(&self) -> i32 {
         self.epoch
     }
 
-    /// Where the epoch that this controller leads begins.
+    /// Returns the start offset of the current epoch, if this controller is the leader.
     pub(crate) const fn epoch_start(&self) -> Option<i64> {
         match &self.state {
             State::Leader(leader) => Some(leader.epoch_start),
@@ -43,38 +42,35 @@ impl Raft {
         }
     }
 
-    /// The epoch of the last record.
+    /// Returns the epoch of the last record.
     pub(super) fn last_epoch(&self) -> i32 {
         let of_snapshot = || self.snapshots.latest().map_or(0, |latest| latest.epoch);
         self.log.latest_epoch().unwrap_or_else(of_snapshot)
     }
 
-    /// The first offset of the log.
     pub(crate) const fn log_start_offset(&self) -> i64 {
         self.log.log_start_offset()
     }
 
-    /// The offset of the next record.
+    /// Returns the log end offset.
     pub(crate) const fn next_offset(&self) -> i64 {
         self.log.log_end_offset()
     }
 
-    /// The end of what is known to be committed; 0 before it is known.
+    /// Returns the high watermark, or 0 if it is unknown.
     pub(crate) fn high_watermark(&self) -> i64 {
         self.high_watermark.unwrap_or(0)
     }
 
-    /// The ids of the quorum's controllers.
+    /// Returns the ids of the current voters.
     pub(crate) fn voters(&self) -> &[NodeId] {
         &self.voters
     }
 
-    /// The id of its log directory.
     pub(crate) const fn directory_id(&self) -> Uuid {
         self.directory_id
     }
 
-    /// What others may see.
     pub(crate) fn view(&self) -> QuorumView {
         let snapshot = |id: SnapshotId| (id.end_offset, id.epoch);
         QuorumView {

@@ -1,5 +1,5 @@
-//! Adding and removing voters while the cluster runs (`AddVoterHandler`, `RemoveVoterHandler`,
-//! KIP-853): one change at a time, and each counts as soon as it is in the log.
+//! Adding and removing voters at run time (`AddVoterHandler`, `RemoveVoterHandler`, KIP-853). Only
+//! one change runs at a time, and each takes effect as soon as it is in the log.
 
 use std::fmt::Write as _;
 
@@ -20,16 +20,16 @@ use super::Raft;
 use super::connections::Purpose;
 use super::quorum_state::State;
 
-/// A version of ApiVersions that tells features from level 0 on.
+/// The ApiVersions version that reports features with a minimum level of 0.
 const API_VERSIONS_VERSION: i16 = 4;
 
-/// A change of the voters that is under way.
+/// A voter change in progress.
 #[derive(Debug, Clone)]
 pub(super) struct VoterChange {
     kind: Kind,
-    /// Who asked, until it is answered.
+    /// The sender of the request, until the response is sent.
     to: Option<ReplyTo>,
-    /// The last offset of the record that names the new set, once it is written.
+    /// The offset of the record with the new voter set, once it is written.
     offset: Option<i64>,
     deadline: Timestamp,
 }
@@ -41,12 +41,12 @@ enum Kind {
 }
 
 impl VoterChange {
-    /// When it has taken too long.
+    /// Returns when the change times out.
     pub(super) const fn deadline(&self) -> Timestamp {
         self.deadline
     }
 
-    /// Tells who asked how it went.
+    /// Sends the response, unless it was already sent.
     fn answer(&mut self, ctx: &mut Ctx<'_>, result: Result<(), ApiError>) {
         let Some(to) = self.to.take() else { return };
         match self.kind {
@@ -72,12 +72,12 @@ fn parts(result: Result<(), ApiError>) -> (i16, Option<StrBytes>) {
     result.err().map_or((0, None), |error| (error.code.code(), error.text()))
 }
 
-/// An error with what its code means (`RaftUtil.addVoterResponse`).
+/// Returns an error with the default message of its code (`RaftUtil.addVoterResponse`).
 fn meaning(code: ErrorCode) -> ApiError {
     ApiError::explained(code)
 }
 
-/// A voter as Kafka names one in its messages.
+/// Formats a voter as in Kafka's error messages.
 fn name(voter: Voter) -> String {
     let directory = if voter.directory_id.is_nil() {
         "<undefined>".to_owned()
@@ -96,8 +96,7 @@ fn names(voters: &[Voter]) -> String {
 }
 
 impl Raft {
-    /// Adds a voter (`handleAddVoterRequest`). The answer comes once that is committed, or cannot
-    /// be.
+    /// Adds a voter (`handleAddVoterRequest`). Responds once the change is committed or has failed.
     pub(crate) fn on_add_voter(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, request: &AddRaftVoterRequest) {
         let voter = Voter { id: NodeId(request.voter_id), directory_id: request.voter_directory_id };
         let checked = self
@@ -138,8 +137,9 @@ impl Raft {
         });
     }
 
-    /// The new voter has told what it supports (`handleApiVersionsResponse`): the set with it is
-    /// written if it can keep up. False when it is to be left alone for a while.
+    /// Handles the new voter's ApiVersions response (`handleApiVersionsResponse`), and writes the
+    /// new voter set if the voter is compatible and caught up. Returns `false` to back off from
+    /// that node.
     pub(super) fn on_api_versions_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -196,8 +196,8 @@ impl Raft {
         Ok(true)
     }
 
-    /// Removes a voter (`handleRemoveVoterRequest`). A leader that removes itself leads until that
-    /// is committed.
+    /// Removes a voter (`handleRemoveVoterRequest`). A leader that removes itself stays the leader
+    /// until the change is committed.
     pub(crate) fn on_remove_voter(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -235,7 +235,7 @@ impl Raft {
         }
     }
 
-    /// Whether this controller may answer a request to change the voters.
+    /// Checks that this controller can handle a voter change request.
     fn check_request(&self, cluster_id: Option<&StrBytes>) -> Result<(), ApiError> {
         if let Some(asked) = cluster_id.filter(|id| **id != self.cluster_id) {
             let message =
@@ -249,8 +249,8 @@ impl Raft {
         }
     }
 
-    /// The controllers reach each other by their ids here. A request must name the listener all the
-    /// same that Kafka's would use.
+    /// Checks that the request includes the listener that Kafka's controllers would use, even
+    /// though klamm's controllers address each other by id.
     fn check_listeners(&self, listeners: &[Listener]) -> Result<(), ApiError> {
         let name = self.listener_name();
         if listeners.iter().any(|listener| listener.name.eq_ignore_ascii_case(name)) {
@@ -269,7 +269,7 @@ impl Raft {
         Err(ApiError::new(ErrorCode::InvalidRequest, message))
     }
 
-    /// Whether the voters can be changed now; the set that would be changed.
+    /// Checks that the voters can be changed now, and returns the current voter set.
     fn check_change(&self, what: &str) -> Result<QuorumImage, ApiError> {
         let wait = |why: String| Err(ApiError::new(ErrorCode::RequestTimedOut, why));
         if self.change.is_some() {
@@ -300,7 +300,7 @@ impl Raft {
         ctx.now + std::time::Duration::from_millis(self.config.request_timeout_ms.into())
     }
 
-    /// Writes the next set of voters. From now on a majority of it decides.
+    /// Writes the next voter set, which determines the majority from now on.
     fn write_voters(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -313,7 +313,7 @@ impl Raft {
         self.advance(ctx)
     }
 
-    /// Writes control records. What they say of voters counts from now on.
+    /// Appends control records. Any voter set in them takes effect immediately.
     pub(super) fn append_control(
         &mut self,
         ctx: &Ctx<'_>,
@@ -326,7 +326,8 @@ impl Raft {
         self.voters_appended(&read, ctx.now)
     }
 
-    /// Ends a change that is committed, or took too long. A leader that votes no more resigns.
+    /// Completes a change that is committed or has timed out. A leader that is no longer a voter
+    /// resigns.
     pub(super) fn end_voter_change(&mut self, ctx: &mut Ctx<'_>) -> Result<(), LogError> {
         let high_watermark = self.high_watermark.unwrap_or(0);
         let is_committed =
@@ -346,20 +347,21 @@ impl Raft {
         Ok(())
     }
 
-    /// Gives up a change that is under way: this controller does not lead any more.
+    /// Fails the change in progress, because this controller is no longer the leader.
     pub(super) fn abandon_voter_change(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(mut change) = self.change.take() {
             change.answer(ctx, Err(meaning(ErrorCode::NotLeaderOrFollower)));
         }
     }
 
-    /// Raises `kraft.version` (`LeaderState.maybeAppendUpgradedKRaftVersion`): the voters of now
-    /// are written into the log, with their directories.
+    /// Checks that `kraft.version` can be upgraded (`LeaderState.maybeAppendUpgradedKRaftVersion`).
+    /// The upgrade writes the current voters and their directory ids to the log.
     ///
     /// # Errors
-    /// `INVALID_UPDATE_VERSION` while the leader has not heard of every voter.
+    ///
+    /// Returns `INVALID_UPDATE_VERSION` until every voter has fetched from this leader.
     pub(crate) fn check_kraft_version(&self, level: i16) -> Result<(), ApiError> {
-        debug_assert!((KRAFT_VERSIONS.0..=KRAFT_VERSIONS.1).contains(&level), "the level is supported");
+        debug_assert!((KRAFT_VERSIONS.0..=KRAFT_VERSIONS.1).contains(&level), "the level must be supported");
         if level == self.quorum_image().kraft_version || self.known_voters().is_some() {
             return Ok(());
         }
@@ -369,7 +371,8 @@ impl Raft {
         ))
     }
 
-    /// As [`check_kraft_version`](Self::check_kraft_version) allowed it.
+    /// Upgrades `kraft.version` after [`check_kraft_version`](Self::check_kraft_version) has
+    /// passed.
     pub(crate) fn raise_kraft_version(&mut self, ctx: &mut Ctx<'_>, level: i16) -> Result<(), LogError> {
         if level == self.quorum_image().kraft_version {
             return Ok(());
@@ -379,7 +382,7 @@ impl Raft {
         self.advance(ctx)
     }
 
-    /// The voters with their directories; `None` while one of them has not fetched from this
+    /// Returns the voters with their directory ids, or `None` if one has not yet fetched from this
     /// leader.
     fn known_voters(&self) -> Option<Vec<Voter>> {
         let State::Leader(leader) = &self.state else { return None };

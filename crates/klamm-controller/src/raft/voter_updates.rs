@@ -1,9 +1,9 @@
-//! What a voter tells its leader of itself (`UpdateVoterHandler`, KIP-853): its listeners, and the
-//! levels of `kraft.version` that it knows.
+//! UpdateRaftVoter (`UpdateVoterHandler`, KIP-853): a voter reports its listeners and its supported
+//! `kraft.version` levels to the leader.
 //!
-//! klamm's own voters have no need to. Where each listens is settled before it starts
-//! (`ControllerSettings::addresses`), all know the same levels, and their fetches name their log
-//! directories. Who asks all the same is answered as by Kafka.
+//! klamm's own voters never send it. Their addresses are set before they start
+//! (`ControllerSettings::addresses`), they all support the same levels, and their fetches carry
+//! their directory ids. Other senders get the same response as from Kafka.
 
 use klamm_log::LogError;
 use klamm_metadata::Voter;
@@ -15,7 +15,7 @@ use super::Raft;
 use super::quorum_state::State;
 
 impl Raft {
-    /// Checks what is said of a voter, and writes the voters down again where the log names them
+    /// Validates a voter update, and rewrites the voter set if the log contains one
     /// (`handleUpdateVoterRequest`).
     pub(crate) fn on_update_voter(
         &mut self,

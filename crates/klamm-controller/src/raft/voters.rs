@@ -1,5 +1,5 @@
-//! Who votes (`KRaftControlRecordStateMachine`, KIP-853): those that the controllers were started
-//! with, or the last set in the log, be it committed or not.
+//! The voter set (`KRaftControlRecordStateMachine`, KIP-853): either the static voters, or the
+//! latest set in the log, whether committed or not.
 
 use bytes::Bytes;
 use klamm_log::{FetchIsolation, LogError};
@@ -13,12 +13,12 @@ use super::batch::join;
 use super::quorum_state::State;
 use super::storage::LOAD_BYTES;
 
-/// Every set of voters that the log still holds, and where.
+/// The history of voter sets that are still in the log.
 #[derive(Debug, Clone)]
 pub(super) struct VoterSets {
     /// `controller.quorum.voters`
     fixed: Vec<NodeId>,
-    /// By the offset of the last record of the batch that names them.
+    /// The voter sets in the log, each with the last offset of its batch.
     logged: Vec<(i64, QuorumImage)>,
 }
 
@@ -28,12 +28,12 @@ impl VoterSets {
         Self { fixed, logged: Vec::new() }
     }
 
-    /// The newest set in the log, and its offset.
+    /// Returns the latest voter set in the log, with its offset.
     pub(super) fn logged(&self) -> Option<&(i64, QuorumImage)> {
         self.logged.last().filter(|(_, quorum)| quorum.kraft_version > 0)
     }
 
-    /// The voters' ids, in order.
+    /// Returns the voter ids, sorted.
     pub(super) fn ids(&self) -> Vec<NodeId> {
         match self.logged() {
             Some((_, quorum)) => quorum.voters.iter().map(|voter| voter.id).collect(),
@@ -41,13 +41,14 @@ impl VoterSets {
         }
     }
 
-    /// The log directory that makes a node a voter; `None` where any does, or none.
+    /// Returns a voter's directory id, or `None` if the voters are static or the node is not a
+    /// voter.
     pub(super) fn directory_of(&self, id: NodeId) -> Option<Uuid> {
         let (_, quorum) = self.logged()?;
         quorum.voters.iter().find(|voter| voter.id == id).map(|voter| voter.directory_id)
     }
 
-    /// Whether a node votes with this log directory.
+    /// Whether a node with this directory id is a voter.
     pub(super) fn contains(&self, voter: Voter) -> bool {
         match self.logged() {
             Some((_, quorum)) => quorum.voters.contains(&voter),
@@ -55,7 +56,7 @@ impl VoterSets {
         }
     }
 
-    /// Notes what a batch of the log says; false when it says nothing of voters.
+    /// Applies a batch from the log. Returns `false` if it has no voter or `kraft.version` records.
     fn read(&mut self, batch: &RecordBatch) -> Result<bool, klamm_metadata::MetadataError> {
         if !batch.header.is_control() {
             return Ok(false);
@@ -68,29 +69,29 @@ impl VoterSets {
         Ok(news)
     }
 
-    /// Forgets what stood at `end` and behind it.
+    /// Removes the voter sets at offsets `>= end`.
     fn truncate(&mut self, end: i64) {
         self.logged.retain(|(offset, _)| *offset < end);
     }
 }
 
 impl Raft {
-    /// Whether this controller votes.
+    /// Whether this controller is a voter.
     pub(super) fn is_voter(&self) -> bool {
         self.voter_sets.contains(self.own_key())
     }
 
-    /// This controller as a voter.
+    /// Returns this controller's node id and directory id.
     pub(super) const fn own_key(&self) -> Voter {
         Voter { id: self.me, directory_id: self.directory_id }
     }
 
-    /// The voters as the log has them, with what is not committed.
+    /// Returns the latest voter set in the log, whether committed or not.
     pub(crate) fn quorum_image(&self) -> QuorumImage {
         self.voter_sets.logged().map_or_else(QuorumImage::default, |(_, quorum)| quorum.clone())
     }
 
-    /// Reads again, in the newest snapshot and the log, who votes.
+    /// Reloads the voter sets from the latest snapshot and the log.
     pub(super) fn load_voters(&mut self, now: Timestamp) -> Result<(), LogError> {
         self.voter_sets.truncate(0);
         let mut next = self.log.log_start_offset();
@@ -98,7 +99,7 @@ impl Raft {
             && let Some(contents) = self.read_snapshot(id)?
         {
             self.note_voters(&[contents])?;
-            // In a snapshot, offsets say nothing.
+            // Offsets inside a snapshot are not log offsets.
             self.voter_sets.logged.iter_mut().for_each(|(offset, _)| *offset = id.end_offset - 1);
             next = next.max(id.end_offset);
         }
@@ -112,7 +113,8 @@ impl Raft {
         Ok(())
     }
 
-    /// Notes what batches of the log say of voters; the end of the last batch.
+    /// Applies the voter records in the given batches, and returns the end offset of the last
+    /// batch.
     fn note_voters(&mut self, records: &[Bytes]) -> Result<Option<i64>, LogError> {
         let mut end = None;
         for batch in BatchIter::new(join(records)) {
@@ -123,7 +125,7 @@ impl Raft {
         Ok(end)
     }
 
-    /// What was appended may name other voters: they count at once.
+    /// Applies any voter sets in newly appended batches. They take effect immediately.
     pub(super) fn voters_appended(&mut self, records: &[Bytes], now: Timestamp) -> Result<(), LogError> {
         let known = self.voter_sets.logged.len();
         self.note_voters(records)?;
@@ -133,7 +135,7 @@ impl Raft {
         Ok(())
     }
 
-    /// What was truncated may have named them: those before count again.
+    /// Reverts to the previous voter set if truncation removed the latest.
     pub(super) fn voters_truncated(&mut self, now: Timestamp) {
         self.voter_sets.truncate(self.log.log_end_offset());
         self.follow_voters(now);

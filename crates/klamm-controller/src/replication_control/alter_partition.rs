@@ -1,4 +1,4 @@
-//! A leader asks for another ISR (`ReplicationControlManager.alterPartition`).
+//! ISR changes requested by partition leaders (`ReplicationControlManager.alterPartition`).
 
 use klamm_metadata::{
     LeaderRecoveryState, MetadataRecord, NO_LEADER_CHANGE, PartitionRegistration, TopicImage,
@@ -13,11 +13,11 @@ use super::{default_dir, leaders};
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::ClusterState;
 
-/// An ISR as a request proposes it: each member with its broker epoch. -1 is not checked.
+/// A proposed ISR: each member with its broker epoch. An epoch of -1 is not checked.
 type ProposedIsr = Vec<(NodeId, i64)>;
 
-/// The answer, and the records of the changes that are accepted. Refuses the whole request of an
-/// old incarnation.
+/// Adds the records for the accepted changes, and returns the response. A stale broker epoch fails
+/// the whole request.
 pub(crate) fn alter_partition(
     state: &ClusterState,
     version: i16,
@@ -57,7 +57,7 @@ fn committed(index: i32, partition: &PartitionRegistration) -> PartitionData {
         .with_partition_epoch(partition.partition_epoch)
 }
 
-/// The partition after the change.
+/// Alters one partition, and returns its new state.
 fn alter(
     state: &ClusterState,
     version: i16,
@@ -94,13 +94,13 @@ fn alter(
     let after = partition.merge(&record).map_err(|_| ErrorCode::UnknownServerError)?;
     let new_leader = record.leader != NO_LEADER_CHANGE && record.leader != sender.0;
     records.push(MetadataRecord::PartitionChange(record));
-    // Completing a reassignment can take the leadership from the sender: the change stands, and
-    // the error tells the sender to wait for metadata.
+    // Completing a reassignment can move leadership away from the sender. The change is still
+    // applied, and the error makes the sender wait for new metadata.
     if new_leader { Err(ErrorCode::NewLeaderElected) } else { Ok(after) }
 }
 
-/// Kafka's checks in Kafka's order (`validateAlterPartitionData`). The recovery state that the
-/// change asks for.
+/// Runs Kafka's checks in the same order (`validateAlterPartitionData`), and returns the requested
+/// leader recovery state.
 fn validate(
     state: &ClusterState,
     sender: NodeId,
@@ -108,7 +108,7 @@ fn validate(
     request: &RequestPartition,
     isr: &ProposedIsr,
 ) -> Result<LeaderRecoveryState, ErrorCode> {
-    // A leader that knows more than this controller has likely heard of a newer one.
+    // A leader with a higher epoch than this controller's has probably seen a newer controller.
     if request.leader_epoch > partition.leader_epoch || request.partition_epoch > partition.partition_epoch {
         return Err(ErrorCode::NotController);
     }
@@ -138,8 +138,8 @@ fn validate(
     Ok(asked)
 }
 
-/// Whether a broker may be in an ISR: active, and the incarnation that the leader saw fetch
-/// (KIP-841, KIP-903).
+/// Whether a broker may be in an ISR: it is active, and its epoch matches the one that the leader
+/// saw in its fetches (KIP-841, KIP-903).
 fn is_eligible(state: &ClusterState, id: NodeId, epoch: i64) -> bool {
     (state.image.cluster.is_active(id) || state.eras.on(Era::NoIsrFencing))
         && (epoch == -1 || state.image.cluster.epoch(id) == Some(epoch))

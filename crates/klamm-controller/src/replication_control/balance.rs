@@ -1,4 +1,5 @@
-//! The balancer: gives leadership back to preferred replicas (`maybeBalancePartitionLeaders`).
+//! Automatic leader rebalancing: moves leadership back to preferred replicas
+//! (`maybeBalancePartitionLeaders`).
 
 use klamm_metadata::MetadataRecord;
 use klamm_node::config::broker;
@@ -9,13 +10,13 @@ use super::leaders::elect_all;
 use crate::partition_change::Election;
 use crate::state::ClusterState;
 
-/// Gives leadership back to preferred replicas that can take it. Whether there may be more to do.
+/// Elects preferred replicas where possible. Returns `true` if there may be more work.
 pub(crate) fn balance_leaders(state: &ClusterState, records: &mut Vec<MetadataRecord>) -> bool {
     let Some(percentage) = state.config.get(broker::LEADER_IMBALANCE_PER_BROKER_PERCENTAGE) else {
         let imbalanced: Vec<_> = state.index.imbalanced().collect();
         return elect_all(state, &imbalanced, Election::Preferred, records);
     };
-    // Before there was KRaft, a reassignment held the balancer up
+    // Before KRaft, a reassignment in progress suspended rebalancing
     // (`KafkaController.checkAndTriggerAutoLeaderRebalance`).
     if state.index.reassigning().next().is_some() {
         return false;
@@ -33,8 +34,8 @@ pub(crate) fn balance_leaders(state: &ClusterState, records: &mut Vec<MetadataRe
     elect_all(state, &imbalanced, Election::Preferred, records)
 }
 
-/// The brokers that lead too few of the partitions that prefer them, as Kafka with ZooKeeper
-/// counted it until 3.9: more than `percentage` of these are led by others.
+/// Returns the brokers for which more than `percentage` percent of their preferred partitions are
+/// led by other brokers, as ZooKeeper-based Kafka computed it up to 3.9.
 fn imbalanced_brokers(state: &ClusterState, percentage: i32) -> SortedSet<NodeId> {
     let mut counts: SortedMap<NodeId, (u64, u64)> = SortedMap::new();
     for (_, partition) in state.image.topics.iter().flat_map(|topic| topic.iter()) {

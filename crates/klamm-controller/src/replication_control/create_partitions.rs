@@ -1,4 +1,4 @@
-//! More partitions for topics that exist (`ReplicationControlManager.createPartitions`).
+//! Adds partitions to existing topics (`ReplicationControlManager.createPartitions`).
 
 use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType, TopicImage};
 use klamm_node::{NodeId, Rng};
@@ -13,7 +13,8 @@ use crate::mutation_quota::MutationQuota;
 use crate::placement;
 use crate::state::ClusterState;
 
-/// The answer, and the records of the new partitions. An error refuses the whole request.
+/// Adds the records for the new partitions, and returns the response. An error fails the whole
+/// request.
 pub(crate) fn create_partitions(
     state: &ClusterState,
     rng: &mut Rng,
@@ -43,7 +44,7 @@ pub(crate) fn create_partitions(
     Ok(CreatePartitionsResponse::default().with_results(results))
 }
 
-/// How many partitions may be added is bounded for all topics of a request together
+/// Checks the limit on added partitions across all topics of a request
 /// (`validateTotalNumberOfPartitions`).
 fn check_total_partitions(state: &ClusterState, topics: &[&CreatePartitionsTopic]) -> Result<(), ApiError> {
     let additional = topics.iter().filter_map(|topic| {

@@ -1,4 +1,4 @@
-//! New topics (`ReplicationControlManager.createTopics`, `ControllerApis.createTopics`).
+//! Topic creation (`ReplicationControlManager.createTopics`, `ControllerApis.createTopics`).
 
 use klamm_metadata::record::TopicRecord;
 use klamm_metadata::{
@@ -19,8 +19,8 @@ use crate::placement;
 use crate::state::ClusterState;
 use klamm_metadata::topic_name;
 
-/// The answer, and the records of the topics that can be created. An error refuses the whole
-/// request.
+/// Adds the records for the topics that can be created, and returns the response. An error fails
+/// the whole request.
 pub(crate) fn create_topics(
     state: &ClusterState,
     rng: &mut Rng,
@@ -64,7 +64,8 @@ pub(crate) fn create_topics(
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
-/// Tells nothing of a new topic but that it is there.
+/// Removes a new topic's details from the result, for a principal without `DescribeConfigs`
+/// permission.
 fn hide_configs(result: &mut CreatableTopicResult) {
     result.topic_config_error_code = ErrorCode::TopicAuthorizationFailed.code();
     result.num_partitions = -1;
@@ -94,9 +95,9 @@ fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> R
     Ok(())
 }
 
-/// The answer for a topic that was not created.
+/// Builds the result for a topic that was not created.
 pub(crate) fn not_created(name: &StrBytes, error: &ApiError) -> CreatableTopicResult {
-    // -1 and no configuration are what the schema has where nothing was created.
+    // -1 and an empty config list are the schema's values for a topic that was not created.
     CreatableTopicResult::default()
         .with_name(name.clone().into())
         .with_error_code(error.code.code())
@@ -143,7 +144,7 @@ fn create_topic(
 }
 
 fn check_name(state: &ClusterState, name: &StrBytes) -> Result<(), ApiError> {
-    // A topic that exists collides with itself, and Kafka says that it exists.
+    // An existing topic collides with itself, but Kafka reports that it already exists.
     if state.image.topics.id(name).is_some() {
         let message = format!("Topic '{name}' already exists.");
         return Err(ApiError::new(ErrorCode::TopicAlreadyExists, message));
@@ -178,7 +179,7 @@ fn config_records(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Me
     config_control::incremental_alter(state, &resource, &ops, true)
 }
 
-/// Replicas that the request names.
+/// Validates and returns the request's manual replica assignment.
 fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
     if topic.replication_factor != -1 {
         return Err(ApiError::new(
@@ -229,7 +230,7 @@ fn all_fenced_in_assignment(index: i32) -> ApiError {
     )
 }
 
-/// Replicas that the controller picks.
+/// Places the replicas automatically.
 fn placed(state: &ClusterState, rng: &mut Rng, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
         return Err(ApiError::new(
@@ -274,7 +275,7 @@ fn no_active(topic: &CreatableTopic, index: usize, replicas: &[NodeId]) -> ApiEr
     }
 }
 
-/// What the answer says of a new topic, its effective configuration included (KIP-525).
+/// Builds the result for a new topic, including its effective configuration (KIP-525).
 fn created(
     state: &ClusterState,
     topic: &CreatableTopic,
@@ -287,7 +288,7 @@ fn created(
         .filter_map(|config| Some((config.name.to_string(), config.value.as_ref()?.to_string())))
         .collect();
     let configs = state.config.topic(&own).describe_all().into_iter().map(|described| {
-        // What was given is repeated as it was written; a broker tells the parsed value.
+        // Echo the given values verbatim. A broker would return the parsed value.
         let source = source_of(state, &described);
         let value = own.get(&described.name).cloned().or(described.value);
         CreatableTopicConfigs::default()
@@ -307,9 +308,9 @@ fn created(
         .with_configs(Some(configs.collect()))
 }
 
-/// Where a new topic's value comes from. Kafka's controller looks at every broker key behind a
-/// topic's (`KafkaConfigSchema.resolveEffectiveTopicConfig`), where its brokers, asked to describe
-/// the topic, look at the first.
+/// Returns the source of a new topic's config value. Kafka's controller checks every broker-level
+/// synonym of the key (`KafkaConfigSchema.resolveEffectiveTopicConfig`), whereas a broker that
+/// describes the topic checks only the first.
 fn source_of(state: &ClusterState, described: &Described) -> ConfigSource {
     let behind = topic_key(&described.name).map_or(&[][..], |key| key.synonyms);
     let set = || {

@@ -11,7 +11,7 @@ use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
 use crate::mutation_quota::MutationQuota;
 use crate::state::ClusterState;
 
-/// The answer, and the records of the deletions. An error refuses the whole request.
+/// Adds the records for the deletions, and returns the response. An error fails the whole request.
 pub(crate) fn delete_topics(
     state: &ClusterState,
     authorizer: &Authorizer,
@@ -72,7 +72,7 @@ pub(crate) fn delete_topics(
             Some(topic) if may(AclOperation::Delete, &topic.name) => {
                 chosen.insert(*id, topic.name.clone());
             }
-            // Only who may see the topic is told its name.
+            // Reveal the topic's name only to a principal that may describe it.
             Some(topic) => {
                 let name = may(AclOperation::Describe, &topic.name).then_some(&topic.name);
                 refuse(name, *id, &unauthorized);
@@ -118,7 +118,7 @@ fn result(name: Option<&StrBytes>, id: Uuid, error: Option<&ApiError>) -> Deleta
         .with_error_message(error.and_then(ApiError::text))
 }
 
-/// What was named once, and what was named more often.
+/// Separates the values that appear once from those that appear more often.
 struct Once<T> {
     single: SortedSet<T>,
     repeated: SortedSet<T>,

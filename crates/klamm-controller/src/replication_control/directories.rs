@@ -1,5 +1,4 @@
-//! Log directories: where replicas are, and what follows when a directory fails (KIP-112,
-//! KIP-858).
+//! Log directory assignment and failure handling (KIP-112, KIP-858).
 
 use klamm_metadata::MetadataRecord;
 use klamm_node::{NodeId, TopicIdPartition};
@@ -13,7 +12,7 @@ use super::leaders::{self, LeaderUpdate, registration_change, update_leaders};
 use crate::partition_change::PartitionChange;
 use crate::state::ClusterState;
 
-/// A broker reports log directories offline: its replicas there leave their ISRs
+/// Handles a broker's offline log directories: its replicas in them leave their ISRs
 /// (`handleDirectoriesOffline`).
 pub(crate) fn directories_offline(
     state: &ClusterState,
@@ -34,9 +33,9 @@ pub(crate) fn directories_offline(
     records.extend(registration_change(state, id, |record| record.log_dirs = online));
 }
 
-/// A broker says which of its log directories get no new replicas; `None` while it does not know
-/// (`handleDirectoriesCordoned`). Kafka writes down too that there are none, for each
-/// registration.
+/// Handles a broker's cordoned log directories, which get no new replicas
+/// (`handleDirectoriesCordoned`). `cordoned` is `None` until the broker knows them. Unlike klamm,
+/// Kafka also writes an empty list, once per registration.
 pub(crate) fn directories_cordoned(
     state: &ClusterState,
     id: NodeId,
@@ -52,8 +51,8 @@ pub(crate) fn directories_cordoned(
     }
 }
 
-/// A broker says in which directories its replicas are (`handleAssignReplicasToDirs`). Those that
-/// it puts into a directory that is offline leave their ISRs.
+/// Handles a broker's assignment of replicas to directories (`handleAssignReplicasToDirs`).
+/// Replicas assigned to an offline directory leave their ISRs.
 pub(crate) fn assign_replicas_to_dirs(
     state: &ClusterState,
     request: &AssignReplicasToDirsRequest,
@@ -100,7 +99,7 @@ pub(crate) fn assign_replicas_to_dirs(
     Ok(AssignReplicasToDirsResponse::default().with_directories(directories))
 }
 
-/// The record that puts one replica into a directory; none when it is there already.
+/// Returns the record that assigns one replica to a directory, or `None` if it is already there.
 fn assign(
     state: &ClusterState,
     broker: NodeId,

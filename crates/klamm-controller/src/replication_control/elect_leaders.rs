@@ -1,4 +1,4 @@
-//! Elections on request (`ReplicationControlManager.electLeaders`).
+//! Leader elections requested through ElectLeaders (`ReplicationControlManager.electLeaders`).
 
 use klamm_metadata::MetadataRecord;
 use klamm_node::TopicIdPartition;
@@ -10,16 +10,16 @@ use super::leaders::elect_leader;
 use crate::partition_change::Election;
 use crate::state::ClusterState;
 
-/// What a request asks for (`ElectionType`).
+/// The requested kind of election (`ElectionType`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ElectionType {
-    /// The preferred replica shall lead.
+    /// Elect the preferred replica.
     Preferred,
-    /// Somebody shall lead, even one that misses records.
+    /// Elect any replica, even one that is missing records.
     Unclean,
 }
 
-/// The answer, and the records of the elections. An error refuses the whole request.
+/// Adds the records for the elections, and returns the response. An error fails the whole request.
 pub(crate) fn elect_leaders(
     state: &ClusterState,
     request: &ElectLeadersRequest,
@@ -53,7 +53,7 @@ pub(crate) fn elect_leaders(
     Ok(ElectLeadersResponse::default().with_replica_election_results(results))
 }
 
-/// Every partition of every topic; those where nothing was needed are not answered.
+/// Runs an election for every partition. Partitions that need none are omitted from the results.
 fn elect_everywhere(
     state: &ClusterState,
     election: ElectionType,

@@ -1,4 +1,4 @@
-//! Leaders and ISRs follow their brokers: down, up, on their way down, without a disk.
+//! Leader and ISR updates when a broker is fenced, is unfenced, shuts down or loses a directory.
 
 use klamm_metadata::record::{BrokerRegistrationChangeRecord, UnregisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, PartitionRegistration};
@@ -10,21 +10,22 @@ use crate::inspect::Candidate;
 use crate::partition_change::{Election, PartitionChange, has_every_record};
 use crate::state::ClusterState;
 
-/// The most elections of one pass of the balancer, or of the sweep for unclean elections.
+/// The maximum number of elections in one run of leader rebalancing or of the unclean election
+/// task.
 const MAX_ELECTIONS_PER_PASS: usize = 1_000;
 
-/// Which brokers' standing changes while the image does not show it yet.
+/// Broker state changes that are not yet reflected in the image.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct LeaderUpdate {
-    /// Leaves every ISR and may not lead.
+    /// A broker that leaves every ISR and may not lead.
     pub(crate) remove: Option<NodeId>,
-    /// May lead, though the image still has it fenced.
+    /// A broker that may lead, although it is still fenced in the image.
     pub(crate) add: Option<NodeId>,
-    /// Leaves every ISR and ELR and may not lead: it may have lost records.
+    /// A broker that leaves every ISR and ELR and may not lead, because it may have lost records.
     pub(crate) unclean_shutdown: Option<NodeId>,
 }
 
-/// Answers repeated questions about the same topic: partitions come grouped by topic.
+/// A topic's election settings, cached because partitions are processed grouped by topic.
 struct TopicFacts {
     topic_id: Uuid,
     unclean: bool,
@@ -38,8 +39,7 @@ impl TopicFacts {
     }
 }
 
-/// Adds the record for each of `partitions` that the update changes
-/// (`generateLeaderAndIsrUpdates`).
+/// Adds a record for each of `partitions` that the update changes (`generateLeaderAndIsrUpdates`).
 pub(crate) fn update_leaders(
     state: &ClusterState,
     update: LeaderUpdate,
@@ -94,7 +94,7 @@ fn change(
     with(change).build(topic.topic_id, partition_id).map(MetadataRecord::PartitionChange)
 }
 
-/// Whether a replica's broker can lead: it is active, and the replica's directory online.
+/// Whether a replica's broker can lead: it is active, and the replica's directory is online.
 fn may_lead(
     state: &ClusterState,
     partition: &PartitionRegistration,
@@ -107,8 +107,7 @@ fn may_lead(
         && has_online_replica(state, partition.directory(id), id)
 }
 
-/// A partition's replicas as candidates for its leader, and whether one may lead that misses
-/// records.
+/// Returns a partition's leader candidates, and whether unclean election is enabled.
 pub(crate) fn candidates(
     state: &ClusterState,
     partition: TopicIdPartition,
@@ -144,21 +143,21 @@ pub(super) fn registration_change(
     Some(MetadataRecord::BrokerRegistrationChange(record))
 }
 
-/// A broker is fenced: out of every ISR, then the fence itself.
+/// Fences a broker: removes it from every ISR, then writes the fencing record.
 pub(crate) fn broker_fenced(state: &ClusterState, id: NodeId, records: &mut Vec<MetadataRecord>) {
     let update = LeaderUpdate { remove: Some(id), ..LeaderUpdate::default() };
     update_leaders(state, update, &state.index.in_isr(id), records);
     records.extend(registration_change(state, id, |record| record.fenced = 1));
 }
 
-/// A broker is unfenced: partitions without a leader may have one again.
+/// Unfences a broker, and elects leaders for leaderless partitions where possible.
 pub(crate) fn broker_unfenced(state: &ClusterState, id: NodeId, records: &mut Vec<MetadataRecord>) {
     records.extend(registration_change(state, id, |record| record.fenced = -1));
     let update = LeaderUpdate { add: Some(id), ..LeaderUpdate::default() };
     update_leaders(state, update, &state.index.leaderless(), records);
 }
 
-/// A broker asked for a controlled shutdown: its leaderships move away.
+/// Starts a broker's controlled shutdown, and moves its leaderships away.
 pub(crate) fn broker_in_controlled_shutdown(
     state: &ClusterState,
     id: NodeId,
@@ -172,7 +171,7 @@ pub(crate) fn broker_in_controlled_shutdown(
     update_leaders(state, update, &state.index.in_isr(id), records);
 }
 
-/// A broker is removed from the cluster: out of every ISR and ELR.
+/// Unregisters a broker, and removes it from every ISR and ELR.
 pub(crate) fn broker_unregistered(state: &ClusterState, id: NodeId, records: &mut Vec<MetadataRecord>) {
     let Some(broker) = state.image.cluster.broker(id) else { return };
     let update = LeaderUpdate { remove: Some(id), ..LeaderUpdate::default() };
@@ -182,8 +181,8 @@ pub(crate) fn broker_unregistered(state: &ClusterState, id: NodeId, records: &mu
     records.push(MetadataRecord::UnregisterBroker(record));
 }
 
-/// A new incarnation registers: whatever the old one was in sync with, it is no longer. With ELR,
-/// an unclean shutdown also ends its eligibility (KIP-966).
+/// Removes a broker's previous incarnation from every ISR when a new one registers. With ELR, an
+/// unclean shutdown also removes it from every ELR (KIP-966).
 pub(crate) fn broker_shutdown(
     state: &ClusterState,
     id: NodeId,
@@ -200,13 +199,14 @@ pub(crate) fn broker_shutdown(
     }
 }
 
-/// Elects leaders uncleanly where a topic's configuration allows it and there is none
-/// (`maybeElectUncleanLeaders`). Whether there may be more to do.
+/// Runs unclean elections for leaderless partitions whose topic allows them
+/// (`maybeElectUncleanLeaders`). Returns `true` if there may be more work.
 pub(crate) fn elect_unclean_leaders(state: &ClusterState, records: &mut Vec<MetadataRecord>) -> bool {
     elect_all(state, &state.index.leaderless(), Election::Unclean, records)
 }
 
-/// Holds elections until a pass is full. Whether it is: there may be more to do.
+/// Runs elections up to the limit for one pass. Returns `true` if the limit was reached, so there
+/// may be more work.
 pub(super) fn elect_all(
     state: &ClusterState,
     partitions: &[TopicIdPartition],
@@ -225,7 +225,7 @@ pub(super) fn elect_all(
     records.len() >= MAX_ELECTIONS_PER_PASS
 }
 
-/// The record of one election; `None` when it would change nothing (`electLeader`).
+/// Returns the record for one election, or `None` if nothing would change (`electLeader`).
 pub(super) fn elect_leader(
     state: &ClusterState,
     partition: TopicIdPartition,
@@ -234,8 +234,8 @@ pub(super) fn elect_leader(
     change_partition(state, partition, |change| change.election(election))
 }
 
-/// The record of a change to one partition while every broker is what the image says; `None` when
-/// nothing changes.
+/// Returns the record for a change to one partition, using the broker states in the image, or
+/// `None` if nothing changes.
 pub(super) fn change_partition(
     state: &ClusterState,
     partition: TopicIdPartition,

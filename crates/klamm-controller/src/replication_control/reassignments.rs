@@ -1,8 +1,9 @@
-//! Replicas move (`ReplicationControlManager.alterPartitionReassignments`, KIP-455, KIP-860).
+//! Partition reassignment (`ReplicationControlManager.alterPartitionReassignments`, KIP-455,
+//! KIP-860).
 //!
-//! A reassignment first adds the new replicas and notes whom it adds and removes. Once the added
-//! ones are in sync, the change of the ISR that says so takes the removed ones away in the same
-//! record (`PartitionChange`).
+//! A reassignment first adds the new replicas, and records the adding and removing replicas. The
+//! ISR change that brings the last adding replica in sync also drops the removing replicas, in the
+//! same record (`PartitionChangeBuilder`).
 
 use klamm_metadata::{MetadataRecord, PartitionRegistration, TopicImage};
 use klamm_node::{NodeId, TopicIdPartition};
@@ -25,7 +26,7 @@ use super::validate_assignment;
 use crate::partition_change::Election;
 use crate::state::ClusterState;
 
-/// The answer, and the records of the reassignments that begin, end or are cancelled.
+/// Adds the records that start, complete or cancel reassignments, and returns the response.
 pub(crate) fn alter_reassignments(
     state: &ClusterState,
     request: &AlterPartitionReassignmentsRequest,
@@ -83,7 +84,7 @@ fn alter(
     }
 }
 
-/// Takes the added replicas out again and keeps those that were to be removed
+/// Cancels a reassignment: drops the adding replicas and keeps the removing replicas
 /// (`PartitionReassignmentRevert`).
 fn cancel(
     state: &ClusterState,
@@ -99,7 +100,7 @@ fn cancel(
     let mut isr = without(&partition.isr, &partition.adding_replicas);
     let unclean_enabled = state.unclean_election_enabled(&topic.name);
     if isr.is_empty() {
-        // Only new replicas are in sync: whoever is left may miss records.
+        // Only adding replicas are in sync, so the remaining replicas may be missing records.
         let Some(first) = replicas.first() else {
             return Err(invalid(
                 "Invalid replica assignment: addingReplicas contains all replicas.".to_owned(),
@@ -120,8 +121,7 @@ fn cancel(
     }))
 }
 
-/// Begins a reassignment, or a new one in place of the one under way
-/// (`changePartitionReassignment`).
+/// Starts a reassignment, replacing any that is in progress (`changePartitionReassignment`).
 fn reassign(
     state: &ClusterState,
     key: TopicIdPartition,
@@ -140,8 +140,7 @@ fn reassign(
     let replicas: Vec<NodeId> = target.iter().chain(&removing).copied().collect();
     Ok(change_partition(state, key, |mut change| {
         change = change.replicas(replicas);
-        // Without replicas to add or remove, those of a reassignment under way stay noted, as in
-        // Kafka.
+        // As in Kafka, an empty list does not overwrite the list of a reassignment in progress.
         if !removing.is_empty() {
             change = change.removing(removing);
         }
@@ -152,8 +151,8 @@ fn reassign(
     }))
 }
 
-/// KIP-860: the replicas that there will be once the reassignment under way is done, against the
-/// new target.
+/// Checks that the target has as many replicas as the partition will have once the reassignment in
+/// progress completes (KIP-860).
 fn check_replication_factor(partition: &PartitionRegistration, target: usize) -> Result<(), ApiError> {
     let mut staying: SortedSet<NodeId> = partition.replicas.iter().copied().collect();
     staying.extend(&partition.adding_replicas);
@@ -174,7 +173,7 @@ fn without(from: &[NodeId], these: &[NodeId]) -> Vec<NodeId> {
     from.iter().copied().filter(|id| !these.contains(id)).collect()
 }
 
-/// The reassignments under way, of the topics that are asked for or of all.
+/// Lists the reassignments in progress, for the requested topics or for all.
 pub(crate) fn list_reassignments(
     state: &ClusterState,
     request: &ListPartitionReassignmentsRequest,

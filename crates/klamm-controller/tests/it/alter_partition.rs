@@ -1,4 +1,4 @@
-//! What a leader may propose, check by check, in Kafka's order.
+//! Validation of AlterPartition requests, check by check in Kafka's order.
 
 use klamm_node::NodeId;
 use klamm_wire::messages::BrokerId;
@@ -7,7 +7,8 @@ use klamm_wire::{ErrorCode, Request, Response, Uuid};
 
 use crate::harness::{Harness, ids};
 
-/// Three brokers, topic `t` on all of them, led by 1 in leader epoch 1 and partition epoch 3.
+/// Starts three brokers with topic `t` on all of them, led by broker 1 in leader epoch 1 and
+/// partition epoch 3.
 fn cluster() -> Harness {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
@@ -50,13 +51,13 @@ fn a_proposal_is_refused_for_the_first_thing_that_is_wrong_with_it() {
         change(&mut request.topics[0].partitions[0]);
         let end = h.controller.high_watermark();
         assert_eq!(h.propose(request), expected);
-        assert_eq!(h.controller.high_watermark(), end, "a refused proposal leaves no record");
+        assert_eq!(h.controller.high_watermark(), end, "a rejected ISR change must not write a record");
     };
     use ErrorCode as E;
     check(&mut h, &|p| p.partition_index = 1, E::UnknownTopicOrPartition);
     check(&mut h, &|p| p.leader_epoch += 1, E::NotController);
     check(&mut h, &|p| p.partition_epoch += 1, E::NotController);
-    // A controller that is behind is told so before anything else is judged.
+    // The check for a stale controller comes before all others.
     let behind_and_ahead: &dyn Fn(&mut PartitionData) = &|p| {
         p.leader_epoch -= 1;
         p.partition_epoch += 1;
@@ -103,6 +104,8 @@ fn version_2_names_members_without_epochs() {
     let mut h = cluster();
     let mut request = h.proposal("t", 1, &[]);
     request.topics[0].partitions[0].new_isr = vec![BrokerId(1)];
-    let Response::Other(_) = h.ask(2, Request::AlterPartition(request)) else { panic!("a fetch response") };
+    let Response::Other(_) = h.ask(2, Request::AlterPartition(request)) else {
+        panic!("unexpected Fetch response")
+    };
     assert_eq!(ids(&h.partition("t", 0).isr), [1]);
 }

@@ -1,4 +1,4 @@
-//! Registration, heartbeats, sessions, shutdown.
+//! Broker registration, heartbeats, sessions and shutdown.
 
 use klamm_node::{NodeId, TraceKind};
 use klamm_wire::messages::{BrokerId, UnregisterBrokerRequest};
@@ -62,7 +62,7 @@ fn a_second_process_of_a_broker_waits_for_the_first_ones_session_to_end() {
     let response = h.register_broker(Harness::registration(1, 2));
     assert_eq!(code(response.error_code), ErrorCode::DuplicateBrokerRegistration);
 
-    // The same process may amend its registration, and keeps its epoch.
+    // The same incarnation may amend its registration, and keeps its epoch.
     let response = h.register_broker(Harness::registration(1, 1));
     assert_eq!((response.error_code, response.broker_epoch), (0, first));
     assert!(h.image().cluster.is_active(NodeId(1)));
@@ -84,8 +84,8 @@ fn brokers_that_fall_silent_are_fenced_one_at_a_time() {
     h.advance(8_000);
     h.heartbeat(3);
     assert!(h.image().cluster.is_active(NodeId(1)));
-    // Sessions of 9 s end; the scan sees it 1,125 ms later, fences one broker, and looks again 10
-    // ms later.
+    // The 9 s sessions expire. The check notices 1,125 ms later, fences one broker, and runs again
+    // 10 ms later.
     h.advance(2_136);
     let fenced: Vec<_> = h
         .decisions()
@@ -115,7 +115,7 @@ fn a_broker_that_was_fenced_for_silence_comes_back_with_its_old_epoch() {
     assert!(!h.image().cluster.is_active(NodeId(1)));
     assert!(!h.heartbeat(1).is_fenced);
     assert_eq!(h.epoch(1), epoch);
-    // And its new session is watched.
+    // The new session can expire too.
     h.advance(11_000);
     assert!(!h.image().cluster.is_active(NodeId(1)));
 }
@@ -135,7 +135,7 @@ fn a_controlled_shutdown_hands_leadership_over_before_it_is_granted() {
     assert_eq!((partition.leader, ids(&partition.isr), partition.leader_epoch), (NodeId(2), vec![2], 1));
     assert!(h.image().cluster.broker(NodeId(1)).unwrap().in_controlled_shutdown);
 
-    // Broker 2 has not read that it leads, so broker 1 must stay.
+    // Broker 2 has not seen that it is the leader, so broker 1 must keep running.
     let request = h.heartbeat_of(2).with_current_metadata_offset(lagging);
     h.broker_heartbeat(request);
     let request = h.heartbeat_of(1).with_want_shut_down(true);
@@ -165,8 +165,8 @@ fn a_new_process_leaves_every_isr_first() {
     h.create_assigned("t", &[1, 2], &[]);
     let request = h.heartbeat_of(2).with_want_fence(true).with_want_shut_down(true);
     assert!(h.broker_heartbeat(request).should_shut_down);
-    // At once: a process that was let go does not come back, so nobody waits for its session to
-    // end.
+    // The old incarnation was allowed to shut down, so the new one need not wait for its session to
+    // expire.
     let before = h.epoch(2);
     assert!(h.start_broker(2, 2) > before);
     assert_eq!(ids(&h.partition("t", 0).isr), [1]);

@@ -166,7 +166,7 @@ fn the_brokers_default_reaches_the_controllers_own_decisions() {
         resource(ConfigResourceKind::Broker, "", &[("unclean.leader.election.enable", SET, Some("true"))]);
     assert_eq!(alter(&mut h, change).0, ErrorCode::None);
     assert_eq!(h.partition("t", 0).leader.0, -1);
-    // The next thing that happens to the partition sees the new default.
+    // The next change to the partition uses the new default.
     let request = h.heartbeat_of(2).with_want_fence(true);
     h.broker_heartbeat(request);
     h.heartbeat(2);
@@ -254,21 +254,25 @@ fn elr_is_turned_on_and_off_while_the_cluster_runs() {
     assert_eq!(of(&h, ConfigResource::broker_default()), None);
 
     set_elr(&mut h, 1, 1);
-    assert_eq!(of(&h, ConfigResource::broker_default()), Some("2".to_owned()), "the cluster has one now");
-    assert_eq!(of(&h, ConfigResource::broker(NodeId(1))), None, "and no broker its own");
+    assert_eq!(
+        of(&h, ConfigResource::broker_default()),
+        Some("2".to_owned()),
+        "enabling ELR sets a cluster-level value"
+    );
+    assert_eq!(of(&h, ConfigResource::broker(NodeId(1))), None, "and removes broker-level overrides");
     h.fence(2);
     assert_eq!(h.partition("t", 0).elr, [NodeId(2)]);
 
     set_elr(&mut h, 0, 2);
-    assert_eq!(h.partition("t", 0).elr, [NodeId(2)], "until the partition changes");
+    assert_eq!(h.partition("t", 0).elr, [NodeId(2)], "the ELR remains until the partition changes");
     let written = klamm_metadata::snapshot::records(h.image()).into_iter().find_map(|record| match record {
         MetadataRecord::Partition(record) => Some(record.eligible_leader_replicas),
         _ => None,
     });
-    assert_eq!(written, Some(None), "a snapshot forgets it at once");
+    assert_eq!(written, Some(None), "a snapshot omits the ELR immediately");
     h.fence(1);
     assert_eq!(h.partition("t", 0).elr, []);
-    assert_eq!(h.partition("t", 0).isr, [NodeId(1)], "without ELR the last one stays in the ISR");
+    assert_eq!(h.partition("t", 0).isr, [NodeId(1)], "without ELR the last member stays in the ISR");
 }
 
 fn set_elr(h: &mut Harness, level: i16, upgrade_type: i8) {

@@ -1,4 +1,4 @@
-//! What is said of controllers: that one is gone (KIP-1312), and where a voter listens (KIP-853).
+//! UnregisterController (KIP-1312) and UpdateRaftVoter (KIP-853).
 
 use klamm_metadata::{MetadataRecord, snapshot};
 use klamm_node::NodeId;
@@ -16,11 +16,11 @@ fn the_log_names_the_controllers_once_one_is_gone() {
     assert!(!h.image().controllers.are_named());
     assert!(h.image().controllers.is_registered(NodeId(101)));
     let asked = h.send(0, UnregisterControllerRequest::default().with_controller_id(101).into());
-    assert_eq!(h.answer(asked), None, "it waits for a majority");
+    assert_eq!(h.answer(asked), None, "the response waits for a majority");
     let named: Vec<i32> = h.image().controllers.iter().map(|(id, _)| id.0).collect();
     assert_eq!(named, [100, 102]);
     assert!(!h.image().controllers.is_registered(NodeId(101)));
-    // A snapshot has what the log has.
+    // A snapshot contains the same registrations as the log.
     let registered = snapshot::records(h.image()).into_iter().filter_map(|record| match record {
         MetadataRecord::RegisterController(record) => Some((record.controller_id, record.features.len())),
         _ => None,
@@ -47,7 +47,7 @@ fn told(h: &mut Harness, request: UpdateRaftVoterRequest) -> UpdateRaftVoterResp
             ResponseKind::UpdateRaftVoter(answer) => answer,
             other => panic!("{other:?}"),
         },
-        Response::Fetch(_) => panic!("a fetch response"),
+        Response::Fetch(_) => panic!("unexpected Fetch response"),
     }
 }
 

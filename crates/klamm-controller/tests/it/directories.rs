@@ -1,4 +1,4 @@
-//! Where replicas are, and what follows when their directories fail (KIP-858).
+//! Replica directory assignment and log directory failures (KIP-858).
 
 use klamm_metadata::{DIRECTORY_LOST, DIRECTORY_UNASSIGNED};
 use klamm_node::NodeId;
@@ -11,8 +11,8 @@ use crate::harness::{Harness, ids};
 const A: Uuid = Uuid::from_u128(0xa00);
 const B: Uuid = Uuid::from_u128(0xb00);
 
-/// Brokers 1 and 2 with the one directory of the harness, broker 3 with A and B, and `t` on all
-/// three, led by 3.
+/// Starts brokers 1 and 2 with one directory each, and broker 3 with directories A and B. Topic `t`
+/// is on all three, led by broker 3.
 fn cluster() -> (Harness, Uuid) {
     let mut h = Harness::new();
     h.start_brokers(1..=2);
@@ -55,10 +55,10 @@ fn a_broker_with_several_directories_picks_one_itself_and_says_which() {
     let after = h.partition("t", 0);
     assert_eq!(after.directory(NodeId(3)), Some(B));
     assert_eq!(after.directories[1..], before.directories[1..]);
-    // It is a change of the partition, but not of its leader.
+    // This bumps the partition epoch but not the leader epoch.
     assert_eq!((after.leader, after.leader_epoch), (before.leader, before.leader_epoch));
     assert_eq!(after.partition_epoch, before.partition_epoch + 1);
-    // The same again is no change.
+    // Repeating the assignment changes nothing.
     let end = h.controller.high_watermark();
     assert_eq!(errors(&h.assign_replicas_to_dirs(request.clone()))[0], Some(ErrorCode::None));
     assert_eq!(h.controller.high_watermark(), end);
@@ -74,7 +74,8 @@ fn a_replica_that_is_put_into_an_offline_directory_leaves_the_isr() {
         if known {
             let failed = h.heartbeat_of(3).with_offline_log_dirs(vec![B]);
             assert_eq!(h.broker_heartbeat(failed).error_code, 0);
-            // Nobody knew that the replica was there: it leads on.
+            // The controller does not know that the replica is in that directory, so it stays the
+            // leader.
             assert_eq!(h.partition("t", 0).leader, NodeId(3));
         }
         let before = h.partition("t", 0);
@@ -102,8 +103,8 @@ fn a_directory_that_goes_offline_takes_only_its_own_replicas_out_of_their_isrs()
     assert_eq!(h.broker_heartbeat(failed.clone()).error_code, 0);
     assert_eq!((h.partition("t", 0).leader, ids(&h.partition("t", 0).isr)), (NodeId(3), vec![3, 1, 2]));
     assert_eq!((h.partition("u", 0).leader, ids(&h.partition("u", 0).isr)), (NodeId(1), vec![1, 2]));
-    assert_eq!(h.image().cluster.broker(NodeId(3)).expect("it is registered").log_dirs, [A]);
-    // The broker says so in every heartbeat; only the first one changes anything.
+    assert_eq!(h.image().cluster.broker(NodeId(3)).expect("the broker is registered").log_dirs, [A]);
+    // Every heartbeat reports the offline directory, but only the first changes anything.
     let end = h.controller.high_watermark();
     h.broker_heartbeat(failed);
     assert_eq!(h.controller.high_watermark(), end);

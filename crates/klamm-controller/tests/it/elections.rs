@@ -1,4 +1,5 @@
-//! Who leads when brokers come and go (SCENARIOS' rules for `PartitionChangeBuilder`).
+//! Partition leader elections as brokers are fenced and unfenced (the rules of
+//! `PartitionChangeBuilder`).
 
 use klamm_metadata::{LeaderRecoveryState, NO_LEADER, PartitionRegistration};
 use klamm_node::NodeId;
@@ -7,7 +8,7 @@ use klamm_wire::messages::{CreateTopicsRequest, ElectLeadersRequest};
 
 use crate::harness::{Harness, ids};
 
-/// Leader, leader epoch, partition epoch, ISR, ELR.
+/// Returns the leader, leader epoch, partition epoch, ISR and ELR.
 fn summary(partition: &PartitionRegistration) -> (i32, i32, i32, Vec<i32>, Vec<i32>) {
     let mut elr = ids(&partition.elr);
     elr.sort_unstable();
@@ -21,7 +22,7 @@ fn the_first_in_sync_replica_in_order_of_assignment_takes_over() {
     h.create_assigned("t", &[3, 2, 4], &[]);
     h.fence(3);
     assert_eq!(summary(&h.partition("t", 0)), (2, 1, 1, vec![2, 4], vec![]));
-    // A follower that is fenced changes the ISR and not the epoch.
+    // Fencing a follower changes the ISR but not the leader epoch.
     h.fence(4);
     assert_eq!(summary(&h.partition("t", 0)), (2, 1, 2, vec![2], vec![]));
 }
@@ -34,7 +35,7 @@ fn the_last_in_sync_replica_stays_in_the_isr_and_leads_again_two_epochs_later() 
     h.fence(2);
     h.fence(1);
     assert_eq!(summary(&h.partition("t", 0)), (-1, 1, 2, vec![1], vec![]));
-    // Broker 2 is alive but may miss records.
+    // Broker 2 is alive but may be missing records.
     h.heartbeat(2);
     assert_eq!(h.partition("t", 0).leader, NO_LEADER);
     h.heartbeat(1);
@@ -54,7 +55,7 @@ fn an_unclean_election_happens_only_where_it_is_allowed() {
     let bold = h.partition("bold", 0);
     assert_eq!(summary(&bold), (2, 1, 2, vec![2], vec![]));
     assert_eq!(bold.leader_recovery_state, LeaderRecoveryState::Recovering);
-    // The leader says that it has recovered, and may then have followers again.
+    // The ISR can expand again only after the leader reports that it has recovered.
     h.heartbeat(1);
     let mut request = h.proposal("bold", 2, &[2, 1]);
     assert_eq!(h.propose(request.clone()), ErrorCode::InvalidRequest);
@@ -104,8 +105,8 @@ fn leadership_goes_back_to_the_preferred_replica_in_time() {
     assert_eq!(run(&[("auto.leader.rebalance.enable", "false")]), (2, 1));
 }
 
-/// A cluster of two in which broker 2 leads `count` topics that prefer 1, and `kept` more that
-/// prefer 1 are led by it.
+/// Starts two brokers with topics whose preferred leader is broker 1. Broker 2 leads `count` of
+/// them, and broker 1 leads another `kept`.
 fn imbalanced(config: &[(&str, &str)], count: usize, kept: usize) -> Harness {
     let mut h = Harness::with(config);
     h.start_brokers(1..=2);
@@ -137,7 +138,7 @@ fn the_old_percentage_holds_the_balancer_back_when_it_is_set() {
         topics.iter().filter(|topic| topic.partitions[0].leader == NodeId(1)).count()
     };
     let percentage = "leader.imbalance.per.broker.percentage";
-    // One of ten is 10 %: not more than 10 %.
+    // One in ten is exactly 10%, which does not exceed the threshold.
     assert_eq!(led_by_1(&[(percentage, "10")], 1, 9), 9);
     assert_eq!(led_by_1(&[(percentage, "9")], 1, 9), 10);
     assert_eq!(led_by_1(&[(percentage, "10")], 2, 8), 10);
@@ -214,7 +215,7 @@ fn an_election_everywhere_answers_only_where_there_was_something_to_do() {
         ("stuck", vec![unavailable]),
     ];
     assert_eq!(answered, expected.map(|(name, codes)| (name.to_owned(), codes)));
-    // Nothing asked, nothing wrong: not even the election type.
+    // An empty request is not validated, not even its election type.
     let nothing = ElectLeadersRequest::default().with_election_type(9).with_topic_partitions(Some(vec![]));
     assert_eq!(h.elect_leaders(nothing).error_code, 0);
 }
@@ -263,8 +264,7 @@ fn eligible_leader_replicas_take_over_when_the_isr_is_empty() {
     assert_eq!(summary(&partition), (-1, 1, 3, vec![], vec![1, 2]));
     assert_eq!(ids(&partition.last_known_elr), [1]);
 
-    // Broker 1 comes back as another process that does not know of a clean shutdown: it may have
-    // lost records.
+    // Broker 1 returns as a new incarnation after an unclean shutdown, so it may have lost records.
     h.advance(20_000);
     h.start_broker(1, 2);
     assert_eq!(summary(&h.partition("t", 0)), (-1, 1, 4, vec![], vec![2]));

@@ -1,5 +1,5 @@
-//! A controller on a memory disk with a clock of its own, and brokers that say what a test has
-//! them say.
+//! Test harness: a controller on a memory disk with a manual clock. Tests send the brokers'
+//! requests themselves.
 
 use std::time::Duration;
 
@@ -47,9 +47,9 @@ macro_rules! ask {
             match self.ask($version, request.into()) {
                 Response::Other(kind) => match *kind {
                     ResponseKind::$kind(response) => response,
-                    other => panic!("another response: {other:?}"),
+                    other => panic!("unexpected response: {other:?}"),
                 },
-                Response::Fetch(_) => panic!("a fetch response"),
+                Response::Fetch(_) => panic!("unexpected Fetch response"),
             }
         }
     };
@@ -66,14 +66,14 @@ impl Harness {
         Self::with(&[])
     }
 
-    /// A controller with server properties, in a cluster with KIP-966 off.
+    /// Starts a controller with the given server properties and ELR (KIP-966) disabled.
     pub fn with(config: &[(&str, &str)]) -> Self {
         let mut settings = settings(config);
         settings.bootstrap_features.retain(|feature, _| feature == "metadata.version");
         Self::boot(settings)
     }
 
-    /// A controller of a cluster with KIP-966 on.
+    /// Starts a controller with ELR (KIP-966) enabled.
     pub fn with_elr(config: &[(&str, &str)]) -> Self {
         Self::boot(settings(config))
     }
@@ -96,14 +96,14 @@ impl Harness {
         Self { controller, settings, now: Timestamp::ZERO, rng, trace, effects, calls: 0, next_call }
     }
 
-    /// The leader of a quorum of three, whose other voters are the test. They have its log up to
-    /// its first records, and nothing of what it writes later.
+    /// Starts the leader of a three-voter quorum, with the test acting as the other voters. They
+    /// have replicated its initial records, but nothing that it writes later.
     pub fn leader_of_three() -> Self {
         let mut settings = settings(&[]);
         settings.voters = vec![NodeId(100), NodeId(101), NodeId(102)];
         let mut leader = Self::boot(settings);
         while leader.controller.quorum_view().state != "Leader" {
-            let next = leader.controller.next_deadline().expect("nobody waits for an election");
+            let next = leader.controller.next_deadline().expect("the controller has an election deadline");
             leader.now = next.max(leader.now);
             leader.step(|controller, ctx| controller.on_timer(ctx));
             leader.grant_votes();
@@ -116,7 +116,7 @@ impl Harness {
         leader
     }
 
-    /// Answers every request for a vote with yes.
+    /// Grants every pending Vote request.
     fn grant_votes(&mut self) {
         while let Some(at) = self.effects.iter().position(|effect| matches!(effect, Effect::Send { .. })) {
             let Effect::Send { call, request, .. } = self.effects.remove(at) else { continue };
@@ -132,7 +132,7 @@ impl Harness {
         }
     }
 
-    /// Has the controller resign, and wait for a successor.
+    /// Makes the controller resign and wait for a successor.
     pub fn resign(&mut self) {
         self.step(|controller, ctx| controller.shut_down(ctx));
         assert!(!self.controller.is_active());
@@ -151,7 +151,7 @@ impl Harness {
         step(&mut self.controller, &mut ctx)
     }
 
-    /// Ends the process (in order, or not) and starts another on the same disk.
+    /// Stops the controller, gracefully or not, and starts a new incarnation on the same disk.
     pub fn restart(self, in_order: bool) -> Self {
         let mut old = self;
         if in_order {
@@ -172,7 +172,7 @@ impl Harness {
         Self { controller, ..old }
     }
 
-    /// Sends a request; where the answer goes.
+    /// Sends a request, and returns the handle for its response.
     pub fn send(&mut self, api_version: i16, request: Request) -> ReplyTo {
         let reply_to = ReplyTo::Node { node: NodeId(1), call: CallId(self.calls) };
         self.calls += 1;
@@ -189,7 +189,7 @@ impl Harness {
         reply_to
     }
 
-    /// Takes the answer to a request, if it came.
+    /// Takes the response to a request, if it has arrived.
     pub fn answer(&mut self, reply_to: ReplyTo) -> Option<Response> {
         let at = self
             .effects
@@ -201,10 +201,10 @@ impl Harness {
         }
     }
 
-    /// Sends a request that is answered within the same step.
+    /// Sends a request, and returns the response, which must arrive in the same step.
     pub fn ask(&mut self, api_version: i16, request: Request) -> Response {
         let reply_to = self.send(api_version, request);
-        self.answer(reply_to).expect("no answer within the step")
+        self.answer(reply_to).expect("no response within the step")
     }
 
     ask!(register_broker, 4, BrokerRegistration, BrokerRegistrationRequest -> BrokerRegistrationResponse);
@@ -223,7 +223,7 @@ impl Harness {
     ask!(unregister_broker, 0, UnregisterBroker, UnregisterBrokerRequest -> UnregisterBrokerResponse);
     ask!(allocate_producer_ids, 0, AllocateProducerIds, AllocateProducerIdsRequest -> AllocateProducerIdsResponse);
 
-    /// Lets time pass, timer by timer.
+    /// Advances time, firing each timer in order.
     pub fn advance(&mut self, millis: u64) {
         let end = self.now + Duration::from_millis(millis);
         while let Some(next) = self.controller.next_deadline().filter(|next| *next <= end) {
@@ -246,10 +246,10 @@ impl Harness {
     }
 
     pub fn epoch(&self, broker: i32) -> i64 {
-        self.image().cluster.epoch(NodeId(broker)).expect("not registered")
+        self.image().cluster.epoch(NodeId(broker)).expect("the broker is not registered")
     }
 
-    /// A registration as `process` (an incarnation) of a broker sends it.
+    /// Builds the registration request of a broker's incarnation.
     pub fn registration(broker: i32, process: u64) -> BrokerRegistrationRequest {
         let feature = |feature: &klamm_metadata::SupportedFeature| {
             Feature::default()
@@ -281,13 +281,13 @@ impl Harness {
             .with_current_metadata_offset(self.controller.high_watermark() - 1)
     }
 
-    /// A heartbeat of a broker that has read the whole metadata log.
+    /// Sends a heartbeat from a broker that has read the entire metadata log.
     pub fn heartbeat(&mut self, broker: i32) -> BrokerHeartbeatResponse {
         let request = self.heartbeat_of(broker);
         self.broker_heartbeat(request)
     }
 
-    /// Registers a process of a broker and has it unfenced.
+    /// Registers an incarnation of a broker and unfences it.
     pub fn start_broker(&mut self, broker: i32, process: u64) -> i64 {
         let response = self.register_broker(Self::registration(broker, process));
         assert_eq!(response.error_code, 0);
@@ -302,7 +302,7 @@ impl Harness {
         }
     }
 
-    /// Fences a broker at its own wish.
+    /// Fences a broker with a heartbeat that sets `want_fence`.
     pub fn fence(&mut self, broker: i32) {
         let request = self.heartbeat_of(broker).with_want_fence(true);
         let response = self.broker_heartbeat(request);
@@ -330,7 +330,7 @@ impl Harness {
         response.topics.into_iter().next().expect("one topic")
     }
 
-    /// A topic of one partition with these replicas.
+    /// Creates a single-partition topic with the given replicas.
     pub fn create_assigned(&mut self, name: &str, replicas: &[i32], configs: &[(&str, &str)]) {
         let mut topic = creatable(name, -1, -1).with_assignments(vec![assignment(0, replicas)]);
         topic.configs = configs
@@ -345,8 +345,8 @@ impl Harness {
         assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
     }
 
-    /// The proposal that `sender` would make of partition 0 of a topic: current epochs, the
-    /// brokers' own epochs.
+    /// Builds the AlterPartition request that `sender` would send for partition 0 of a topic, with
+    /// current partition and broker epochs.
     pub fn proposal(&self, topic: &str, sender: i32, isr: &[i32]) -> AlterPartitionRequest {
         let partition = self.partition(topic, 0);
         let state = |id: &i32| {
@@ -368,7 +368,8 @@ impl Harness {
             )])
     }
 
-    /// Asks for an election in partition 0 of a topic: 0 preferred, 1 unclean.
+    /// Requests an election for partition 0 of a topic. `election_type` is 0 for preferred and 1
+    /// for unclean.
     pub fn elect(&mut self, topic: &str, election_type: i8) -> ErrorCode {
         let asked = TopicPartitions::default()
             .with_topic(StrBytes::from_string(topic.to_owned()).into())
@@ -381,10 +382,10 @@ impl Harness {
             0 => response.replica_election_results[0].partition_result[0].error_code,
             code => code,
         };
-        ErrorCode::from_code(code).expect("a code of Kafka's")
+        ErrorCode::from_code(code).expect("a known error code")
     }
 
-    /// Moves partition 0 of a topic to `replicas`, or cancels its move.
+    /// Reassigns partition 0 of a topic to `replicas`, or cancels its reassignment.
     pub fn reassign(&mut self, topic: &str, replicas: Option<&[i32]>) -> (ErrorCode, String) {
         self.reassign_with(topic, replicas, true)
     }
@@ -410,17 +411,17 @@ impl Harness {
         error(answer.error_code, &answer.error_message)
     }
 
-    /// Sends a proposal for one partition and returns its error.
+    /// Sends an AlterPartition request for one partition, and returns its error code.
     pub fn propose(&mut self, request: AlterPartitionRequest) -> ErrorCode {
         let response = self.alter_partition(request);
         let code = match response.error_code {
             0 => response.topics[0].partitions[0].error_code,
             code => code,
         };
-        ErrorCode::from_code(code).expect("a code of Kafka's")
+        ErrorCode::from_code(code).expect("a known error code")
     }
 
-    /// A fetch of the metadata log from `offset`.
+    /// Builds a Fetch request for the metadata log from `offset`.
     pub fn fetch_request(offset: i64, last_fetched_epoch: i32) -> FetchRequest {
         FetchRequest::default()
             .with_cluster_id(Some(StrBytes::from_static_str(CLUSTER)))
@@ -442,11 +443,11 @@ impl Harness {
     pub fn fetch(&mut self, offset: i64, last_fetched_epoch: i32) -> FetchResponse {
         match self.ask(17, Self::fetch_request(offset, last_fetched_epoch).into()) {
             Response::Fetch(response) => response,
-            Response::Other(_) => panic!("not a fetch response"),
+            Response::Other(_) => panic!("expected a Fetch response"),
         }
     }
 
-    /// What a broker makes of the whole metadata log.
+    /// Fetches the entire metadata log and builds the image, as a broker would.
     pub fn image_from_log(&mut self) -> MetadataImage {
         let mut publisher = MetadataPublisher::new();
         let end = self.controller.high_watermark();
@@ -483,12 +484,13 @@ pub fn ids(list: &[NodeId]) -> Vec<i32> {
     list.iter().map(|id| id.0).collect()
 }
 
-/// What a topic or partition answered: its error, and the message if there is one.
+/// Returns the error code and message of a topic or partition result.
 pub fn error(code: i16, message: &Option<StrBytes>) -> (ErrorCode, String) {
     (ErrorCode::from_code(code).unwrap(), message.as_ref().map(ToString::to_string).unwrap_or_default())
 }
 
-/// Brokers by how many of `lists` hold them at `at`, or anywhere.
+/// Counts, for each broker, the lists that contain it at index `at`, or at any index if `at` is
+/// `None`.
 pub fn spread(lists: &[Vec<i32>], at: Option<usize>) -> SortedMap<i32, usize> {
     let mut counts = SortedMap::new();
     for list in lists {

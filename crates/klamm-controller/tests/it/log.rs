@@ -1,4 +1,4 @@
-//! The metadata log: what fetchers see, and what survives a restart.
+//! Fetching the metadata log, and recovering it after a restart.
 
 use klamm_metadata::{METADATA_TOPIC_ID, features};
 use klamm_wire::messages::FetchRequest;
@@ -27,7 +27,7 @@ fn a_fetch_at_the_end_waits_for_records_or_its_time() {
     let waiting = h.send(17, Harness::fetch_request(end, 1).into());
     assert_eq!(h.answer(waiting), None);
     h.register_broker(Harness::registration(1, 1));
-    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("not answered") };
+    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("no response") };
     assert!(!response.topics[0].partitions[0].records.is_empty());
 
     let end = h.controller.high_watermark();
@@ -35,7 +35,7 @@ fn a_fetch_at_the_end_waits_for_records_or_its_time() {
     h.advance(499);
     assert_eq!(h.answer(waiting), None);
     h.advance(1);
-    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("not answered") };
+    let Some(Response::Fetch(response)) = h.answer(waiting) else { panic!("no response") };
     assert!(response.topics[0].partitions[0].records.is_empty());
 }
 
@@ -66,7 +66,7 @@ fn a_fetcher_whose_log_diverged_is_told_where() {
         let response = h.fetch(offset, epoch);
         response.topics[0].partitions[0].diverging_epoch.clone().map(|end| (end.epoch, end.end_offset))
     };
-    // Epoch 1 has offsets 0 to 3, epoch 2 begins at 4.
+    // Epoch 1 covers offsets 0 to 3, and epoch 2 starts at 4.
     assert_eq!(diverging(&mut h, 4, 1), None);
     assert_eq!(diverging(&mut h, 6, 1), Some((1, 4)));
 }
@@ -76,7 +76,7 @@ fn fetches_of_anything_else_are_refused() {
     let mut h = Harness::new();
     let ask = |h: &mut Harness, request: FetchRequest| match h.ask(17, request.into()) {
         Response::Fetch(response) => response,
-        Response::Other(_) => panic!("not a fetch response"),
+        Response::Other(_) => panic!("expected a Fetch response"),
     };
     let good = || Harness::fetch_request(0, 0);
     assert_eq!(ask(&mut h, good().with_topics(vec![])).error_code, ErrorCode::InvalidRequest);
@@ -105,12 +105,12 @@ fn everything_survives_a_restart() {
         assert_eq!((&after.configs, &after.features), (&before.configs, &before.features));
         assert_eq!(h.image_from_log().topics, before.topics);
         assert_eq!(h.controller.epoch(), 2);
-        // A broker that was alive before gets a whole session from the new controller.
+        // The new controller starts a full session for a broker that was alive before.
         h.advance(8_900);
         assert!(h.image().cluster.is_active(klamm_node::NodeId(1)));
         h.advance(2_000);
         assert!(!h.image().cluster.is_active(klamm_node::NodeId(1)));
-        // And goes on from where it was: the same epoch, another partition epoch.
+        // The broker is then unfenced again, with the same broker epoch.
         assert!(!h.heartbeat(1).is_fenced);
     }
 }

@@ -1,4 +1,4 @@
-//! The controller, driven as its brokers and their clients drive it.
+//! Controller integration tests, driven by the requests that brokers and clients send.
 #![expect(unreachable_pub, clippy::unwrap_used, reason = "modules of one test binary")]
 
 mod alter_partition;

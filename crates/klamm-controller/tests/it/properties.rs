@@ -1,4 +1,5 @@
-//! Whatever brokers do, in whatever order: the rules hold, and the log tells the whole story.
+//! Property test: for any sequence of broker actions, the invariants hold and the log reproduces
+//! the image.
 
 use klamm_metadata::{MetadataImage, NO_LEADER};
 use klamm_sorted::SortedMap;
@@ -126,26 +127,30 @@ fn check(before: &Epochs, image: &MetadataImage, elr: bool) {
             assert!(elr || partition.elr.is_empty() && !partition.isr.is_empty(), "without ELR: {at}");
             let (adding, removing) = (&partition.adding_replicas, &partition.removing_replicas);
             let is_replica = |id| partition.replicas.contains(id);
-            assert!(adding.iter().all(is_replica), "what is added is a replica: {at}");
-            assert!(removing.iter().all(is_replica), "what is removed is still a replica: {at}");
-            assert_eq!(partition.directories.len(), partition.replicas.len(), "a directory a replica: {at}");
-            // Kafka lets a broker lead again that was fenced on its way down and then changed its
-            // mind.
+            assert!(adding.iter().all(is_replica), "adding replicas ⊆ replicas: {at}");
+            assert!(removing.iter().all(is_replica), "removing replicas ⊆ replicas: {at}");
+            assert_eq!(
+                partition.directories.len(),
+                partition.replicas.len(),
+                "one directory per replica: {at}"
+            );
+            // Kafka lets a broker lead again if it was fenced during controlled shutdown and then
+            // unfenced.
             if partition.leader != NO_LEADER {
-                assert!(partition.isr.contains(&partition.leader), "the leader is in sync: {at}");
-                assert!(image.cluster.is_unfenced(partition.leader), "the leader is alive: {at}");
+                assert!(partition.isr.contains(&partition.leader), "the leader is in the ISR: {at}");
+                assert!(image.cluster.is_unfenced(partition.leader), "the leader is unfenced: {at}");
             }
             if partition.isr.len() > 1 {
                 let alive = partition.isr.iter().all(|id| image.cluster.is_unfenced(*id));
-                assert!(alive, "only the last member of an ISR may be down: {at}");
+                assert!(alive, "only the last member of an ISR may be fenced: {at}");
             }
             let Some((leader_epoch, partition_epoch, leader)) = before.get(&(topic.id, index)) else {
                 continue;
             };
-            assert!(partition.leader_epoch >= *leader_epoch, "leader epochs only grow: {at}");
-            assert!(partition.partition_epoch >= *partition_epoch, "partition epochs only grow: {at}");
+            assert!(partition.leader_epoch >= *leader_epoch, "leader epochs never decrease: {at}");
+            assert!(partition.partition_epoch >= *partition_epoch, "partition epochs never decrease: {at}");
             let same_epoch = partition.leader_epoch == *leader_epoch;
-            assert!(!same_epoch || partition.leader.0 == *leader, "one leader an epoch: {at}");
+            assert!(!same_epoch || partition.leader.0 == *leader, "one leader per epoch: {at}");
         }
     }
 }
@@ -158,7 +163,7 @@ fn simulate(steps: &[Step], elr: bool) -> (MetadataImage, u64) {
         check(&before, h.image(), elr);
     }
     let rebuilt = h.image_from_log();
-    assert_eq!(&rebuilt, h.image(), "the log tells the whole story");
+    assert_eq!(&rebuilt, h.image(), "replaying the log reproduces the image");
     (rebuilt, h.trace.hash())
 }
 
@@ -168,6 +173,6 @@ proptest! {
     #[test]
     fn the_rules_hold_whatever_brokers_do(steps in prop::collection::vec(step(), 1..60), elr in any::<bool>()) {
         let first = simulate(&steps, elr);
-        prop_assert_eq!(first, simulate(&steps, elr), "the same steps decide the same");
+        prop_assert_eq!(first, simulate(&steps, elr), "the controller is deterministic");
     }
 }

@@ -1,5 +1,4 @@
-//! Replicas move from broker to broker (SCENARIOS' section on KIP-455;
-//! `ReplicationControlManager`).
+//! Partition reassignment (KIP-455, `ReplicationControlManager`).
 
 use klamm_metadata::PartitionRegistration;
 use klamm_node::{NodeId, TraceKind};
@@ -9,7 +8,8 @@ use klamm_wire::messages::list_partition_reassignments_request::ListPartitionRea
 
 use crate::harness::{Harness, ids};
 
-/// A partition as one line: leader, epochs, ISR, ELR, replicas, adding, removing.
+/// Formats a partition as one line: leader, epochs, ISR, ELR, replicas, adding and removing
+/// replicas.
 fn tuple(partition: &PartitionRegistration) -> String {
     format!(
         "L={} e={} pe={} isr={:?} elr={:?} replicas={:?} adding={:?} removing={:?}",
@@ -75,7 +75,7 @@ fn a_cancelled_move_leaves_what_was() {
         "L=1 e=0 pe=2 isr=[1, 2, 3, 4] elr=[] replicas=[1, 4, 5, 2, 3] adding=[4, 5] removing=[2, 3]"
     );
     assert_eq!(h.reassign("t", None), DONE);
-    // The order of the replicas is that of the target, as far as they were there before.
+    // The original replicas keep the order that they have in the target.
     assert_eq!(state(&h), "L=1 e=1 pe=3 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3] adding=[] removing=[]");
     assert_eq!(h.reassign("t", None), none);
 }
@@ -86,7 +86,7 @@ fn a_move_whose_origins_are_out_of_sync_is_cancelled_only_uncleanly() {
         let mut h = cluster(&[("unclean.leader.election.enable", unclean)]);
         h.reassign("t", Some(&[4, 5, 1]));
         assert_eq!(propose(&mut h, 1, &[1, 2, 3, 4]), ErrorCode::None);
-        // The leader dies last of those that were there before, and a new replica takes over.
+        // The leader is the last original replica to be fenced, and an adding replica takes over.
         for broker in [2, 3, 1] {
             h.fence(broker);
         }
@@ -98,8 +98,8 @@ fn a_move_whose_origins_are_out_of_sync_is_cancelled_only_uncleanly() {
         let cancelled = h.reassign("t", None);
         if unclean == "true" {
             assert_eq!(cancelled, DONE);
-            // The ISR that Kafka makes up is {1}; its leader counts as in sync, so nothing is
-            // marked as recovering.
+            // Kafka sets the ISR to {1}. That leader counts as in sync, so it is not marked as
+            // recovering.
             assert_eq!(state(&h), "L=1 e=2 pe=6 isr=[1] elr=[] replicas=[1, 2, 3] adding=[] removing=[]");
         } else {
             let message = "Unable to revert partition assignment for t:0 because it would require an unclean leader election.";
@@ -128,7 +128,7 @@ fn a_new_order_and_a_smaller_set_take_effect_at_once() {
     assert_eq!(state(&h), "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[3, 1, 2] adding=[] removing=[]");
     assert_eq!(h.reassign("t", Some(&[3, 1])), DONE);
     assert_eq!(state(&h), "L=1 e=1 pe=2 isr=[1, 3] elr=[] replicas=[3, 1] adding=[] removing=[]");
-    // What is as it is asked for needs no record.
+    // A target that equals the current assignment writes no record.
     assert_eq!(h.reassign("t", Some(&[3, 1])), DONE);
     assert_eq!(state(&h), "L=1 e=1 pe=2 isr=[1, 3] elr=[] replicas=[3, 1] adding=[] removing=[]");
 }
@@ -167,7 +167,7 @@ fn the_replication_factor_can_be_guarded() {
     assert_eq!(h.reassign_with("t", Some(&[1, 2]), false), refused(3, 2));
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 3, 4]), false), refused(3, 4));
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 4]), false), DONE);
-    // A move under way counts as done.
+    // A reassignment in progress is treated as complete.
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 4, 5]), false), refused(3, 4));
     assert_eq!(h.reassign_with("t", Some(&[1, 2, 5]), false), DONE);
 }

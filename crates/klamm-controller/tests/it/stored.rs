@@ -1,4 +1,4 @@
-//! The metadata on disks on which no controller runs, and how it comes to others.
+//! Reading the metadata on stopped controllers' disks, and handing it over to other controllers.
 
 use klamm_controller::{Handover, StoredMetadata};
 use klamm_log::{Disk, MemoryDisk};
@@ -13,7 +13,7 @@ type Disks = SortedMap<NodeId, Box<dyn Disk>>;
 
 const THREE: [NodeId; 3] = [NodeId(100), NodeId(101), NodeId(102)];
 
-/// The disk of a controller that ended in the middle of something.
+/// Crashes the controller and returns its disk.
 fn disk_of(harness: Harness) -> Box<dyn Disk> {
     let mut disk = harness.controller.into_disk();
     disk.crash();
@@ -24,7 +24,7 @@ fn empty() -> Box<dyn Disk> {
     Box::new(MemoryDisk::default())
 }
 
-/// A disk whose cluster has these topics.
+/// Returns the disk of a controller whose cluster has these topics.
 fn with_topics(topics: &[&str]) -> Box<dyn Disk> {
     let mut harness = Harness::new();
     harness.start_brokers(1..=3);
@@ -36,7 +36,7 @@ fn with_topics(topics: &[&str]) -> Box<dyn Disk> {
 
 const STATE: &str = "logs/__cluster_metadata-0/quorum-state";
 
-/// The same disk as if its controller had been one of three.
+/// Rewrites `quorum-state` as if the controller had been one of three voters.
 fn of_three(mut disk: Box<dyn Disk>) -> Box<dyn Disk> {
     let state = String::from_utf8(disk.read_file(STATE).unwrap().unwrap()).unwrap();
     let voters = THREE.map(|id| format!("{{\"voterId\":{id}}}")).join(",");
@@ -74,7 +74,7 @@ fn three_controllers_get_what_one_had_and_one_what_three_had() {
     for disk in disks.values() {
         assert_eq!(topics(disk.as_ref()), ["t"]);
     }
-    // One was down when the others heard of "u".
+    // One controller was down when topic "u" was created.
     for behind in THREE {
         let topics_of = |node| if node == behind { &["t"][..] } else { &["t", "u"] };
         let mut disks: Disks =
@@ -89,7 +89,7 @@ fn a_handover_that_was_interrupted_is_taken_up() {
     let mut disks: Disks = THREE.into_iter().zip([with_topics(&["t"]), empty(), empty()]).collect();
     let before = disks[&NodeId(100)].read_file(STATE).unwrap().unwrap();
     hand_over(&mut disks, &THREE);
-    // As it is after the first of three steps.
+    // Recreate the state after the first of three steps.
     disks.get_mut(&NodeId(100)).unwrap().write_file(STATE, &before).unwrap();
     disks.insert(NodeId(102), empty());
     assert_eq!(hand_over(&mut disks, &THREE), ["t"]);
@@ -102,7 +102,7 @@ fn controllers_that_have_their_log_keep_it() {
     disks.insert(NodeId(100), with_topics(&["t"]));
     hand_over(&mut disks, &THREE);
     let log = "logs/__cluster_metadata-0/00000000000000000000.log";
-    // One of them has less than the others, as it may: the quorum's own rules have it catch up.
+    // One controller has a shorter log, which is valid: it catches up through Raft replication.
     let whole = disks[&NodeId(101)].read_file(log).unwrap().unwrap();
     disks.get_mut(&NodeId(101)).unwrap().write_file(log, &whole[..200]).unwrap();
     assert_eq!(hand_over(&mut disks, &THREE), ["t"]);
@@ -123,7 +123,7 @@ fn other_controllers_are_the_voters_whatever_the_log_says() {
     let level = |disk: &dyn Disk| StoredMetadata::read(disk).unwrap().unwrap().image.quorum.kraft_version;
     assert_eq!(level(disks[&NodeId(100)].as_ref()), 1);
     hand_over(&mut disks, &[NodeId(100)]);
-    assert_eq!(level(disks[&NodeId(100)].as_ref()), 1, "the same controllers go on");
+    assert_eq!(level(disks[&NodeId(100)].as_ref()), 1, "unchanged controllers keep kraft.version");
     hand_over(&mut disks, &THREE);
     for id in THREE {
         assert_eq!(level(disks[&id].as_ref()), 0, "{id}");

@@ -1,4 +1,4 @@
-//! What becomes of requests when their controller is deposed.
+//! Pending requests when the active controller loses leadership.
 
 use klamm_wire::messages::{AssignReplicasToDirsRequest, BrokerId, ResponseKind};
 use klamm_wire::{ErrorCode, Response};

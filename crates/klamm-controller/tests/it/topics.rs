@@ -1,4 +1,4 @@
-//! Creating, growing and deleting topics.
+//! Creating topics, adding partitions and deleting topics.
 
 use klamm_wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use klamm_wire::messages::create_topics_request::CreatableTopicConfig;
@@ -209,7 +209,7 @@ fn a_topic_is_refused_in_kafkas_words() {
     ] {
         let end = h.controller.high_watermark();
         assert_eq!(create_one(&mut h, topic), (code, message.to_owned()));
-        assert_eq!(h.controller.high_watermark(), end, "a refused topic leaves no record");
+        assert_eq!(h.controller.high_watermark(), end, "a rejected topic must not write a record");
     }
 }
 
@@ -294,7 +294,7 @@ fn topics_are_deleted_by_name_and_by_id_with_their_configuration() {
     );
     assert_eq!(h.image().topics.len(), 1);
     assert_eq!(h.image().configs.iter().len(), 0);
-    // A topic of the same name is another topic, without the old one's configuration.
+    // Recreating the name gives a new topic, without the old configuration.
     h.create_topic("b", 1, 1, &[]);
     assert_ne!(h.topic_id("b"), b);
 }
@@ -388,7 +388,7 @@ fn a_topic_grows() {
 fn ten_thousand_partitions_are_created_in_one_request() {
     let mut h = Harness::new();
     h.start_brokers(1..=3);
-    // With the topic's own record, 10,000 partitions are one record too many, as in Kafka.
+    // With the TopicRecord, 10,000 partitions exceed the limit by one record, as in Kafka.
     assert_eq!(create_one(&mut h, creatable("t", 10_000, 3)).0, ErrorCode::PolicyViolation);
     assert_eq!(create_one(&mut h, creatable("t", 9_999, 3)).0, ErrorCode::None);
     h.fence(1);

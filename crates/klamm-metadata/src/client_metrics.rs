@@ -1,5 +1,5 @@
-//! Subscriptions to what clients measure (`ClientMetricsConfigs`, KIP-714): which clients push
-//! which metrics, and how often.
+//! Client metrics subscriptions (`ClientMetricsConfigs`, KIP-714), which define the clients that
+//! push metrics, the metrics and the push interval.
 
 use klamm_node::config::client_metrics::{INTERVAL_MS, MATCH, METRICS};
 use klamm_node::config::{ConfigType, Key, client_metrics_key};
@@ -7,15 +7,16 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiError, ErrorCode};
 use regex::{Regex, RegexBuilder};
 
-/// The shortest and the longest push interval, in milliseconds.
+/// The allowed range of the push interval, in milliseconds.
 const INTERVALS_MS: std::ops::RangeInclusive<i32> = 100..=3_600_000;
-/// How large a pattern may become when it is compiled, in bytes.
+/// The maximum size of a compiled regex, in bytes.
 const MAX_COMPILED: usize = 1 << 20;
 
-/// The most patterns of a subscription. Of several about one attribute the last one counts.
+/// The maximum number of patterns in a subscription. If several name the same attribute, the last
+/// one wins.
 const MAX_PATTERNS: usize = 50;
 
-/// What a subscription can tell clients apart by.
+/// A client attribute that a subscription can match on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ClientAttribute {
     /// `client_instance_id`
@@ -46,21 +47,21 @@ impl ClientAttribute {
     }
 }
 
-/// A subscription.
 #[derive(Debug, Clone)]
 pub struct ClientMetricsSubscription {
-    /// What the names of the metrics begin with that are asked for; `*` for all.
+    /// The prefixes of the requested metric names, or `*` for all.
     pub metrics: SortedSet<String>,
-    /// How often they are pushed, in milliseconds.
+    /// The push interval, in milliseconds.
     pub interval_ms: i32,
     patterns: SortedMap<ClientAttribute, Regex>,
 }
 
 impl ClientMetricsSubscription {
-    /// Reads what is set on a subscription.
+    /// Parses a subscription from its configs.
     ///
     /// # Errors
-    /// When a key is unknown, or its value makes no sense.
+    ///
+    /// Returns an error if a key is unknown or a value is invalid.
     pub fn read(set: &SortedMap<String, String>) -> Result<Self, ApiError> {
         let invalid = |message| ApiError::new(ErrorCode::InvalidRequest, message);
         if let Some(unknown) = set.keys().find(|name| client_metrics_key(name).is_none()) {
@@ -75,7 +76,8 @@ impl ClientMetricsSubscription {
         let mut patterns = SortedMap::new();
         let texts = value(set, MATCH)?;
         if texts.len() > MAX_PATTERNS {
-            let message = format!("match has {} patterns, {MAX_PATTERNS} are allowed", texts.len());
+            let message =
+                format!("match has {} patterns, but at most {MAX_PATTERNS} are allowed", texts.len());
             return Err(ApiError::new(ErrorCode::InvalidConfig, message));
         }
         for text in texts {
@@ -88,22 +90,23 @@ impl ClientMetricsSubscription {
         Ok(Self { metrics: value(set, METRICS)?.into_iter().collect(), interval_ms, patterns })
     }
 
-    /// Whether a client is meant. `of` tells what the client is; a pattern about something that is
-    /// not known of it does not match.
+    /// Whether a client matches the subscription. `value_of` returns the client's attributes. A
+    /// pattern for an unknown attribute does not match.
     pub fn matches<'a>(&self, of: impl Fn(ClientAttribute) -> Option<&'a str>) -> bool {
         self.patterns.iter().all(|(attribute, pattern)| of(*attribute).is_some_and(|is| pattern.is_match(is)))
     }
 }
 
 fn value<T: ConfigType>(set: &SortedMap<String, String>, key: Key<T>) -> Result<T, ApiError> {
-    let definition = client_metrics_key(key.name()).expect("the table has the key");
+    let definition = client_metrics_key(key.name()).expect("the key is in the config table");
     let text = set.get(key.name()).map(String::as_str).or(definition.default).unwrap_or_default();
     let read = definition.parse(text);
     let read = read.map_err(|error| ApiError::new(ErrorCode::InvalidConfig, error.to_string()))?;
-    Ok(T::from_value(Some(&read)).expect("the table has the key's type"))
+    Ok(T::from_value(Some(&read)).expect("the value has the type in the config table"))
 }
 
-/// `name=expression`, which must match the whole attribute. Equals signs at the end do not count.
+/// Parses `name=regex`, where the regex must match the entire attribute. Trailing equals signs are
+/// ignored.
 fn pattern(text: &str) -> Option<(ClientAttribute, Regex)> {
     let (name, expression) = text.trim_end_matches('=').split_once('=')?;
     if expression.contains('=') {
@@ -134,10 +137,10 @@ mod tests {
             })
         };
         assert!(matches("web-1", Some("4.4.0")));
-        assert!(!matches("my-web-1", Some("4.4.0")), "in the middle");
+        assert!(!matches("my-web-1", Some("4.4.0")), "partial match");
         assert!(!matches("web-1", Some("3.9.0")));
-        assert!(!matches("web-1", None), "not known");
-        assert!(read(&[]).unwrap().matches(|_| None), "no pattern means everybody");
+        assert!(!matches("web-1", None), "unknown attribute");
+        assert!(read(&[]).unwrap().matches(|_| None), "no patterns matches all clients");
     }
 
     #[test]

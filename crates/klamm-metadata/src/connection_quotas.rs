@@ -1,5 +1,4 @@
-//! How fast connections may be opened (`ConnectionQuotas`): to a broker or controller, and by an
-//! address.
+//! Connection creation rate limits (`ConnectionQuotas`), per node and per IP address.
 
 use std::time::Duration;
 
@@ -11,29 +10,28 @@ use klamm_wire::StrBytes;
 use crate::image::{ClientQuotasImage, QuotaEntity};
 use crate::quotas::{CONNECTION_CREATION_RATE, IP};
 
-/// What becomes of a new connection.
+/// The decision for a new connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission {
-    /// It is served, from so much later on.
+    /// The connection is accepted after this delay.
     Served(Duration),
-    /// Its address has opened too many. It is closed, so much later.
+    /// The address has exceeded its quota, and the connection is closed after this delay.
     Refused(Duration),
 }
 
-/// The connections of the last while.
+/// The connection creation rates of a node.
 #[derive(Debug, Clone)]
 pub struct ConnectionQuotas {
     samples: usize,
     window_ms: i64,
     all: Rate,
     by_address: SortedMap<StrBytes, Rate>,
-    /// Until then the node accepts nobody: one connection waits at a time, and the others behind
-    /// it.
+    /// The node accepts no connections until this time. One connection is throttled at a time, and
+    /// the others queue behind it.
     blocked_until_ms: i64,
 }
 
 impl ConnectionQuotas {
-    /// The quotas of a node that starts with this configuration.
     pub fn new(config: &BrokerConfig) -> Self {
         let samples = config.get(broker::QUOTA_WINDOW_NUM).unsigned_abs() as usize;
         let window_ms = i64::from(config.get(broker::QUOTA_WINDOW_SIZE_SECONDS)) * 1_000;
@@ -41,7 +39,7 @@ impl ConnectionQuotas {
         Self { samples, window_ms, all, by_address: SortedMap::new(), blocked_until_ms: 0 }
     }
 
-    /// Counts a connection that comes now.
+    /// Records a new connection, and decides whether and when to accept it.
     pub fn admit(
         &mut self,
         image: &ClientQuotasImage,
@@ -65,14 +63,14 @@ impl ConnectionQuotas {
         if wait_ms == 0 {
             return Admission::Served(after(at_ms));
         }
-        // It does not count, since it is not served.
+        // A rejected connection does not count towards the rates.
         rate.record(-1.0, at_ms);
         self.all.record(-1.0, at_ms);
         Admission::Refused(after(at_ms + wait_ms))
     }
 }
 
-/// How many connections an address may open a second.
+/// Returns an address's quota, in connections per second.
 fn bound(image: &ClientQuotasImage, address: &StrBytes) -> Option<f64> {
     image.limits(CONNECTION_CREATION_RATE)?;
     let of = |name: Option<&StrBytes>| {

@@ -1,4 +1,4 @@
-//! What a run of records changed (`MetadataDelta`).
+//! The changes made by a sequence of records (`MetadataDelta`).
 
 use std::sync::Arc;
 
@@ -10,17 +10,16 @@ use crate::image::{
     BrokerRegistration, ConfigResource, MetadataImage, PartitionRegistration, QuotaEntity, TopicImage,
 };
 
-/// What changed in one topic.
+/// The changes to one topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicDelta {
-    /// The topic's name.
     pub name: StrBytes,
     /// Whether the topic is new.
     pub created: bool,
-    /// The topic as it last was, if it was deleted.
+    /// The topic's last state, if it was deleted.
     pub removed: Option<Arc<TopicImage>>,
-    /// The partitions that changed, in order of indexes, with their state before the delta's first
-    /// change of them; `None` for a new one. The state after it is in the image.
+    /// The changed partitions, sorted by index, each with its state before the delta (`None` for a
+    /// new partition). The new state is in the image.
     pub partitions: Vec<(i32, Option<Arc<PartitionRegistration>>)>,
 }
 
@@ -31,7 +30,7 @@ impl TopicDelta {
     }
 
     pub(crate) fn note_partition(&mut self, index: i32, before: Option<Arc<PartitionRegistration>>) {
-        // A new topic's come one after the other.
+        // Fast path: the partitions of a new topic arrive in order.
         if self.partitions.last().is_none_or(|(last, _)| *last < index) {
             self.partitions.push((index, before));
         } else if let Err(at) = self.partitions.binary_search_by_key(&index, |(index, _)| *index) {
@@ -40,13 +39,14 @@ impl TopicDelta {
     }
 }
 
-/// What changed between two images: names and previous states; the new state is in the newer
+/// The changes between two images, as keys and previous states. The new states are in the newer
 /// image.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct MetadataDelta {
     /// Topics that changed, by id.
     pub topics: SortedMap<Uuid, TopicDelta>,
-    /// Brokers whose registration changed, with the registration before; `None` for a new one.
+    /// Brokers whose registration changed, each with its previous registration (`None` for a new
+    /// broker).
     pub brokers: SortedMap<NodeId, Option<Arc<BrokerRegistration>>>,
     /// Controllers that were registered or unregistered.
     pub controllers: SortedSet<NodeId>,
@@ -54,16 +54,16 @@ pub struct MetadataDelta {
     pub configs: SortedMap<ConfigResource, SortedSet<StrBytes>>,
     /// Client quotas that were set or removed, by entity.
     pub client_quotas: SortedMap<QuotaEntity, SortedSet<StrBytes>>,
-    /// ACLs that came or went.
+    /// ACLs that were added or removed.
     pub acls: SortedSet<Uuid>,
     /// Features whose level changed.
     pub features: SortedSet<StrBytes>,
-    /// Whether a block of producer ids was given out.
+    /// Whether a block of producer ids was allocated.
     pub producer_ids: bool,
 }
 
 impl MetadataDelta {
-    /// What leads from one image to another, as when a snapshot takes the place of what was there.
+    /// Computes the delta between two images, such as when a snapshot replaces the current image.
     pub fn between(before: &MetadataImage, now: &MetadataImage) -> Self {
         let mut delta = Self { producer_ids: before.producer_ids != now.producer_ids, ..Self::default() };
         for topic in now.topics.iter() {

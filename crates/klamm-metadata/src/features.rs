@@ -1,42 +1,39 @@
-//! The features that klamm's brokers and controllers support, and the levels of a new cluster.
+//! The features that klamm's brokers and controllers support, and their default levels in a new
+//! cluster.
 
 use klamm_wire::{KafkaVersion, StrBytes};
 
 use crate::image::FeaturesImage;
 pub use crate::image::{ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION, SHARE_VERSION, STREAMS_VERSION};
 
-/// The feature of KIP-890: 1 is the flexible format of `__transaction_state`, 2 an epoch of its
-/// own for each transaction (`TransactionVersion.FEATURE_NAME`).
+/// The feature of KIP-890 (`TransactionVersion.FEATURE_NAME`). Level 1 enables flexible records in
+/// `__transaction_state`, and level 2 bumps the epoch for each transaction.
 pub const TRANSACTION_VERSION: &str = "transaction.version";
 
-/// The lowest metadata.version that Kafka 4 can run at: 3.3-IV3
-/// (`MetadataVersion.MINIMUM_VERSION`).
+/// The minimum metadata.version of Kafka 4: 3.3-IV3 (`MetadataVersion.MINIMUM_VERSION`).
 pub const MINIMUM_METADATA_VERSION: i16 = 7;
 /// The metadata.version that klamm writes: 4.4-IV2.
 pub const LATEST_METADATA_VERSION: i16 = 33;
 
-/// The feature that switches the consumer protocol on, from level 1 (`GroupVersion`).
+/// The feature that enables the consumer group protocol, from level 1 (`GroupVersion`).
 pub const GROUP_VERSION: &str = "group.version";
 
-/// The feature that lets voters be added and removed, from level 1 (`KRaftVersion`, KIP-853).
+/// The feature that enables adding and removing voters, from level 1 (`KRaftVersion`, KIP-853).
 pub const KRAFT_VERSION: &str = "kraft.version";
-/// The lowest and the highest level of it that a controller knows.
+/// The minimum and maximum `kraft.version` that a controller supports.
 pub const KRAFT_VERSIONS: (i16, i16) = (0, 1);
 
-/// A feature and the levels of it that a node supports.
+/// A feature and the range of levels that a node supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SupportedFeature {
-    /// The feature.
     pub name: &'static str,
-    /// Its lowest level.
     pub min: i16,
-    /// Its highest level.
     pub max: i16,
-    /// The level of a new cluster; 0 leaves the feature off.
+    /// The level in a new cluster. 0 disables the feature.
     pub default: i16,
 }
 
-/// Every feature that klamm supports. A feature is listed once what it promises is true.
+/// All features that klamm supports. A feature is listed only once its behavior is implemented.
 pub const SUPPORTED_FEATURES: &[SupportedFeature] = &[
     SupportedFeature { name: ELIGIBLE_LEADER_REPLICAS_VERSION, min: 0, max: 1, default: 1 },
     SupportedFeature {
@@ -47,17 +44,16 @@ pub const SUPPORTED_FEATURES: &[SupportedFeature] = &[
     },
     SupportedFeature { name: GROUP_VERSION, min: 0, max: 1, default: 1 },
     SupportedFeature { name: KRAFT_VERSION, min: KRAFT_VERSIONS.0, max: KRAFT_VERSIONS.1, default: 0 },
-    // Level 2 brings dead-letter queues (KIP-1191).
+    // Level 2 adds dead-letter queues (KIP-1191).
     SupportedFeature { name: SHARE_VERSION, min: 0, max: 2, default: 2 },
     SupportedFeature { name: STREAMS_VERSION, min: 0, max: 1, default: 1 },
     SupportedFeature { name: TRANSACTION_VERSION, min: 0, max: 2, default: 2 },
 ];
 
-/// The lowest metadata.version of a KRaft cluster before Kafka 4: 3.0-IV1.
+/// The minimum metadata.version of a KRaft cluster before Kafka 4: 3.0-IV1.
 const MINIMUM_METADATA_VERSION_OF_3: i16 = 1;
 
-/// The features that a node of a release supports, and the levels of a new cluster of that
-/// release.
+/// Returns the features that `release` supports, with their default levels in that release.
 pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
     let of_release = |feature: &SupportedFeature| match feature.name {
         METADATA_VERSION => {
@@ -65,7 +61,7 @@ pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
             let min = if release < KafkaVersion::V4_0 { MINIMUM_METADATA_VERSION_OF_3 } else { feature.min };
             Some(SupportedFeature { min, max, default: max, ..*feature })
         }
-        // A new cluster of 4.0 can have it, and does not.
+        // Supported in 4.0, but disabled by default.
         ELIGIBLE_LEADER_REPLICAS_VERSION if release == KafkaVersion::V4_0 => {
             Some(SupportedFeature { default: 0, ..*feature })
         }
@@ -75,7 +71,7 @@ pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
             None
         }
         KRAFT_VERSION if release < KafkaVersion::V3_9 => None,
-        // Previews in 4.1: a cluster can have them, a new one does not.
+        // Previews in 4.1: supported, but disabled by default.
         SHARE_VERSION | STREAMS_VERSION if release == KafkaVersion::V4_1 => {
             Some(SupportedFeature { max: 1, default: 0, ..*feature })
         }
@@ -88,8 +84,9 @@ pub fn supported_features(release: KafkaVersion) -> Vec<SupportedFeature> {
     SUPPORTED_FEATURES.iter().filter_map(of_release).collect()
 }
 
-/// The features whose levels a node of a release does not know, and its own highest level of each.
-/// `metadata.version` is none of them: it says how to read everything else.
+/// Returns the features whose finalized level exceeds what `release` supports, each with its
+/// highest supported level. `metadata.version` is excluded, because it determines how everything
+/// else is read.
 pub fn above(features: &FeaturesImage, release: KafkaVersion) -> Vec<(StrBytes, i16)> {
     let supported = supported_features(release);
     let highest = |name: &str| supported.iter().find(|feature| feature.name == name).map_or(0, |it| it.max);

@@ -1,10 +1,10 @@
-//! The cluster as a log of records: what `__cluster_metadata` says, folded into an image.
+//! Cluster metadata: the records of `__cluster_metadata`, and the image that is built from them.
 //!
-//! The controller decides by writing [`MetadataRecord`]s. Every node folds the same records into a
-//! [`MetadataImage`], each at its own pace. A [`MetadataDelta`] says what a run of records
-//! changed, so that a broker acts on nothing else.
+//! The controller changes metadata by writing [`MetadataRecord`]s. Every node applies the same
+//! records to its own [`MetadataImage`], at its own pace. A [`MetadataDelta`] lists what a sequence
+//! of records changed, so that a broker can act on just those changes.
 //!
-//! This crate knows what records mean, and not who writes them or why.
+//! This crate defines what the records mean. It does not decide which records to write.
 
 pub mod acl;
 pub mod answers;

@@ -1,4 +1,4 @@
-//! A node's own pace through the metadata log (`MetadataLoader`, `BrokerMetadataPublisher`).
+//! Loads the metadata log into a node's own image (`MetadataLoader`, `BrokerMetadataPublisher`).
 
 use bytes::{Bytes, BytesMut};
 use klamm_node::NodeId;
@@ -10,14 +10,14 @@ use crate::image::{MetadataImage, Provenance};
 use crate::record::{MetadataError, MetadataRecord};
 use crate::snapshot::SnapshotId;
 
-/// The most bytes that one batch may decompress to. Kafka's controller writes batches of at most 8
-/// MiB.
+/// The maximum decompressed size of a batch. Kafka's controller writes batches of at most 8 MiB.
 const MAX_BATCH_BYTES: usize = 64 << 20;
 
-/// Folds committed records into an image, in order, and hands out what changed when its node asks.
+/// A loader that applies committed records to an image in order, and accumulates the delta until
+/// the node calls `publish`.
 ///
-/// Records between a BeginTransactionRecord and its end are held back until the end, and dropped
-/// if it is an abort (KIP-868).
+/// The records of a metadata transaction are buffered until it ends, and dropped if it is aborted
+/// (KIP-868).
 #[derive(Debug, Clone, Default)]
 pub struct MetadataPublisher {
     image: MetadataImage,
@@ -29,24 +29,24 @@ pub struct MetadataPublisher {
 }
 
 impl MetadataPublisher {
-    /// A publisher that starts at the beginning of the log.
+    /// Creates a publisher at the start of the log.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The image that every loaded record is part of.
+    /// Returns the image with all loaded records applied.
     pub const fn image(&self) -> &MetadataImage {
         &self.image
     }
 
-    /// The offset of the next record to load. A broker's lag behind the controller is counted from
-    /// here.
+    /// Returns the offset of the next record to load. A broker's metadata lag is measured from this
+    /// offset.
     pub const fn next_offset(&self) -> i64 {
         self.next_offset
     }
 
-    /// Folds in the record at `offset`, written in leader epoch `epoch`. Offsets already loaded
-    /// are skipped.
+    /// Applies the record at `offset`, written in leader epoch `epoch`. Offsets that are already
+    /// loaded are skipped.
     pub fn load(&mut self, offset: i64, epoch: i32, record: MetadataRecord) -> Result<(), MetadataError> {
         if offset < self.next_offset {
             return Ok(());
@@ -63,7 +63,7 @@ impl MetadataPublisher {
             }
             (Some(_), MetadataRecord::AbortTransaction(_)) => self.transaction = None,
             (Some(held), record) => held.push(record),
-            // Those that come by the thousand are taken as they are.
+            // PartitionRecords can arrive by the thousand, so move them instead of cloning.
             (None, MetadataRecord::Partition(record)) => {
                 self.image.create_partition(record, &mut self.delta)?;
             }
@@ -73,9 +73,9 @@ impl MetadataPublisher {
         Ok(())
     }
 
-    /// Folds in every batch of `records` that lies wholly below `high_watermark`, as a fetch from
-    /// the log brings them; what is not committed yet is left for another time, and offsets
-    /// already loaded are skipped.
+    /// Applies every fetched batch in `records` that is entirely below `high_watermark`.
+    /// Uncommitted batches are left for a later call, and offsets that are already loaded are
+    /// skipped.
     pub fn load_records(&mut self, records: &[Bytes], high_watermark: i64) -> Result<(), MetadataError> {
         for batch in BatchIter::new(join(records)) {
             let batch = batch.map_err(|error| MetadataError::Malformed(error.to_string()))?;
@@ -87,14 +87,14 @@ impl MetadataPublisher {
         Ok(())
     }
 
-    /// Puts a snapshot's contents in the place of everything that was loaded.
+    /// Replaces the loaded state with a snapshot's contents.
     pub fn load_snapshot(&mut self, contents: &Bytes, id: SnapshotId) -> Result<(), MetadataError> {
         let mut fresh = Self::default();
         for batch in BatchIter::new(contents.clone()) {
             let batch = batch.map_err(|error| MetadataError::Malformed(error.to_string()))?;
             fresh.load_batch(&batch)?;
         }
-        // The offsets of registrations lie before the snapshot's end; nobody knows better where.
+        // The real registration offsets are unknown, except that they precede the snapshot's end.
         let last = id.end_offset - 1;
         fresh.register_offsets.values_mut().for_each(|offset| *offset = last);
         fresh.next_offset = id.end_offset;
@@ -104,7 +104,7 @@ impl MetadataPublisher {
         Ok(())
     }
 
-    /// Folds in one batch.
+    /// Applies one batch.
     pub fn load_batch(&mut self, batch: &RecordBatch) -> Result<(), MetadataError> {
         let header = &batch.header;
         if header.last_offset() < self.next_offset {
@@ -128,22 +128,23 @@ impl MetadataPublisher {
         Ok(())
     }
 
-    /// The offset of each broker's latest registration, of brokers since unregistered too.
+    /// Returns the offset of each broker's latest registration, including brokers that were since
+    /// unregistered.
     pub const fn register_offsets(&self) -> &SortedMap<NodeId, i64> {
         &self.register_offsets
     }
 
-    /// Whether the log ends within a metadata transaction.
+    /// Whether the loaded records end inside a metadata transaction.
     pub const fn has_open_transaction(&self) -> bool {
         self.transaction.is_some()
     }
 
-    /// Ends the publisher; its image goes to whoever replays records itself.
+    /// Consumes the publisher and returns its image, for a caller that replays records itself.
     pub fn into_image(self) -> MetadataImage {
         self.image
     }
 
-    /// Passes over an offset without a record of ours, such as a control record of the quorum.
+    /// Skips an offset that has no metadata record, such as a Raft control record.
     pub fn skip(&mut self, offset: i64, epoch: i32) {
         if offset >= self.next_offset {
             self.next_offset = offset + 1;
@@ -151,14 +152,13 @@ impl MetadataPublisher {
         }
     }
 
-    /// What changed since this was last called; `None` when nothing did.
+    /// Returns the changes since the last call, or `None` if there are none.
     pub fn publish(&mut self) -> Option<MetadataDelta> {
         if self.delta.is_empty() { None } else { Some(std::mem::take(&mut self.delta)) }
     }
 }
 
-/// Slices of a log as one. They are small beside what they change, so joining them costs nothing
-/// that matters.
+/// Concatenates log slices. The copy is negligible compared with applying the records.
 fn join(slices: &[Bytes]) -> Bytes {
     if let [only] = slices {
         return only.clone();

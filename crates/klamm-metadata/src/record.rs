@@ -1,4 +1,5 @@
-//! The records of the metadata log: Kafka's schemas, and what can be wrong with a record.
+//! Metadata log records: Kafka's schemas, their versions, and the errors from reading or applying
+//! them.
 
 pub use klamm_wire::internal::metadata::{
     AbortTransactionRecord, AccessControlEntryRecord, BeginTransactionRecord, BrokerEndpoint, BrokerFeature,
@@ -11,8 +12,8 @@ pub use klamm_wire::internal::metadata::{
     UnregisterControllerRecord, UserScramCredentialRecord,
 };
 
-/// The version to write a record in (`MetadataVersion`): that of metadata.version 4.1-IV1, or of
-/// 4.3-IV0 where it says what only that can.
+/// Returns the schema version to write a record with (`MetadataVersion`): that of metadata.version
+/// 4.1-IV1, or that of 4.3-IV0 if the record needs its fields.
 pub const fn version_of(record: &MetadataRecord) -> i16 {
     match record {
         MetadataRecord::RegisterBroker(record) => {
@@ -38,18 +39,18 @@ pub const fn version_of(record: &MetadataRecord) -> i16 {
     }
 }
 
-/// Why a record cannot be read or applied.
+/// An error from decoding or applying a metadata record.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MetadataError {
     /// The bytes are not a metadata record.
     #[error("not a metadata record: {0}")]
     Malformed(String),
-    /// The record does not fit what came before it.
+    /// The record is inconsistent with the preceding records.
     #[error("{record} names {what}")]
     Replay {
         /// The record's type.
         record: &'static str,
-        /// What it names that cannot be.
+        /// The invalid content, phrased to follow `RECORD names`.
         what: &'static str,
     },
 }

@@ -1,5 +1,5 @@
-//! Snapshots of the metadata (KIP-630): an image as the records that make it, in a file of batches
-//! between a header and a footer (`RecordsSnapshotWriter`, `ImageWriter`).
+//! Metadata snapshots (KIP-630): the records that recreate an image, stored as batches between a
+//! header and a footer (`RecordsSnapshotWriter`, `ImageWriter`).
 
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
@@ -13,19 +13,19 @@ use crate::record::{
     PartitionRecord, ProducerIdsRecord, RegisterBrokerRecord, TopicRecord, version_of,
 };
 
-/// What a snapshot's file name ends with.
+/// The file name suffix of a snapshot.
 const SUFFIX: &str = ".checkpoint";
-/// What the name of one ends with that is about to be removed.
+/// The file name suffix of a snapshot that is about to be deleted.
 pub const DELETED: &str = ".checkpoint.deleted";
-/// The most records of one batch (`RaftSnapshotWriter.MAX_BATCH_SIZE`).
+/// The maximum number of records in a batch (`RaftSnapshotWriter.MAX_BATCH_SIZE`).
 const BATCH: usize = 1024;
 
-/// Which snapshot: where it ends, and the epoch of the last record in it (`OffsetAndEpoch`).
+/// A snapshot's id: its end offset and the epoch of its last record (`OffsetAndEpoch`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SnapshotId {
-    /// The offset after the last record in it.
+    /// The offset after the snapshot's last record.
     pub end_offset: i64,
-    /// The epoch of that record.
+    /// The epoch of the snapshot's last record.
     pub epoch: i32,
 }
 
@@ -42,7 +42,7 @@ impl PartialOrd for SnapshotId {
 }
 
 impl SnapshotId {
-    /// The snapshot that an image would make; `None` for an empty one.
+    /// Returns the id that a snapshot of `image` would have, or `None` if the image is empty.
     pub const fn of(image: &MetadataImage) -> Option<Self> {
         let provenance = image.provenance;
         if provenance.last_contained_offset < 0 {
@@ -54,12 +54,12 @@ impl SnapshotId {
         })
     }
 
-    /// The file's name: `00000000000000000042-0000000003.checkpoint`.
+    /// Returns the file name, such as `00000000000000000042-0000000003.checkpoint`.
     pub fn file_name(self) -> String {
         format!("{:020}-{:010}{SUFFIX}", self.end_offset, self.epoch)
     }
 
-    /// The snapshot of a file with this name.
+    /// Parses a snapshot file name.
     pub fn from_file_name(name: &str) -> Option<Self> {
         let (offset, epoch) = name.strip_suffix(SUFFIX)?.split_once('-')?;
         if offset.len() != 20 || epoch.len() != 10 {
@@ -69,11 +69,12 @@ impl SnapshotId {
     }
 }
 
-/// An image as the contents of a snapshot's file. `timestamp_ms` is the wall time of the last
-/// record in it.
+/// Serializes an image as a snapshot file. `timestamp_ms` is the wall-clock time of its last
+/// record.
 ///
 /// # Errors
-/// When a record does not fit its schema.
+///
+/// Returns an error if a record does not fit its schema.
 pub fn write(image: &MetadataImage, timestamp_ms: i64) -> Result<Bytes, MetadataError> {
     let malformed =
         |error: klamm_wire::internal::codec::SchemaError| MetadataError::Malformed(error.to_string());
@@ -107,7 +108,7 @@ pub fn write(image: &MetadataImage, timestamp_ms: i64) -> Result<Bytes, Metadata
     Ok(out.freeze())
 }
 
-/// The wall time of the last record contained, from a snapshot's header, in milliseconds.
+/// Reads the timestamp of the last contained record from a snapshot's header, in milliseconds.
 pub fn last_timestamp(contents: &[u8]) -> Option<i64> {
     let first = BatchIter::new(Bytes::copy_from_slice(contents)).next()?.ok()?;
     let records = first.records(1 << 20).ok()?;
@@ -116,8 +117,8 @@ pub fn last_timestamp(contents: &[u8]) -> Option<i64> {
     Some(i64::from_be_bytes(value.get(2..10)?.try_into().ok()?))
 }
 
-/// The records that make an image, in the order in which Kafka writes them: features first, for
-/// they say how to read the rest.
+/// Returns the records that recreate an image, in Kafka's order. Features come first because they
+/// determine how the rest is read.
 pub fn records(image: &MetadataImage) -> Vec<MetadataRecord> {
     let mut out: Vec<MetadataRecord> = Vec::new();
     let feature = |(name, level): (&StrBytes, i16)| {
@@ -189,7 +190,7 @@ fn registration(broker: &BrokerRegistration) -> RegisterBrokerRecord {
     }
 }
 
-/// Without ELR, what is left of it from before is not written down.
+/// Builds a partition's record. If ELR is disabled, leftover ELR state is omitted.
 fn partition(topic_id: Uuid, partition_id: i32, p: &PartitionRegistration, elr: bool) -> PartitionRecord {
     let ids = |list: &[klamm_node::NodeId]| -> Vec<i32> { list.iter().map(|id| id.0).collect() };
     let some = |list: &[klamm_node::NodeId]| (elr && !list.is_empty()).then(|| ids(list));

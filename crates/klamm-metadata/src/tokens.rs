@@ -1,5 +1,5 @@
-//! Delegation tokens (KIP-48): passwords that end by themselves, for whoever works on somebody's
-//! behalf (`TokenInformation`, `DelegationTokenManager`).
+//! Delegation tokens (KIP-48): expiring credentials for acting on a principal's behalf
+//! (`TokenInformation`, `DelegationTokenManager`).
 
 use std::fmt;
 
@@ -13,42 +13,42 @@ use sha2::Sha512;
 use crate::image::TokensImage;
 use crate::record::DelegationTokenRecord;
 
-/// What a cluster keeps of a token: not its password. All times are the wall's, in milliseconds.
+/// The stored metadata of a token, which excludes its HMAC. All times are wall-clock milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DelegationToken {
-    /// What it is called. Whoever logs in with it gives this for a name.
+    /// The token id, which a client sends as its SASL username.
     pub id: StrBytes,
-    /// Who one is that logs in with it.
+    /// The principal that the token authenticates as.
     pub owner: Principal,
-    /// Who had it created.
+    /// The principal that requested the token.
     pub requester: Principal,
-    /// Who can have it renewed, besides its owner.
+    /// The principals that may renew the token, in addition to the owner.
     pub renewers: Vec<Principal>,
-    /// When it was created.
+    /// The creation time.
     pub issued_ms: i64,
-    /// Until when it can be renewed.
+    /// The end of the maximum lifetime, beyond which the token cannot be renewed.
     pub max_ms: i64,
-    /// Until when it can be used.
+    /// The expiry time.
     pub expires_ms: i64,
 }
 
 impl DelegationToken {
-    /// Whether its time is over.
     pub const fn is_over(&self, now_ms: i64) -> bool {
         self.max_ms < now_ms || self.expires_ms < now_ms
     }
 
-    /// Whether somebody can have it renewed or ended.
+    /// Whether a principal may renew or expire the token.
     pub fn can_be_renewed_by(&self, somebody: &Principal) -> bool {
         self.owner == *somebody || self.renewers.contains(somebody)
     }
 
-    /// Whether it is somebody's own, as far as seeing it goes (`TokenInformation.ownerOrRenewer`).
+    /// Whether a principal is the owner, requester or a renewer, and may therefore describe the
+    /// token (`TokenInformation.ownerOrRenewer`).
     pub fn is_of(&self, somebody: &Principal) -> bool {
         self.requester == *somebody || self.can_be_renewed_by(somebody)
     }
 
-    /// The token of a record; `None` where that names no principal.
+    /// Builds a token from its record. Returns `None` if a principal is malformed.
     pub(crate) fn of(record: &DelegationTokenRecord) -> Option<Self> {
         Some(Self {
             id: record.token_id.clone(),
@@ -61,7 +61,7 @@ impl DelegationToken {
         })
     }
 
-    /// The record that has it kept.
+    /// Returns the record that stores the token.
     pub fn record(&self) -> DelegationTokenRecord {
         let name = |principal: &Principal| StrBytes::from(principal.to_string());
         DelegationTokenRecord {
@@ -76,11 +76,11 @@ impl DelegationToken {
     }
 }
 
-/// What a cluster makes the passwords of its tokens with: `delegation.token.secret.key`.
+/// The secret key for token HMACs (`delegation.token.secret.key`).
 #[derive(Clone)]
 pub struct TokenKey(Hmac<Sha512>);
 
-/// Nobody reads secrets.
+/// Omits the secret.
 impl fmt::Debug for TokenKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("TokenKey").finish_non_exhaustive()
@@ -88,7 +88,8 @@ impl fmt::Debug for TokenKey {
 }
 
 impl TokenKey {
-    /// The key of a node; `None` where it is not set, and there are no tokens.
+    /// Reads the key from a node's configuration. Returns `None` if it is not set, which disables
+    /// delegation tokens.
     pub fn read(config: &BrokerConfig) -> Option<Self> {
         let key = config.get(broker::DELEGATION_TOKEN_SECRET_KEY)?.0;
         if key.is_empty() {
@@ -97,12 +98,13 @@ impl TokenKey {
         Hmac::new_from_slice(key.as_bytes()).ok().map(Self)
     }
 
-    /// What belongs to a token's id. Written as Base64 it is the token's password.
+    /// Returns the HMAC of a token id. Its Base64 encoding is the token's password.
     pub fn hmac(&self, id: &str) -> Bytes {
         self.0.clone().chain_update(id).finalize().into_bytes().to_vec().into()
     }
 
-    /// The token that this belongs to. It takes as long whichever it is, and whether there is one.
+    /// Finds the token with the given HMAC. Takes the same time regardless of which token matches,
+    /// if any.
     pub fn find<'a>(&self, tokens: &'a TokensImage, hmac: &[u8]) -> Option<&'a DelegationToken> {
         tokens.iter().fold(None, |found, token| {
             let is_this = self.0.clone().chain_update(&*token.id).verify_slice(hmac).is_ok();

@@ -1,10 +1,10 @@
-//! What a topic may be called (`Topic`).
+//! Topic name validation (`Topic`).
 
-/// The longest name a topic may have: directory names end in `-` and a number, and file systems
-/// stop at 255.
+/// The maximum length of a topic name. Directory names add `-` and the partition number, and file
+/// systems allow 255 characters.
 const MAX_NAME_LENGTH: usize = 249;
 
-/// Why a name is no topic name, in Kafka's words.
+/// Validates a topic name, and returns Kafka's error message if it is invalid.
 pub fn validate(name: &str) -> Result<(), String> {
     let reason = match name {
         "" => "the empty string is not allowed".to_owned(),
@@ -23,8 +23,8 @@ pub fn validate(name: &str) -> Result<(), String> {
     Err(format!("Topic name is invalid: {reason}"))
 }
 
-/// Names that differ only in `.` and `_` would share metric names, so one excludes the other. The
-/// form that two colliding names share; `None` for a name with neither.
+/// Returns the key that colliding names share, or `None` if the name contains neither `.` nor `_`.
+/// Names that differ only in those characters collide because they would share metric names.
 pub fn collision_key(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }

@@ -1,4 +1,4 @@
-//! Which ACLs a request means (`AclBindingFilter`).
+//! The ACL filters of DescribeAcls and DeleteAcls (`AclBindingFilter`).
 
 use klamm_wire::StrBytes;
 use klamm_wire::messages::DescribeAclsRequest;
@@ -6,12 +6,12 @@ use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
 
 use super::{Acl, AclOperation, AclPermission, PatternType, ResourceType, WILDCARD};
 
-/// The number that stands for all in each enum.
+/// The code of `ANY` in each enum.
 const ANY: i8 = 1;
-/// The pattern type that means every pattern for a name (`PatternType.MATCH`).
+/// The pattern type that selects every pattern that matches a name (`PatternType.MATCH`).
 const MATCH: i8 = 2;
 
-/// What ACLs must have; `None` where anything will do. Numbers are those of the request.
+/// A filter on ACLs. `None` matches any value. The numeric codes are those of the request.
 #[derive(Debug, Clone, Copy)]
 pub struct AclFilter<'a> {
     resource: i8,
@@ -52,20 +52,20 @@ impl<'a> From<&'a DeleteAclsFilter> for AclFilter<'a> {
 }
 
 impl AclFilter<'_> {
-    /// Whether the type of resources or of patterns is none that there is.
+    /// Whether the resource type or the pattern type is unknown.
     pub const fn is_pattern_unknown(&self) -> bool {
         let knows_pattern =
             matches!(self.pattern, ANY | MATCH) || PatternType::from_code(self.pattern).is_some();
         !(knows_pattern && (self.resource == ANY || ResourceType::from_code(self.resource).is_some()))
     }
 
-    /// Whether the operation or the permission is none that there is.
+    /// Whether the operation or the permission type is unknown.
     pub const fn is_entry_unknown(&self) -> bool {
         let knows_operation = self.operation == ANY || AclOperation::from_code(self.operation).is_some();
         !(knows_operation && (self.permission == ANY || AclPermission::from_code(self.permission).is_some()))
     }
 
-    /// Whether an ACL is meant.
+    /// Whether an ACL matches the filter.
     pub fn matches(&self, acl: &Acl) -> bool {
         let is = |wanted: i8, code: i8| wanted == ANY || wanted == code;
         let reads = |wanted: Option<&StrBytes>, text: &StrBytes| wanted.is_none_or(|wanted| wanted == text);

@@ -1,4 +1,4 @@
-//! What an ACL says (`StandardAcl`), in Kafka's numbers.
+//! ACLs (`StandardAcl`) and their enums, with Kafka's numeric codes.
 
 mod filter;
 mod subnet;
@@ -12,12 +12,12 @@ pub use self::filter::AclFilter;
 pub use self::subnet::Subnet;
 use crate::record::AccessControlEntryRecord;
 
-/// What stands for any name or host.
+/// The wildcard that matches any resource name or host.
 pub const WILDCARD: &str = "*";
-/// The name of the one resource of its type (`Resource.CLUSTER_NAME`).
+/// The name of the cluster resource (`Resource.CLUSTER_NAME`).
 pub const CLUSTER_NAME: &str = "kafka-cluster";
 
-/// An enum of Kafka's with the numbers that requests and records have for it.
+/// Defines a Kafka enum with the numeric codes that requests and records use.
 macro_rules! codes {
     ($(#[doc = $doc:literal])+ $name:ident { $($(#[doc = $what:literal])+ $variant:ident = $code:literal $text:literal,)* }) => {
         $(#[doc = $doc])+
@@ -28,12 +28,13 @@ macro_rules! codes {
         }
 
         impl $name {
-            /// Its number.
+            /// Returns the numeric code.
             pub const fn code(self) -> i8 {
                 self as i8
             }
 
-            /// The one of a number; `None` for no or any other.
+            /// Returns the variant for a numeric code, or `None` for `UNKNOWN`, `ANY` or any other
+            /// code.
             pub const fn from_code(code: i8) -> Option<Self> {
                 match code {
                     $($code => Some(Self::$variant),)*
@@ -41,7 +42,7 @@ macro_rules! codes {
                 }
             }
 
-            /// As Java prints it.
+            /// Returns the name of the Java enum constant.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => $text,)*
@@ -52,47 +53,47 @@ macro_rules! codes {
 }
 
 codes! {
-    /// What is done (`AclOperation`).
+    /// An operation that an ACL allows or denies (`AclOperation`).
     AclOperation {
-        /// Everything.
+        /// All operations.
         All = 2 "ALL",
-        /// Reads records, or takes part in a group.
+        /// Read records, or join a group.
         Read = 3 "READ",
-        /// Writes records.
+        /// Write records.
         Write = 4 "WRITE",
-        /// Creates.
+        /// Create the resource.
         Create = 5 "CREATE",
-        /// Deletes.
+        /// Delete the resource.
         Delete = 6 "DELETE",
-        /// Changes.
+        /// Alter the resource.
         Alter = 7 "ALTER",
-        /// Sees that it is there, and how.
+        /// Describe the resource.
         Describe = 8 "DESCRIBE",
-        /// Does what nodes of the cluster do.
+        /// Send the requests that cluster nodes send to each other.
         ClusterAction = 9 "CLUSTER_ACTION",
-        /// Sees its configuration.
+        /// Describe the resource's configuration.
         DescribeConfigs = 10 "DESCRIBE_CONFIGS",
-        /// Changes its configuration.
+        /// Alter the resource's configuration.
         AlterConfigs = 11 "ALTER_CONFIGS",
-        /// Writes records that are written once, without a transaction.
+        /// Write records idempotently, without a transaction.
         IdempotentWrite = 12 "IDEMPOTENT_WRITE",
-        /// Creates delegation tokens for a user.
+        /// Create delegation tokens for a user.
         CreateTokens = 13 "CREATE_TOKENS",
-        /// Sees the delegation tokens of a user.
+        /// Describe the delegation tokens of a user.
         DescribeTokens = 14 "DESCRIBE_TOKENS",
-        /// Leaves a transaction prepared.
+        /// Use two-phase commit, which leaves a transaction in the prepared state.
         TwoPhaseCommit = 15 "TWO_PHASE_COMMIT",
     }
 }
 
 codes! {
-    /// What something is done with (`ResourceType`).
+    /// The type of resource that an ACL applies to (`ResourceType`).
     ResourceType {
         /// A topic.
         Topic = 2 "TOPIC",
         /// A group, of any kind.
         Group = 3 "GROUP",
-        /// The cluster; its name is [`CLUSTER_NAME`].
+        /// The cluster. Its name is [`CLUSTER_NAME`].
         Cluster = 4 "CLUSTER",
         /// A transactional id.
         TransactionalId = 5 "TRANSACTIONAL_ID",
@@ -104,27 +105,27 @@ codes! {
 }
 
 codes! {
-    /// Which names a pattern means (`PatternType`).
+    /// The way in which an ACL's name matches resource names (`PatternType`).
     PatternType {
-        /// That name; `*` means all.
+        /// Matches the exact name. `*` matches all names.
         Literal = 3 "LITERAL",
-        /// All that begin with it.
+        /// Matches all names with this prefix.
         Prefixed = 4 "PREFIXED",
     }
 }
 
 codes! {
-    /// What an ACL has to say (`AclPermissionType`).
+    /// The effect of an ACL (`AclPermissionType`).
     AclPermission {
-        /// No, whatever others say.
+        /// Denies the operation, overriding any ACL that allows it.
         Deny = 2 "DENY",
-        /// Yes, unless another denies it.
+        /// Allows the operation, unless another ACL denies it.
         Allow = 3 "ALLOW",
     }
 }
 
 impl ResourceType {
-    /// What can be done with one (`AclEntry.supportedOperations`).
+    /// Returns the operations that this resource type supports (`AclEntry.supportedOperations`).
     pub const fn operations(self) -> &'static [AclOperation] {
         use AclOperation::{
             Alter, AlterConfigs, ClusterAction, Create, CreateTokens, Delete, Describe, DescribeConfigs,
@@ -143,27 +144,29 @@ impl ResourceType {
     }
 }
 
-/// Who may, or may not, do what with what.
+/// An access control list entry, which allows or denies a principal an operation on matching
+/// resources.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Acl {
-    /// The type of the resources.
+    /// The resource type.
     pub resource: ResourceType,
-    /// How `name` is read.
+    /// The way in which `name` is matched.
     pub pattern: PatternType,
-    /// Which resources of the type.
+    /// The resource name or prefix.
     pub name: StrBytes,
-    /// For whom it is: `User:alice`, or `User:*` for everybody.
+    /// The principal, such as `User:alice`, or `User:*` for all users.
     pub principal: StrBytes,
-    /// From where they come: an address, a network as `10.0.0.0/8`, or `*` for anywhere.
+    /// The client host: an IP address, a CIDR block such as `10.0.0.0/8`, or `*` for any host.
     pub host: StrBytes,
-    /// What they do.
+    /// The operation.
     pub operation: AclOperation,
-    /// Whether they may.
+    /// Whether the operation is allowed or denied.
     pub permission: AclPermission,
 }
 
 impl Acl {
-    /// Lets a user do something, from anywhere. `*` stands for every user, and for every name.
+    /// Creates an ACL that allows a user an operation from any host. `user` and `name` may be `*`
+    /// to match all.
     pub fn allow(user: &str, operation: AclOperation, resource: ResourceType, name: &str) -> Self {
         Self {
             resource,
@@ -176,18 +179,18 @@ impl Acl {
         }
     }
 
-    /// As [`Acl::allow`], and forbids it.
+    /// Like [`Acl::allow`], but denies the operation.
     pub fn deny(user: &str, operation: AclOperation, resource: ResourceType, name: &str) -> Self {
         Self { permission: AclPermission::Deny, ..Self::allow(user, operation, resource, name) }
     }
 
-    /// The same of every resource whose name begins so.
+    /// Makes the ACL match every resource whose name starts with `name`.
     #[must_use]
     pub fn prefixed(self) -> Self {
         Self { pattern: PatternType::Prefixed, ..self }
     }
 
-    /// What creates it.
+    /// Returns the CreateAcls entry that creates this ACL.
     pub fn creation(&self) -> AclCreation {
         AclCreation::default()
             .with_resource_type(self.resource.code())
@@ -199,7 +202,7 @@ impl Acl {
             .with_permission_type(self.permission.code())
     }
 
-    /// What deletes it, and no other.
+    /// Returns the DeleteAcls filter that matches exactly this ACL.
     pub fn deletion(&self) -> DeleteAclsFilter {
         DeleteAclsFilter::default()
             .with_resource_type_filter(self.resource.code())
@@ -211,7 +214,7 @@ impl Acl {
             .with_permission_type(self.permission.code())
     }
 
-    /// The ACL of a record; `None` when the record has a number that is no ACL's.
+    /// Converts a metadata record to an ACL. Returns `None` if the record has an invalid enum code.
     pub fn from_record(record: &AccessControlEntryRecord) -> Option<Self> {
         Some(Self {
             resource: ResourceType::from_code(record.resource_type)?,
@@ -224,7 +227,7 @@ impl Acl {
         })
     }
 
-    /// The record that makes it, under an id.
+    /// Returns the metadata record that creates this ACL with the given id.
     pub fn record(&self, id: Uuid) -> AccessControlEntryRecord {
         AccessControlEntryRecord {
             id,

@@ -1,8 +1,8 @@
-//! Hosts of ACLs that stand for a whole network, as `10.0.0.0/8` (`CidrUtils`).
+//! CIDR blocks as ACL hosts, such as `10.0.0.0/8` (`CidrUtils`).
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Every address that begins with the same bits.
+/// An IPv4 or IPv6 CIDR block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Subnet {
     address: IpAddr,
@@ -10,15 +10,16 @@ pub struct Subnet {
 }
 
 impl Subnet {
-    /// The network that a text means.
+    /// Parses CIDR notation.
     ///
     /// # Errors
-    /// In Kafka's words, when it means none.
+    ///
+    /// Returns Kafka's error message if the string is not a valid CIDR block.
     pub fn parse(text: &str) -> Result<Self, String> {
         if text.contains(':') { v6(text) } else { v4(text) }
     }
 
-    /// Whether a host is in it. No name is.
+    /// Whether the block contains the host's address. Host names never match.
     pub fn contains(&self, host: &str) -> bool {
         match (self.address, host.split('%').next().unwrap_or_default().parse()) {
             (IpAddr::V4(network), Ok(IpAddr::V4(host))) => {
@@ -65,7 +66,7 @@ fn v6(text: &str) -> Result<Subnet, String> {
     let length = length.ok_or_else(|| wrong("prefix length must be between 0 and 128"))?;
     let parsed = address.split('%').next().unwrap_or_default().parse::<Ipv6Addr>();
     let parsed = parsed.map_err(|_| format!("Could not parse [{address}]"))?;
-    // To Java it is the address of version 4.
+    // Java treats an IPv4-mapped address as an IPv4 address.
     if parsed.to_ipv4_mapped().is_some() {
         return Err(format!("Could not parse [{address}] - not an IPv6 address"));
     }
@@ -76,7 +77,7 @@ fn v6(text: &str) -> Result<Subnet, String> {
 mod tests {
     use super::*;
 
-    /// What Kafka 4.4.0's `CidrUtils.validate` said.
+    /// The expected messages are from Kafka 4.4.0's `CidrUtils.validate`.
     #[test]
     fn what_is_no_network_is_refused_in_kafkas_words() {
         for text in ["10.0.0.0/8", "10.0.0.0/08", "10.0.0.7/24", "::/0", "2001:db8::1/128", "fe80::1%eth0/64"]
@@ -101,7 +102,7 @@ mod tests {
         }
     }
 
-    /// What Kafka 4.4.0's `CidrUtils.isInRange` said.
+    /// The expected results are from Kafka 4.4.0's `CidrUtils.isInRange`.
     #[test]
     fn who_is_in_a_network() {
         for (host, network, is_in) in [

@@ -1,5 +1,5 @@
-//! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31): what brokers and controllers answer
-//! alike (`AclApis`).
+//! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31): the handling shared by brokers and
+//! controllers (`AclApis`).
 
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_acls_response::{AclDescription, DescribeAclsResource};
@@ -9,10 +9,10 @@ use klamm_wire::{ErrorCode, Request, StrBytes};
 use crate::acl::{Acl, AclFilter};
 use crate::image::AclsImage;
 
-/// What an enumeration of the protocol says when it does not know: no request may ask for it.
+/// The code of `UNKNOWN` in each ACL enum. It is not valid in a request.
 const UNKNOWN: i8 = 0;
 
-/// Says that there are no ACLs, where no authorizer is configured.
+/// Returns the DescribeAcls response for a node without an authorizer.
 pub fn disabled() -> ResponseKind {
     let response = DescribeAclsResponse::default()
         .with_error_code(ErrorCode::SecurityDisabled.code())
@@ -20,7 +20,7 @@ pub fn disabled() -> ResponseKind {
     ResponseKind::DescribeAcls(response)
 }
 
-/// Tells the ACLs that are meant, those of one pattern together.
+/// Returns the matching ACLs, grouped by resource pattern.
 pub fn describe(acls: &AclsImage, request: &DescribeAclsRequest) -> ResponseKind {
     let filter = AclFilter::from(request);
     let mut resources: SortedMap<_, Vec<&Acl>> = SortedMap::new();
@@ -46,8 +46,8 @@ fn description(acl: &Acl) -> AclDescription {
         .with_permission_type(acl.permission.code())
 }
 
-/// Whether a type of resource, pattern, operation or permission is the one that stands for those
-/// not known. In Kafka such a request cannot be made: its constructor throws.
+/// Whether the request has an `UNKNOWN` resource type, pattern type, operation or permission type.
+/// Kafka's request constructor throws in that case.
 pub fn names_the_unknown(request: &Request) -> bool {
     match request {
         Request::DescribeAcls(r) => {

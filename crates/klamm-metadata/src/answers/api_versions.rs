@@ -1,4 +1,4 @@
-//! ApiVersions (key 18): which requests a node answers, and which features there are.
+//! ApiVersions (key 18): the APIs and features that a node supports.
 
 use klamm_wire::api::APIS;
 use klamm_wire::messages::api_versions_response::{FinalizedFeatureKey, SupportedFeatureKey};
@@ -8,7 +8,7 @@ use klamm_wire::{Api, KafkaVersion, StrBytes};
 use crate::features::{KRAFT_VERSION, supported_features};
 use crate::image::MetadataImage;
 
-/// Whether a request is in order (`ApiVersionsRequest.isValid`).
+/// Whether a request is valid (`ApiVersionsRequest.isValid`).
 pub fn is_valid(version: i16, request: &ApiVersionsRequest) -> bool {
     let means_a_node = request.node_id != -1;
     let names = [&request.client_software_name, &request.client_software_version];
@@ -24,7 +24,8 @@ fn is_name(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.'))
 }
 
-/// Tells the requests that a node of a release serves, and the features as `image` has them.
+/// Builds the response: the APIs that a node of `release` serves, and the finalized features in
+/// `image`.
 pub fn answer(
     image: &MetadataImage,
     release: KafkaVersion,
@@ -39,7 +40,7 @@ pub fn answer(
     }
     let supported = supported_features(release)
         .into_iter()
-        // Clients before version 4 reject a lowest level of 0.
+        // Clients before version 4 reject a minimum level of 0.
         .filter(|feature| version >= 4 || feature.min > 0)
         .map(|feature| {
             SupportedFeatureKey::default()

@@ -1,5 +1,5 @@
-//! CreateDelegationToken (key 38), RenewDelegationToken (39), ExpireDelegationToken (40) and
-//! DescribeDelegationToken (41): who may ask for tokens (KIP-48, KIP-373; `KafkaApis`,
+//! Authorization of CreateDelegationToken (key 38), RenewDelegationToken (39),
+//! ExpireDelegationToken (40) and DescribeDelegationToken (41) (KIP-48, KIP-373; `KafkaApis`,
 //! `ControllerApis`).
 
 use klamm_node::Principal;
@@ -15,9 +15,10 @@ use crate::{AclOperation, Authorizer, ResourceType};
 /// `DelegationTokenManager.ERROR_TIMESTAMP`
 const NO_TIME: i64 = -1;
 
-/// Why a request is refused, whatever tokens there are; `None` where it is not.
+/// Returns the error response if the principal may not make this request, regardless of which
+/// tokens exist, or `None` if it may.
 ///
-/// Nobody gets anything who did not say who they are, or who came by a token
+/// Anonymous principals, and principals that authenticated with a token, are always rejected
 /// (`allowTokenRequests`).
 pub fn refusal(version: i16, request: &Request, asker: &Principal, rights: &Authorizer) -> Option<Response> {
     let refused = ErrorCode::DelegationTokenRequestNotAllowed;
@@ -27,7 +28,7 @@ pub fn refusal(version: i16, request: &Request, asker: &Principal, rights: &Auth
             let Some(owner) = owner(asked, asker) else {
                 return error_response(request, version, ErrorCode::UnknownServerError);
             };
-            // Everybody may have tokens of their own.
+            // A principal needs no permission to create its own tokens.
             let may_create = || {
                 owner == *asker
                     || rights.allows(AclOperation::CreateTokens, ResourceType::User, &owner.to_string())
@@ -52,7 +53,8 @@ pub fn refusal(version: i16, request: &Request, asker: &Principal, rights: &Auth
     }
 }
 
-/// Whose a new token is to be; `None` for a name without a type, which Kafka trips over.
+/// Returns the owner of the token to create, or `None` if the request has an owner name without a
+/// type, which Kafka fails on.
 pub fn owner(asked: &CreateDelegationTokenRequest, asker: &Principal) -> Option<Principal> {
     match &asked.owner_principal_name {
         Some(name) if !name.is_empty() => {
@@ -63,7 +65,7 @@ pub fn owner(asked: &CreateDelegationTokenRequest, asker: &Principal) -> Option<
     }
 }
 
-/// The answer to who gets no token.
+/// Builds a CreateDelegationToken error response.
 pub fn not_created(version: i16, error: ErrorCode, owner: &Principal, asker: &Principal) -> Response {
     let response = creation(version, owner, asker)
         .with_error_code(error.code())
@@ -73,12 +75,12 @@ pub fn not_created(version: i16, error: ErrorCode, owner: &Principal, asker: &Pr
     ResponseKind::CreateDelegationToken(response).into()
 }
 
-/// An answer that says for whom and by whom a token is created.
+/// Builds a CreateDelegationToken response with the owner and requester set.
 pub fn creation(version: i16, owner: &Principal, asker: &Principal) -> CreateDelegationTokenResponse {
     let response = CreateDelegationTokenResponse::default()
         .with_principal_type(owner.kind.clone())
         .with_principal_name(owner.name.clone());
-    // Who asked came with version 3.
+    // The requester fields were added in version 3.
     if version < 3 {
         return response;
     }

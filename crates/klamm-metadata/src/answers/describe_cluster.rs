@@ -1,19 +1,17 @@
-//! DescribeCluster (key 60): what brokers and controllers check alike
+//! DescribeCluster (key 60): the validation shared by brokers and controllers
 //! (`AuthHelper.computeDescribeClusterResponse`).
 
 use klamm_wire::messages::{DescribeClusterRequest, DescribeClusterResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
-/// Everything that may be done to a cluster when nobody forbids anything, as a bit field of
-/// `AclOperation`.
+/// All cluster operations, as an `AclOperation` bit field. These are the authorized operations when
+/// nothing is restricted.
 pub const CLUSTER_OPERATIONS: i32 = 0b1_1111_1010_0000;
 
-/// The kind of nodes that clients ask for, and that they ask (`EndpointType`).
+/// The type of node that a request asks for, or is sent to (`EndpointType`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EndpointType {
-    /// Brokers.
     Broker = 1,
-    /// Controllers.
     Controller = 2,
 }
 
@@ -26,11 +24,11 @@ impl EndpointType {
     }
 }
 
-/// The answer of a node of type `here`, without its nodes. The error is the answer to a client that
-/// wants nodes of another type.
+/// Builds the response of a node of type `local`, without the node list.
 ///
 /// # Errors
-/// When `request` is for another type of node.
+///
+/// Returns the error response if `request` is for another endpoint type.
 pub fn begin(
     here: EndpointType,
     version: i16,
@@ -45,7 +43,7 @@ pub fn begin(
         }
     };
     if wanted != here {
-        // Version 0 does not know the error.
+        // Version 0 does not support MISMATCHED_ENDPOINT_TYPE.
         let error = if version == 0 { ErrorCode::InvalidRequest } else { ErrorCode::MismatchedEndpointType };
         let (here, wanted) = (here.name(), wanted.name());
         return refuse(

@@ -1,4 +1,4 @@
-//! DescribeConfigs (key 32), as `ConfigHelper.describeConfigs` has it on brokers and controllers.
+//! DescribeConfigs (key 32) for brokers and controllers (`ConfigHelper.describeConfigs`).
 
 use klamm_node::NodeId;
 use klamm_node::config::{BrokerConfig, ConfigKind, Described, describe_client_metrics, describe_group};
@@ -18,19 +18,17 @@ use crate::topic_name;
 /// `ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG`
 const LOGGER_SOURCE: i8 = 6;
 
-/// Who is asked, and what it knows.
+/// The state of the node that handles the request.
 #[derive(Debug, Clone, Copy)]
 pub struct Source<'a> {
-    /// The node.
     pub node: NodeId,
-    /// The metadata as it has them.
     pub image: &'a MetadataImage,
-    /// Its own configuration.
+    /// The node's own configuration.
     pub config: &'a BrokerConfig,
 }
 
-/// Takes out of a request what the asker may not see, and returns the answers for it. They come
-/// last.
+/// Removes the resources that the principal may not describe from the request, and returns their
+/// error results. These go last in the response.
 pub fn take_refused(
     authorizer: &Authorizer,
     request: &mut DescribeConfigsRequest,
@@ -54,7 +52,7 @@ pub fn take_refused(
     refused
 }
 
-/// Tells configurations.
+/// Builds the DescribeConfigs response.
 pub fn answer(source: &Source<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     let results = request.resources.iter().map(|resource| {
         let result = DescribeConfigsResult::default()
@@ -62,7 +60,7 @@ pub fn answer(source: &Source<'_>, request: &DescribeConfigsRequest) -> Describe
             .with_resource_name(resource.resource_name.clone());
         match describe(source, resource) {
             Ok(mut configs) => {
-                // Like null, an empty list means every key.
+                // Like null, an empty list selects all keys.
                 if let Some(keys) = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty()) {
                     configs.retain(|config| keys.contains(&config.name));
                 }
@@ -154,7 +152,7 @@ fn describe(
     }
 }
 
-/// What is set on a resource itself.
+/// Returns the dynamic configs that are set directly on a resource.
 fn set_on(image: &MetadataImage, resource: &ConfigResource) -> SortedMap<String, String> {
     let set = image.configs.get(resource).into_iter().flatten();
     set.map(|(name, value)| (name.to_string(), value.to_string())).collect()

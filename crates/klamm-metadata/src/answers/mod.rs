@@ -1,5 +1,5 @@
-//! Answers that brokers and controllers give alike, from what both know: the image, and their own
-//! configuration.
+//! Request handling shared by brokers and controllers, based on the metadata image and the node's
+//! own configuration.
 
 pub mod acls;
 pub mod api_versions;
@@ -9,7 +9,8 @@ pub mod describe_configs;
 
 use klamm_wire::{ApiError, ErrorCode};
 
-/// The refusal of a login by a client that need not log in, or has done so.
+/// Returns the error for a SASL request from a client that does not need to authenticate, or
+/// already has.
 pub fn no_login() -> ApiError {
     ApiError::new(
         ErrorCode::IllegalSaslState,

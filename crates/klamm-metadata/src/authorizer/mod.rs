@@ -1,6 +1,6 @@
-//! Who may do what (`StandardAuthorizer`): the metadata's ACLs, read for one request.
+//! ACL-based authorization (`StandardAuthorizer`), evaluated per request.
 //!
-//! Nodes of the cluster, whoever started it, and super users may do everything.
+//! Cluster nodes, the owner that started the cluster, and super users are always authorized.
 
 mod settings;
 #[cfg(test)]
@@ -18,17 +18,17 @@ use crate::acl::{
 };
 use crate::image::{AclsImage, ConfigResourceKind, PatternAcls};
 
-/// The principal that ACLs for everybody name.
+/// The wildcard principal, which matches all users.
 const EVERYBODY: &str = "User:*";
 
-/// What whoever sent one request may do. It keeps the ACLs as they were when the request came.
+/// The authorizer for one request. It keeps the ACLs as they were when the request arrived.
 #[derive(Debug, Clone, Default)]
 pub struct Authorizer {
-    /// `None` for somebody who may do everything.
+    /// `None` if the sender is always authorized.
     asked: Option<Asked>,
 }
 
-/// Somebody who may do only what ACLs say.
+/// A principal and host that are subject to ACLs.
 #[derive(Debug, Clone)]
 struct Asked {
     acls: Arc<AclsImage>,
@@ -38,7 +38,8 @@ struct Asked {
 }
 
 impl Authorizer {
-    /// What the sender of a request may do at a node with these settings, `None` for no authorizer.
+    /// Creates the authorizer for a request's sender. `settings` is `None` if the node has no
+    /// authorizer.
     pub fn new(settings: Option<&Arc<AuthorizerSettings>>, acls: &Arc<AclsImage>, origin: &Origin) -> Self {
         let Some(settings) = settings else { return Self::default() };
         let (principal, host) = match origin {
@@ -63,27 +64,29 @@ impl Authorizer {
         Self { asked: Some(Asked { acls: Arc::clone(acls), allow_if_none, principal, host: host.clone() }) }
     }
 
-    /// Whether there is anything to ask. Where there is not, everything is allowed: leave out what
-    /// only serves the asking.
+    /// Whether ACLs apply to this sender. If not, everything is allowed, and callers can skip work
+    /// that is needed only for authorization.
     pub const fn is_on(&self) -> bool {
         self.asked.is_some()
     }
 
-    /// Whether the asker may do this with this resource (`AuthHelper.authorize`).
+    /// Whether the principal may perform the operation on the resource (`AuthHelper.authorize`).
     pub fn allows(&self, operation: AclOperation, resource: ResourceType, name: &str) -> bool {
         self.asked.as_ref().is_none_or(|asked| asked.allows(operation, resource, name))
     }
 
-    /// Whether the asker may do this with the cluster (`AuthHelper.authorizeClusterOperation`).
+    /// Whether the principal may perform the operation on the cluster
+    /// (`AuthHelper.authorizeClusterOperation`).
     pub fn allows_cluster(&self, operation: AclOperation) -> bool {
         self.allows(operation, ResourceType::Cluster, CLUSTER_NAME)
     }
 
-    /// Whether the asker may do this with a configuration. Those of brokers, and of client metrics,
-    /// are the cluster's (`ControllerApis.authorizeAlterResource`, `ConfigHelper`).
+    /// Authorizes an operation on a config resource. Broker and client metrics configs require
+    /// permission on the cluster (`ControllerApis.authorizeAlterResource`, `ConfigHelper`).
     ///
     /// # Errors
-    /// Where they may not: what Kafka calls that.
+    ///
+    /// Returns the authorization error code for the resource type if the operation is not allowed.
     pub fn check_config(
         &self,
         operation: AclOperation,
@@ -106,14 +109,14 @@ impl Authorizer {
         if allowed { Ok(()) } else { Err(refusal) }
     }
 
-    /// Whether the asker may do this with some resource of a type
+    /// Whether the principal may perform the operation on at least one resource of a type
     /// (`Authorizer.authorizeByResourceType`).
     pub fn allows_some(&self, operation: AclOperation, resource: ResourceType) -> bool {
         self.asked.as_ref().is_none_or(|asked| asked.allows_some(operation, resource))
     }
 
-    /// Everything that the asker may do with this resource, a bit for each operation's number
-    /// (`AuthHelper.authorizedOperations`).
+    /// Returns the principal's authorized operations on the resource, as a bit field indexed by
+    /// operation code (`AuthHelper.authorizedOperations`).
     pub fn operations(&self, resource: ResourceType, name: &str) -> i32 {
         let allowed =
             resource.operations().iter().filter(|operation| self.allows(**operation, resource, name));
@@ -122,7 +125,7 @@ impl Authorizer {
 }
 
 impl Asked {
-    /// Whether an ACL is for the asker, where they are.
+    /// Whether an ACL's host matches the client's host.
     fn is_for(&self, acl: &Acl) -> bool {
         *acl.host == *WILDCARD
             || acl.host == self.host
@@ -130,14 +133,15 @@ impl Asked {
                 && Subnet::parse(&acl.host).is_ok_and(|subnet| subnet.contains(&self.host))
     }
 
-    /// The ACLs of a pattern that are for the asker.
+    /// Returns the ACLs of a pattern that match the principal and host.
     fn mine<'a>(&'a self, acls: &'a PatternAcls) -> impl Iterator<Item = &'a Acl> {
         let everybodys = (self.principal != EVERYBODY).then(|| acls.get(EVERYBODY.as_bytes())).flatten();
         let mine = acls.get(self.principal.as_bytes()).into_iter().chain(everybodys);
         mine.flatten().map(|acl| &**acl).filter(|acl| self.is_for(acl))
     }
 
-    /// One ACL that denies it is enough. Where ACLs are about the resource, one must allow it.
+    /// Evaluates the ACLs. Any matching DENY wins. If the resource has ACLs, one of them must allow
+    /// the operation.
     fn allows(&self, operation: AclOperation, resource: ResourceType, name: &str) -> bool {
         let mut allowed = false;
         let mut has_acls = false;
@@ -154,11 +158,11 @@ impl Asked {
     }
 
     fn allows_some(&self, operation: AclOperation, resource: ResourceType) -> bool {
-        // A name that stands for any other.
+        // An arbitrary name that stands in for any resource.
         if self.allows(operation, resource, "hardcode") {
             return true;
         }
-        // What implies an operation does not count here.
+        // Implied operations do not count here.
         let says = |acls: &PatternAcls, permission: AclPermission| {
             let is_of = |acl: &Acl| acl.operation == operation || acl.operation == AclOperation::All;
             self.mine(acls).any(|acl| acl.permission == permission && is_of(acl))
@@ -177,14 +181,14 @@ impl Asked {
     }
 }
 
-/// The refusal of a request whose sender may not do this with the cluster.
+/// Returns the error for a request whose sender lacks a cluster permission.
 pub fn lacks(request: &Request, operation: AclOperation) -> ApiError {
     let message = format!("Request {} needs {} permission.", api_of(request).name, operation.name());
     ApiError::new(ErrorCode::ClusterAuthorizationFailed, message)
 }
 
-/// Whether an ACL has something to say of an operation. One that allows more allows to see it too;
-/// one that denies more does not deny that.
+/// Whether an ACL covers an operation. Allowing an operation implies allowing the corresponding
+/// describe operation, but denying it does not deny that.
 fn says_of(acl: &Acl, operation: AclOperation) -> bool {
     use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
     if acl.operation == All || acl.operation == operation {

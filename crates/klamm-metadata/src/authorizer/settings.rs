@@ -1,4 +1,4 @@
-//! What the server properties say of the authorizer (`StandardAuthorizer.configure`).
+//! The authorizer's server properties (`StandardAuthorizer.configure`).
 
 use std::sync::Arc;
 
@@ -7,23 +7,24 @@ use klamm_node::config::{
 };
 use klamm_sorted::SortedSet;
 
-/// How a node's authorizer is set up.
+/// A node's authorizer configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AuthorizerSettings {
-    /// Who may do everything (`super.users`), as `User:alice`.
+    /// The principals that are always authorized (`super.users`), such as `User:alice`.
     pub(super) super_users: SortedSet<String>,
-    /// Whether everybody may do what no ACL is about (`allow.everyone.if.no.acl.found`).
+    /// Whether resources without ACLs are open to all (`allow.everyone.if.no.acl.found`).
     pub(super) allow_if_none: bool,
 }
 
 impl AuthorizerSettings {
-    /// The settings of a node that is configured like this; `None` for no authorizer.
+    /// Reads the settings from a node's configuration. Returns `None` if no authorizer is
+    /// configured.
     pub fn read(config: &BrokerConfig) -> Option<Arc<Self>> {
         if config.get(broker::AUTHORIZER_CLASS_NAME).trim() != STANDARD_AUTHORIZER {
             return None;
         }
         let get = |name| config.static_properties().get(name).map_or("", |value: &String| value.trim());
-        // They were checked when the configuration was made.
+        // The value was validated when the configuration was created.
         let users = super_users(get(SUPER_USERS)).unwrap_or_default();
         Some(Arc::new(Self {
             super_users: users.into_iter().map(str::to_owned).collect(),

@@ -1,4 +1,4 @@
-//! The rules, as `StandardAuthorizerData` and `Authorizer.authorizeByResourceType` have them.
+//! Tests of the rules in `StandardAuthorizerData` and `Authorizer.authorizeByResourceType`.
 
 use klamm_node::config::{BrokerConfig, STANDARD_AUTHORIZER};
 use klamm_wire::Uuid;
@@ -19,7 +19,7 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// An ACL for topics, from any host.
+/// Builds a topic ACL for any host.
 fn acl(
     permission: AclPermission,
     principal: &str,
@@ -54,7 +54,7 @@ fn settings(properties: &[(&str, &str)]) -> AuthorizerSettings {
     AuthorizerSettings::clone(&read.unwrap())
 }
 
-/// What `alice`, coming from 10.0.0.1, may do.
+/// Returns the authorizer for `alice` connecting from 10.0.0.1.
 fn alice(settings: &AuthorizerSettings, acls: impl IntoIterator<Item = Acl>) -> Authorizer {
     let principal = Principal::user(text("alice"));
     Authorizer::of(settings, &Arc::new(image(acls)), &principal, &text("10.0.0.1"))
@@ -65,13 +65,13 @@ fn what_acls_say_of_a_topic() {
     let allow = |operation, pattern, name| acl(Allow, ALICE, operation, pattern, name);
     let deny = |operation, pattern, name| acl(Deny, ALICE, operation, pattern, name);
     let from = |host: &str, acl: Acl| Acl { host: text(host), ..acl };
-    // ACLs; what is done with the topic `foobar`; whether it is allowed.
+    // The ACLs, the operation on the topic `foobar`, and whether it is allowed.
     let rules: &[(&[Acl], AclOperation, bool)] = &[
         (&[], Read, false),
         (&[allow(Read, Literal, "foobar")], Read, true),
         (&[allow(Read, Literal, "foobar")], Write, false),
         (&[allow(All, Literal, "foobar")], Write, true),
-        // Names.
+        // Resource names.
         (&[allow(Read, Literal, "foo")], Read, false),
         (&[allow(Read, Literal, "foobarb")], Read, false),
         (&[allow(Read, Literal, "*")], Read, true),
@@ -86,7 +86,7 @@ fn what_acls_say_of_a_topic() {
             true,
         ),
         (&[Acl { resource: Group, ..allow(Read, Literal, "foobar") }], Read, false),
-        // Who, and from where.
+        // Principals and hosts.
         (&[acl(Allow, "User:bob", Read, Literal, "foobar")], Read, false),
         (&[acl(Allow, "User:*", Read, Literal, "foobar")], Read, true),
         (&[acl(Allow, "Group:alice", Read, Literal, "foobar")], Read, false),
@@ -94,13 +94,13 @@ fn what_acls_say_of_a_topic() {
         (&[from("10.0.0.2", allow(Read, Literal, "foobar"))], Read, false),
         (&[from("10.0.0.0/8", allow(Read, Literal, "foobar"))], Read, true),
         (&[from("11.0.0.0/8", allow(Read, Literal, "foobar"))], Read, false),
-        // One that denies is enough, wherever it stands.
+        // Any matching DENY wins, whichever pattern it is on.
         (&[allow(Read, Literal, "foobar"), deny(Read, Literal, "foobar")], Read, false),
         (&[allow(Read, Literal, "foobar"), deny(All, Prefixed, "f")], Read, false),
         (&[allow(Read, Literal, "foobar"), acl(Deny, "User:*", Read, Literal, "*")], Read, false),
         (&[allow(Read, Literal, "foobar"), deny(Write, Literal, "foobar")], Read, true),
         (&[allow(Read, Literal, "foobar"), from("10.0.0.2", deny(Read, Literal, "*"))], Read, true),
-        // Who may do more may see it, and who may not do more may see it all the same.
+        // Allowing an operation implies describe, but denying it does not deny describe.
         (&[allow(Read, Literal, "foobar")], Describe, true),
         (&[allow(Write, Literal, "foobar")], Describe, true),
         (&[allow(Delete, Literal, "foobar")], Describe, true),
@@ -168,7 +168,7 @@ fn everything_that_is_allowed_as_bits() {
     let authorizer = alice(&settings(&[]), [acl(Allow, ALICE, Read, Literal, "foobar")]);
     assert_eq!(authorizer.operations(Topic, "foobar"), 1 << 3 | 1 << 8);
     assert_eq!(authorizer.operations(Topic, "other"), 0);
-    // As where there is no authorizer.
+    // Without an authorizer, all operations are authorized.
     let all = Authorizer::default();
     assert_eq!(all.operations(Topic, "foobar"), 0b1101_1111_1000);
     assert_eq!(all.operations(Group, "g"), 0b1101_0100_1000);
@@ -177,8 +177,7 @@ fn everything_that_is_allowed_as_bits() {
     assert!(all.allows_cluster(IdempotentWrite));
 }
 
-/// Ten thousand patterns around the one that counts: what is found must be what a look at each
-/// finds.
+/// Compares the indexed lookup with a linear scan over 10,000 patterns.
 #[test]
 fn the_patterns_of_a_name_are_found_among_many() {
     let name = |at: u32| format!("{:b}", at.wrapping_mul(2_654_435_761) >> 16);

@@ -1,4 +1,4 @@
-//! ACLs (`AclsImage`), so that those about one resource are found quickly (`AclCache`).
+//! ACLs (`AclsImage`), indexed for fast lookup by resource (`AclCache`).
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -10,10 +10,10 @@ use crate::acl::{Acl, PatternType, ResourceType, WILDCARD};
 use crate::delta::MetadataDelta;
 use crate::record::{AccessControlEntryRecord, MetadataError, RemoveAccessControlEntryRecord};
 
-/// The ACLs of one pattern, by principal and in order.
+/// The ACLs of one resource pattern, sorted, by principal.
 pub type PatternAcls = SortedMap<StrBytes, Vec<Arc<Acl>>>;
 
-/// The patterns for resources of one type.
+/// The resource patterns of one resource type.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 struct Patterns {
     literal: SortedMap<StrBytes, PatternAcls>,
@@ -36,7 +36,7 @@ impl Patterns {
     }
 }
 
-/// Every ACL.
+/// All ACLs.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AclsImage {
     by_id: SortedMap<Uuid, Arc<Acl>>,
@@ -44,34 +44,31 @@ pub struct AclsImage {
 }
 
 impl AclsImage {
-    /// How many there are.
     pub const fn len(&self) -> usize {
         self.by_id.len()
     }
 
-    /// Whether there are none.
     pub const fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
 
-    /// Every ACL with its id.
+    /// Returns every ACL with its id.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (Uuid, &Arc<Acl>)> {
         self.by_id.iter().map(|(id, acl)| (*id, acl))
     }
 
-    /// The ACL of an id.
     pub fn get(&self, id: Uuid) -> Option<&Arc<Acl>> {
         self.by_id.get(&id)
     }
 
-    /// Whether there is one that says the same.
+    /// Whether an identical ACL exists.
     pub fn contains(&self, acl: &Acl) -> bool {
         let patterns = self.by_resource.get(&acl.resource).map(|patterns| patterns.of(acl.pattern));
         let same = patterns.and_then(|patterns| patterns.get(&acl.name)?.get(&acl.principal));
         same.is_some_and(|acls| acls.iter().any(|other| **other == *acl))
     }
 
-    /// Every pattern for resources of a type, with its ACLs.
+    /// Returns every pattern of a resource type, with its ACLs.
     pub fn patterns(
         &self,
         resource: ResourceType,
@@ -83,8 +80,8 @@ impl AclsImage {
         })
     }
 
-    /// The ACLs of every pattern that means one resource: its name, `*`, and each beginning of its
-    /// name.
+    /// Returns the ACLs of every pattern that matches a resource: its literal name, `*`, and each
+    /// prefix of its name.
     pub fn about<'a>(
         &'a self,
         resource: ResourceType,
@@ -98,7 +95,8 @@ impl AclsImage {
         exact.chain(self.beginning(resource, name))
     }
 
-    /// The ACLs of every pattern for a beginning of a name, the name itself included.
+    /// Returns the ACLs of every prefixed pattern that matches a name, including the full name as a
+    /// prefix.
     pub fn beginning<'a>(
         &'a self,
         resource: ResourceType,
@@ -121,7 +119,7 @@ impl AclsImage {
         let acl = Arc::new(acl);
         let patterns = self.by_resource.entry(acl.resource).or_default().of_mut(acl.pattern);
         let of_principal = patterns.entry(acl.name.clone()).or_default().entry(acl.principal.clone());
-        // In order, so that images with the same ACLs are the same.
+        // Keep the list sorted, so that images with the same ACLs compare equal.
         let of_principal = of_principal.or_default();
         let at = of_principal.partition_point(|other| *other < acl);
         of_principal.insert(at, Arc::clone(&acl));
@@ -157,17 +155,17 @@ impl AclsImage {
         Ok(())
     }
 
-    /// The records that make the image.
+    /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = AccessControlEntryRecord> {
         self.iter().map(|(id, acl)| acl.record(id))
     }
 }
 
-/// The patterns that a name begins with, the longest first. What no pattern is between is passed
-/// over, so that many of them cost little.
+/// An iterator over the patterns that are prefixes of a name, longest first. It skips prefix
+/// lengths that cannot match, so it stays fast with many patterns.
 struct Prefixes<'a> {
     patterns: &'a SortedMap<StrBytes, PatternAcls>,
-    /// The longest beginning that has not been looked for.
+    /// The longest prefix that has not been searched yet.
     rest: Option<&'a [u8]>,
 }
 

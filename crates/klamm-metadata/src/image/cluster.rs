@@ -12,7 +12,7 @@ use crate::record::{
     BrokerRegistrationChangeRecord, MetadataError, RegisterBrokerRecord, UnregisterBrokerRecord,
 };
 
-/// Where a broker listens.
+/// A node's listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Endpoint {
     /// The listener's name, such as `PLAINTEXT`.
@@ -25,33 +25,30 @@ pub struct Endpoint {
     pub security_protocol: i16,
 }
 
-/// A broker as it registered (`BrokerRegistration`).
+/// A broker's registration (`BrokerRegistration`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BrokerRegistration {
-    /// The broker.
     pub id: NodeId,
-    /// Its epoch: the offset of its registration in the metadata log.
+    /// The broker epoch: the offset of the registration in the metadata log.
     pub epoch: i64,
-    /// The id of the process that registered.
+    /// The id of the broker process that registered.
     pub incarnation_id: Uuid,
-    /// Its listeners.
     pub endpoints: Vec<Endpoint>,
-    /// The features that it supports: name, lowest and highest level.
+    /// The supported features, each with its minimum and maximum level.
     pub features: SortedMap<StrBytes, (i16, i16)>,
-    /// Its rack.
     pub rack: Option<StrBytes>,
-    /// Whether it may lead or be in an ISR: a fenced broker is as good as down.
+    /// Whether the broker is fenced. A fenced broker is treated as down, and may neither lead nor
+    /// join an ISR.
     pub fenced: bool,
-    /// Whether it is on its way down in order.
     pub in_controlled_shutdown: bool,
-    /// The ids of its available log directories (KIP-858).
+    /// The ids of the broker's online log directories (KIP-858).
     pub log_dirs: Vec<Uuid>,
-    /// The ids of those that get no new replicas (KIP-1066).
+    /// The ids of the log directories that get no new replicas (KIP-1066).
     pub cordoned_log_dirs: Vec<Uuid>,
 }
 
 impl BrokerRegistration {
-    /// The listener called `name`.
+    /// Returns the listener with the given name.
     pub fn endpoint(&self, name: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|endpoint| &*endpoint.name == name)
     }
@@ -66,12 +63,14 @@ impl BrokerRegistration {
         }
     }
 
-    /// Whether the broker has a place for new replicas (`BrokerRegistration.hasUncordonedDirs`).
+    /// Whether the broker has a directory that accepts new replicas
+    /// (`BrokerRegistration.hasUncordonedDirs`).
     pub fn has_uncordoned_dirs(&self) -> bool {
         self.log_dirs.is_empty() || self.log_dirs.iter().any(|dir| !self.cordoned_log_dirs.contains(dir))
     }
 
-    /// Where the broker's new replicas go: its only directory, or one that it picks itself.
+    /// Returns the directory for a new replica: the broker's only directory, or a placeholder until
+    /// the broker picks one.
     pub fn default_dir(&self) -> Uuid {
         match self.log_dirs.as_slice() {
             [] => DIRECTORY_MIGRATING,
@@ -81,19 +80,18 @@ impl BrokerRegistration {
     }
 }
 
-/// Every registered broker.
+/// All registered brokers.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ClusterImage {
     brokers: SortedMap<NodeId, Arc<BrokerRegistration>>,
 }
 
 impl ClusterImage {
-    /// A registered broker.
     pub fn broker(&self, id: NodeId) -> Option<&Arc<BrokerRegistration>> {
         self.brokers.get(&id)
     }
 
-    /// Every registered broker, by id.
+    /// Returns all registered brokers, sorted by id.
     pub fn brokers(&self) -> impl ExactSizeIterator<Item = &Arc<BrokerRegistration>> {
         self.brokers.values()
     }
@@ -109,7 +107,7 @@ impl ClusterImage {
         self.brokers.get(&id).is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
     }
 
-    /// A broker's epoch; `None` when it is not registered.
+    /// Returns a broker's epoch, or `None` if it is not registered.
     pub fn epoch(&self, id: NodeId) -> Option<i64> {
         self.brokers.get(&id).map(|broker| broker.epoch)
     }
@@ -197,8 +195,8 @@ impl ClusterImage {
         Ok(())
     }
 
-    /// Follows a FenceBrokerRecord or UnfenceBrokerRecord, which metadata.version 3.3 and later no
-    /// longer writes.
+    /// Applies a FenceBrokerRecord or UnfenceBrokerRecord. metadata.version 3.3 and later no longer
+    /// write these.
     pub(crate) fn set_fenced(
         &mut self,
         id: i32,

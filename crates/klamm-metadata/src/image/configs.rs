@@ -6,24 +6,22 @@ use klamm_wire::{KafkaVersion, StrBytes};
 use crate::delta::MetadataDelta;
 use crate::record::{ConfigRecord, MetadataError};
 
-/// What a configuration applies to (`ConfigResource.Type`).
+/// The type of a config resource (`ConfigResource.Type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(i8)]
 pub enum ConfigResourceKind {
-    /// A topic.
     Topic = 2,
-    /// A broker; the empty name stands for the default of all brokers.
+    /// A broker. The empty name is the cluster-wide default for all brokers.
     Broker = 4,
     /// A broker's logger. Never stored.
     BrokerLogger = 8,
-    /// A subscription to client metrics.
+    /// A client metrics subscription.
     ClientMetrics = 16,
-    /// A group.
     Group = 32,
 }
 
 impl ConfigResourceKind {
-    /// The kind for a number from the wire.
+    /// Returns the kind for a protocol code.
     pub const fn from_code(code: i8) -> Option<Self> {
         match code {
             2 => Some(Self::Topic),
@@ -35,7 +33,7 @@ impl ConfigResourceKind {
         }
     }
 
-    /// The kind for a number from the wire, as far as a release knows it.
+    /// Returns the kind for a protocol code, if `release` supports it.
     pub fn from_code_in(code: i8, release: KafkaVersion) -> Option<Self> {
         let since = |kind: &Self| match kind {
             Self::Topic | Self::Broker | Self::BrokerLogger => KafkaVersion::V3_3,
@@ -45,61 +43,58 @@ impl ConfigResourceKind {
         Self::from_code(code).filter(|kind| since(kind) <= release)
     }
 
-    /// The number that goes over the wire.
+    /// Returns the protocol code.
     pub const fn code(self) -> i8 {
         self as i8
     }
 }
 
-/// One thing that can be configured (`ConfigResource`).
+/// A resource that has a configuration (`ConfigResource`).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfigResource {
-    /// What kind of thing.
     pub kind: ConfigResourceKind,
-    /// Its name: a topic, a broker's id in decimal, a group; empty for the default of all brokers.
+    /// A topic name, a broker id in decimal, or a group id. Empty for the cluster-wide broker
+    /// default.
     pub name: StrBytes,
 }
 
 impl ConfigResource {
-    /// A topic's configuration.
     pub fn topic(name: impl Into<StrBytes>) -> Self {
         Self { kind: ConfigResourceKind::Topic, name: name.into() }
     }
 
-    /// A broker's configuration.
     pub fn broker(id: klamm_node::NodeId) -> Self {
         Self { kind: ConfigResourceKind::Broker, name: StrBytes::from_string(id.to_string()) }
     }
 
-    /// The default of all brokers.
+    /// Returns the resource for the cluster-wide broker default.
     pub fn broker_default() -> Self {
         Self { kind: ConfigResourceKind::Broker, name: StrBytes::from_static_str("") }
     }
 
-    /// A group's configuration.
     pub fn group(name: impl Into<StrBytes>) -> Self {
         Self { kind: ConfigResourceKind::Group, name: name.into() }
     }
 }
 
-/// Every key that was set on some resource. Defaults are not here.
+/// The dynamic configs of all resources. Defaults are not included.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ConfigsImage {
     resources: SortedMap<ConfigResource, SortedMap<StrBytes, StrBytes>>,
 }
 
 impl ConfigsImage {
-    /// The keys set on a resource; `None` when there is none.
+    /// Returns the configs that are set on a resource, or `None` if there are none.
     pub fn get(&self, resource: &ConfigResource) -> Option<&SortedMap<StrBytes, StrBytes>> {
         self.resources.get(resource)
     }
 
-    /// The value of one key as set on a resource itself.
+    /// Returns the value of a config that is set directly on a resource.
     pub fn value(&self, resource: &ConfigResource, key: &str) -> Option<&StrBytes> {
         self.resources.get(resource)?.get(key.as_bytes())
     }
 
-    /// Every resource with its keys.
+    /// Returns every resource with its configs.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&ConfigResource, &SortedMap<StrBytes, StrBytes>)> {
         self.resources.iter()
     }

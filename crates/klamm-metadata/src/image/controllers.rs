@@ -11,46 +11,45 @@ use crate::record::{
     UnregisterControllerRecord,
 };
 
-/// A controller as it registered (`ControllerRegistration`).
+/// A controller's registration (`ControllerRegistration`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ControllerRegistration {
-    /// The id of the process that registered.
+    /// The id of the controller process that registered.
     pub incarnation_id: Uuid,
-    /// Its listeners.
     pub endpoints: Vec<Endpoint>,
-    /// The features that it supports: name, lowest and highest level.
+    /// The supported features, each with its minimum and maximum level.
     pub features: SortedMap<StrBytes, (i16, i16)>,
 }
 
-/// The registered controllers, as far as the log names them. It names none until one is
-/// unregistered: until then every controller of the cluster is registered.
+/// The controller registrations in the log. There are none until a controller is unregistered;
+/// until then, every controller is implicitly registered.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ControllersImage {
     registered: SortedMap<NodeId, ControllerRegistration>,
 }
 
 impl ControllersImage {
-    /// Whether the log names the registered controllers.
+    /// Whether the log contains controller registrations.
     pub fn are_named(&self) -> bool {
         !self.registered.is_empty()
     }
 
-    /// The registration of a controller, where the log has it.
+    /// Returns a controller's registration, if it is in the log.
     pub fn get(&self, id: NodeId) -> Option<&ControllerRegistration> {
         self.registered.get(&id)
     }
 
-    /// Whether a controller of the cluster is registered.
+    /// Whether a controller is registered, implicitly or in the log.
     pub fn is_registered(&self, id: NodeId) -> bool {
         !self.are_named() || self.registered.contains_key(&id)
     }
 
-    /// Every registration that the log has, by id.
+    /// Returns all registrations in the log, sorted by id.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (NodeId, &ControllerRegistration)> {
         self.registered.iter().map(|(id, registration)| (*id, registration))
     }
 
-    /// The records that make the image.
+    /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = RegisterControllerRecord> {
         self.iter().map(|(id, registration)| RegisterControllerRecord {
             controller_id: id.0,

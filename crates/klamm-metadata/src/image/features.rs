@@ -6,14 +6,15 @@ use klamm_wire::StrBytes;
 use crate::delta::MetadataDelta;
 use crate::record::FeatureLevelRecord;
 
-/// The feature that says which metadata records a cluster writes (`MetadataVersion.FEATURE_NAME`).
+/// The feature that determines which metadata records a cluster writes
+/// (`MetadataVersion.FEATURE_NAME`).
 pub const METADATA_VERSION: &str = "metadata.version";
 /// The feature of KIP-966 (`EligibleLeaderReplicasVersion.FEATURE_NAME`).
 pub const ELIGIBLE_LEADER_REPLICAS_VERSION: &str = "eligible.leader.replicas.version";
 
 /// The feature of share groups (`ShareVersion.FEATURE_NAME`).
 pub const SHARE_VERSION: &str = "share.version";
-/// The feature of Kafka Streams' own groups (`StreamsVersion.FEATURE_NAME`).
+/// The feature of streams groups (`StreamsVersion.FEATURE_NAME`).
 pub const STREAMS_VERSION: &str = "streams.version";
 
 /// Finalized features and their levels; a feature at level 0 is absent.
@@ -23,36 +24,37 @@ pub struct FeaturesImage {
 }
 
 impl FeaturesImage {
-    /// The level of a feature; 0 when it is not finalized.
+    /// Returns the level of a feature, or 0 if it is not finalized.
     pub fn level(&self, name: &str) -> i16 {
         self.levels.get(name.as_bytes()).copied().unwrap_or(0)
     }
 
-    /// Every finalized feature with its level, `metadata.version` among them, by name.
+    /// Returns every finalized feature with its level, including `metadata.version`, sorted by
+    /// name.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&StrBytes, i16)> {
         self.levels.iter().map(|(name, level)| (name, *level))
     }
 
-    /// Whether brokers tell which log directories are cordoned
-    /// (`MetadataVersion.isCordonedLogDirsSupported`): since 4.3-IV0.
+    /// Whether cordoned log directories are supported, which they are from 4.3-IV0
+    /// (`MetadataVersion.isCordonedLogDirsSupported`).
     pub fn knows_cordoned_log_dirs(&self) -> bool {
         self.level(METADATA_VERSION) >= 30
     }
 
-    /// Whether there can be delegation tokens (`MetadataVersion.isDelegationTokenSupported`): since
-    /// 3.6-IV2.
+    /// Whether delegation tokens are supported, which they are from 3.6-IV2
+    /// (`MetadataVersion.isDelegationTokenSupported`).
     pub fn knows_tokens(&self) -> bool {
         self.level(METADATA_VERSION) >= 14
     }
 
-    /// Whether clients can ask controllers (`MetadataVersion.isControllerRegistrationSupported`):
-    /// since 3.7-IV0.
+    /// Whether controllers can register and serve clients directly, which they can from 3.7-IV0
+    /// (`MetadataVersion.isControllerRegistrationSupported`).
     pub fn knows_controllers(&self) -> bool {
         self.level(METADATA_VERSION) >= 15
     }
 
-    /// Whether controllers can be unregistered
-    /// (`MetadataVersion.isControllerUnregistrationSupported`): since 4.4-IV2.
+    /// Whether controllers can be unregistered, which they can from 4.4-IV2
+    /// (`MetadataVersion.isControllerUnregistrationSupported`).
     pub fn forgets_controllers(&self) -> bool {
         self.level(METADATA_VERSION) >= 33
     }

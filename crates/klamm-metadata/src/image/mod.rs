@@ -1,4 +1,4 @@
-//! The image: everything that the metadata log says, at one offset of it.
+//! The metadata image: the cluster's metadata as of one offset in the log.
 
 mod acls;
 mod cluster;
@@ -34,7 +34,7 @@ use klamm_wire::record::batch::RecordBatch;
 use crate::delta::MetadataDelta;
 use crate::record::{MetadataError, MetadataRecord, PartitionRecord};
 
-/// Up to where in the log an image reaches (`MetadataProvenance`).
+/// The position in the log that an image corresponds to (`MetadataProvenance`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Provenance {
     /// The last offset that the image contains; -1 for an empty image.
@@ -52,17 +52,17 @@ impl Default for Provenance {
 /// The next block of producer ids (`ProducerIdsImage`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ProducerIdsImage {
-    /// The first producer id that no broker has been given.
+    /// The first producer id that is not yet allocated to a broker.
     pub next_producer_id: i64,
 }
 
 /// The cluster's metadata at one offset of the log (`MetadataImage`).
 ///
-/// A clone shares everything. [`MetadataImage::apply`] changes in place what nobody else holds and
-/// copies the path to what somebody does: keep clones short-lived where records are applied often.
+/// The image is copy-on-write: a clone shares all data, and [`MetadataImage::apply`] mutates
+/// unshared data in place and copies the path to shared data. Keep clones short-lived where records
+/// are applied often.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct MetadataImage {
-    /// Up to where the image reaches.
     pub provenance: Provenance,
     /// Finalized features.
     pub features: Arc<FeaturesImage>,
@@ -74,24 +74,22 @@ pub struct MetadataImage {
     pub topics: Arc<TopicsImage>,
     /// Dynamic configuration.
     pub configs: Arc<ConfigsImage>,
-    /// Who may do what.
     pub acls: Arc<AclsImage>,
-    /// Client quotas.
     pub client_quotas: Arc<ClientQuotasImage>,
-    /// Who may log in with SCRAM.
+    /// SCRAM credentials.
     pub scram: Arc<ScramImage>,
     /// Delegation tokens.
     pub tokens: Arc<TokensImage>,
-    /// Who votes in the metadata quorum, where that can change.
+    /// The voters of a dynamic metadata quorum.
     pub quorum: Arc<QuorumImage>,
     /// Producer id blocks.
     pub producer_ids: ProducerIdsImage,
 }
 
 impl MetadataImage {
-    /// Folds one record in and notes in `delta` what it changed. A record that does not fit (an
-    /// unknown topic, a stale broker epoch) is an error and changes nothing: the log is not one
-    /// that this cluster wrote.
+    /// Applies one record, and adds its changes to `delta`. A record that is inconsistent with the
+    /// image (an unknown topic, a stale broker epoch) returns an error and changes nothing. Such a
+    /// log was not written by this cluster.
     pub fn apply(&mut self, record: &MetadataRecord, delta: &mut MetadataDelta) -> Result<(), MetadataError> {
         match record {
             MetadataRecord::RegisterBroker(r) => {
@@ -112,8 +110,8 @@ impl MetadataImage {
             MetadataRecord::PartitionChange(r) => Arc::make_mut(&mut self.topics).change_partition(r, delta),
             MetadataRecord::RemoveTopic(r) => {
                 let name = Arc::make_mut(&mut self.topics).remove_topic(r, delta)?;
-                // Kafka's ConfigurationsDelta does the same: a topic's configuration dies with it,
-                // without records.
+                // As in Kafka's ConfigurationsDelta, deleting a topic deletes its configs without
+                // separate records.
                 Arc::make_mut(&mut self.configs).remove_topic(name, delta);
                 Ok(())
             }
@@ -147,16 +145,17 @@ impl MetadataImage {
             MetadataRecord::UnfenceBroker(r) => {
                 Arc::make_mut(&mut self.cluster).set_fenced(r.id, r.epoch, false, delta)
             }
-            // The publisher handles the markers around a run of records. No node needs the state
-            // of the others yet.
+            // The publisher handles transaction markers. No node needs the state in the remaining
+            // record types yet.
             _ => Ok(()),
         }
     }
 
-    /// Takes over what a batch of control records says of the quorum.
+    /// Applies the quorum state in a control batch.
     ///
     /// # Errors
-    /// When a record of that kind cannot be read.
+    ///
+    /// Returns an error if a quorum control record is malformed.
     pub fn apply_control(&mut self, batch: &RecordBatch) -> Result<(), MetadataError> {
         let mut quorum = QuorumImage::clone(&self.quorum);
         if quorum.apply(batch)? {
@@ -165,7 +164,7 @@ impl MetadataImage {
         Ok(())
     }
 
-    /// As [`apply`](Self::apply), of a record that nobody else needs.
+    /// Like [`apply`](Self::apply), but takes ownership of the record to avoid cloning it.
     pub(crate) fn create_partition(
         &mut self,
         record: PartitionRecord,

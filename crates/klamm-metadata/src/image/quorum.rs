@@ -1,7 +1,7 @@
-//! The metadata quorum as its own log tells of it (KIP-853): `kraft.version`, and who votes.
+//! The quorum state in the metadata log (KIP-853): `kraft.version` and the voter set.
 //!
-//! Both are control records. They count from where they stand in the log, committed or not, for the
-//! quorum; an image has them once they are committed.
+//! Both are control records. For the Raft layer they take effect as soon as they are in the log,
+//! committed or not. An image includes them once they are committed.
 
 use bytes::{Bytes, BytesMut};
 use klamm_node::NodeId;
@@ -15,30 +15,29 @@ use klamm_wire::record::control::ControlType;
 use crate::features::KRAFT_VERSIONS;
 use crate::record::MetadataError;
 
-/// The most bytes of a control batch that are looked at.
+/// The maximum size of a control batch to decode, in bytes.
 const MAX_BATCH_BYTES: usize = 1 << 20;
 
-/// A controller that votes (`ReplicaKey`): one with another log directory is another one.
+/// A voter's identity (`ReplicaKey`). The same node with a different log directory is a different
+/// voter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Voter {
-    /// Its node id.
     pub id: NodeId,
-    /// The id of its log directory.
     pub directory_id: Uuid,
 }
 
-/// Who votes, where that can change while the cluster runs.
+/// The voter set of a dynamic quorum.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct QuorumImage {
-    /// The level of the feature `kraft.version`. At 0 the voters are those that the controllers
-    /// were started with, and the log names none.
+    /// The `kraft.version` level. At level 0 the voters are static, and the log contains no voter
+    /// set.
     pub kraft_version: i16,
-    /// The voters, in order of their ids; none at level 0.
+    /// The voters, sorted by id. Empty at level 0.
     pub voters: Vec<Voter>,
 }
 
 impl QuorumImage {
-    /// The control records that say all of this; none at level 0.
+    /// Returns the control records that recreate this image. There are none at level 0.
     pub fn records(&self) -> Vec<(ControlType, Bytes)> {
         if self.kraft_version == 0 {
             return Vec::new();
@@ -47,12 +46,12 @@ impl QuorumImage {
         vec![(ControlType::KRaftVersion, encode(&version)), self.voters_record()]
     }
 
-    /// The control record that says that the voters are fixed.
+    /// Returns the control record that makes the voters static (`kraft.version` 0).
     pub fn fixed_record() -> (ControlType, Bytes) {
         (ControlType::KRaftVersion, encode(&KRaftVersionRecord::default()))
     }
 
-    /// The control record that names the voters.
+    /// Returns the control record with the voter set.
     pub fn voters_record(&self) -> (ControlType, Bytes) {
         let voter = |voter: &Voter| VoterRecord {
             voter_id: voter.id.0,
@@ -67,10 +66,11 @@ impl QuorumImage {
         (ControlType::KRaftVoters, encode(&record))
     }
 
-    /// Takes over what a batch says; false when it says nothing of the quorum.
+    /// Applies the quorum control records in a batch. Returns `false` if there are none.
     ///
     /// # Errors
-    /// When a record of that kind cannot be read.
+    ///
+    /// Returns an error if a quorum control record is malformed.
     pub fn apply(&mut self, batch: &RecordBatch) -> Result<bool, MetadataError> {
         if !batch.header.is_control() {
             return Ok(false);
@@ -105,7 +105,7 @@ impl QuorumImage {
 
 fn encode(record: &impl Schema) -> Bytes {
     let mut out = BytesMut::new();
-    record.encode(0, &mut out).expect("version 0 has every field");
+    record.encode(0, &mut out).expect("version 0 supports every field");
     out.freeze()
 }
 
@@ -125,7 +125,7 @@ mod tests {
         assert_eq!(read, quorum);
         quorum.voters.push(voter(102));
         assert_eq!(read.apply(&control_batch(BatchBuilder::new(), 0, [quorum.voters_record()])), Ok(true));
-        assert_eq!(read, quorum, "the version stays");
+        assert_eq!(read, quorum, "kraft.version is unchanged");
         let other = [(ControlType::LeaderChange, Bytes::from_static(&[0, 0]))];
         assert_eq!(read.apply(&control_batch(BatchBuilder::new(), 0, other)), Ok(false));
         assert!(QuorumImage::default().records().is_empty());

@@ -1,4 +1,4 @@
-//! Client quotas (`ClientQuotasImage`), and under which of them a client falls
+//! Client quotas (`ClientQuotasImage`), and the rules that select a client's quota
 //! (`ClientQuotaManager.DefaultQuotaCallback`).
 
 use std::fmt;
@@ -9,35 +9,36 @@ use klamm_wire::StrBytes;
 use crate::delta::MetadataDelta;
 use crate::record::{ClientQuotaRecord, QuotaEntityData};
 
-/// The user part of an entity (`ClientQuotaEntity.USER`).
+/// The user entity type (`ClientQuotaEntity.USER`).
 pub const USER: &str = "user";
-/// The client id part of an entity (`ClientQuotaEntity.CLIENT_ID`).
+/// The client id entity type (`ClientQuotaEntity.CLIENT_ID`).
 pub const CLIENT_ID: &str = "client-id";
-/// The address part of an entity (`ClientQuotaEntity.IP`).
+/// The IP address entity type (`ClientQuotaEntity.IP`).
 pub const IP: &str = "ip";
 
-/// Bytes that a client may produce, a second, at each broker.
+/// Bytes per second that a client may produce to each broker.
 pub const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
-/// Bytes that a client may fetch, a second, at each broker.
+/// Bytes per second that a client may fetch from each broker.
 pub const CONSUMER_BYTE_RATE: &str = "consumer_byte_rate";
-/// Partitions that a client may have created or deleted, a second.
+/// Partitions per second that a client may create or delete.
 pub const CONTROLLER_MUTATION_RATE: &str = "controller_mutation_rate";
-/// The share of its threads' time that a broker may spend on a client, in percent of one thread.
+/// The thread time that a broker may spend on a client, as a percentage of one thread.
 pub const REQUEST_PERCENTAGE: &str = "request_percentage";
-/// Connections that an address may open, a second, to each broker.
+/// Connections per second that an IP address may open to each broker.
 pub const CONNECTION_CREATION_RATE: &str = "connection_creation_rate";
 
-/// Whom a quota is for: names by type, `None` for the default of a type (`ClientQuotaEntity`).
+/// The entity that a quota applies to: a name for each entity type, or `None` for that type's
+/// default (`ClientQuotaEntity`).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct QuotaEntity(SortedMap<StrBytes, Option<StrBytes>>);
 
 impl QuotaEntity {
-    /// The parts of an entity. Of two for one type the later counts.
+    /// Creates an entity from its parts. If a type appears twice, the last one wins.
     pub fn new(parts: impl IntoIterator<Item = (StrBytes, Option<StrBytes>)>) -> Self {
         Self(parts.into_iter().collect())
     }
 
-    /// A user, a client id or both; `Some(None)` is the default of the type.
+    /// Creates an entity for a user, a client id or both. `Some(None)` is the type's default.
     fn of(user: Option<Option<&StrBytes>>, client_id: Option<Option<&StrBytes>>) -> Self {
         let part = |kind, name: Option<Option<&StrBytes>>| {
             name.map(|name| (StrBytes::from_static_str(kind), name.cloned()))
@@ -45,12 +46,13 @@ impl QuotaEntity {
         Self(part(USER, user).into_iter().chain(part(CLIENT_ID, client_id)).collect())
     }
 
-    /// The parts, by type.
+    /// Returns the parts, sorted by entity type.
     pub fn parts(&self) -> impl ExactSizeIterator<Item = (&StrBytes, Option<&StrBytes>)> {
         self.0.iter().map(|(kind, name)| (kind, name.as_ref()))
     }
 
-    /// The name of a type: `Some(None)` for its default, `None` when the entity has no such part.
+    /// Returns the name for an entity type: `Some(None)` for the default, or `None` if the entity
+    /// has no such part.
     pub fn part(&self, kind: &str) -> Option<Option<&StrBytes>> {
         self.0.get(kind.as_bytes()).map(Option::as_ref)
     }
@@ -65,7 +67,7 @@ impl QuotaEntity {
     }
 }
 
-/// `user alice client-id c1`, `client-id <default>`.
+/// Formats as `user alice client-id c1` or `client-id <default>`.
 impl fmt::Display for QuotaEntity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (at, (kind, name)) in self.parts().enumerate() {
@@ -76,23 +78,21 @@ impl fmt::Display for QuotaEntity {
     }
 }
 
-/// A quota's bound. Two are equal when their bits are.
+/// A quota value. Equality compares the bits of the float.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct QuotaValue(u64);
 
 impl QuotaValue {
-    /// A bound.
     pub const fn new(bound: f64) -> Self {
         Self(bound.to_bits())
     }
 
-    /// The bound.
     pub const fn get(self) -> f64 {
         f64::from_bits(self.0)
     }
 }
 
-/// What the entities of one quota name.
+/// The entity types that a quota is defined for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Level {
     Client,
@@ -100,13 +100,11 @@ enum Level {
     UserAndClient,
 }
 
-/// Who shares one count with whom: an empty name takes everybody together (`ClientQuotaManager`'s
-/// metric tags).
+/// The key under which clients share a quota (`ClientQuotaManager`'s metric tags). An empty name
+/// groups all users or all client ids together.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QuotaTags {
-    /// The user.
     pub user: StrBytes,
-    /// The client id.
     pub client_id: StrBytes,
 }
 
@@ -139,10 +137,10 @@ impl ClientLimits {
         }
     }
 
-    /// With whom a client is counted (`quotaMetricTags`). Where all quotas are of one level that
-    /// is told by the level; where they are mixed, by the first that is there: user and client id,
-    /// user and default client id, user, default user and client id, both defaults, default user,
-    /// client id.
+    /// Returns the tags under which a client's usage is tracked (`quotaMetricTags`). If all quotas
+    /// are at one level, that level determines the tags. Otherwise the first match does, in this
+    /// order: user and client id, user and default client id, user, default user and client id,
+    /// both defaults, default user, client id.
     pub fn tags(&self, user: &StrBytes, client_id: &StrBytes) -> QuotaTags {
         let none = StrBytes::default;
         let both = || QuotaTags { user: user.clone(), client_id: client_id.clone() };
@@ -170,8 +168,8 @@ impl ClientLimits {
         }
     }
 
-    /// The bound of those who are counted together (`quotaLimit`); `None` when there is none for
-    /// them.
+    /// Returns the quota for the clients that share these tags (`quotaLimit`), or `None` if they
+    /// have none.
     pub fn bound(&self, tags: &QuotaTags) -> Option<f64> {
         let some = |name| Some(Some(name));
         let (user, client) = (&tags.user, &tags.client_id);
@@ -193,7 +191,7 @@ impl ClientLimits {
     }
 }
 
-/// Every client quota.
+/// All client quotas.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ClientQuotasImage {
     entities: SortedMap<QuotaEntity, SortedMap<StrBytes, QuotaValue>>,
@@ -201,22 +199,23 @@ pub struct ClientQuotasImage {
 }
 
 impl ClientQuotasImage {
-    /// Every entity with its quotas by key.
+    /// Returns every entity with its quotas by key.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&QuotaEntity, &SortedMap<StrBytes, QuotaValue>)> {
         self.entities.iter()
     }
 
-    /// An entity's quotas by key.
+    /// Returns an entity's quotas by key.
     pub fn get(&self, entity: &QuotaEntity) -> Option<&SortedMap<StrBytes, QuotaValue>> {
         self.entities.get(entity)
     }
 
-    /// One quota of an entity.
+    /// Returns one quota of an entity.
     pub fn value(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
         self.entities.get(entity)?.get(key.as_bytes()).map(|value| value.get())
     }
 
-    /// All quotas of a key; `None` while nobody has one: then nothing is counted.
+    /// Returns all quotas for a key, or `None` if no entity has one. In that case usage is not
+    /// tracked.
     pub fn limits(&self, key: &str) -> Option<&ClientLimits> {
         self.by_key.get(key.as_bytes())
     }
@@ -245,7 +244,7 @@ impl ClientQuotasImage {
         }
     }
 
-    /// The records that make the image.
+    /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = ClientQuotaRecord> {
         self.entities.iter().flat_map(|(entity, quotas)| {
             quotas.iter().map(|(key, value)| quota_record(entity, key.clone(), Some(value.get())))
@@ -253,7 +252,7 @@ impl ClientQuotasImage {
     }
 }
 
-/// The record that sets a quota of an entity, or removes it.
+/// Returns the record that sets an entity's quota, or removes it if `value` is `None`.
 pub fn quota_record(entity: &QuotaEntity, key: StrBytes, value: Option<f64>) -> ClientQuotaRecord {
     let parts = entity
         .parts()
@@ -274,7 +273,8 @@ mod tests {
         StrBytes::from_static_str(text)
     }
 
-    /// Quotas of `producer_byte_rate`: user, client id, bound; `*` is a default, `-` no such part.
+    /// Builds `producer_byte_rate` quotas from `(user, client id, value)`. `*` is the default, and
+    /// `-` omits the part.
     fn image(quotas: &[(&'static str, &'static str, f64)]) -> ClientQuotasImage {
         let mut image = ClientQuotasImage::default();
         for (user, client, value) in quotas {
@@ -297,7 +297,7 @@ mod tests {
 
     #[test]
     fn the_most_special_quota_is_a_clients() {
-        // In the order of Kafka's documentation, each less special than the one before.
+        // From most to least specific, in the order of Kafka's documentation.
         let all = [
             ("u", "c", 1.0),
             ("u", "*", 2.0),

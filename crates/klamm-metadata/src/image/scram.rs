@@ -1,4 +1,4 @@
-//! Who may log in with SCRAM (`ScramImage`).
+//! SCRAM credentials (`ScramImage`).
 
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
@@ -6,24 +6,24 @@ use klamm_wire::StrBytes;
 use crate::record::{MetadataError, RemoveUserScramCredentialRecord, UserScramCredentialRecord};
 use crate::scram::{ScramCredential, ScramMechanism};
 
-/// What is kept of users' passwords.
+/// The stored SCRAM credentials of all users.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ScramImage {
     users: SortedMap<StrBytes, SortedMap<ScramMechanism, ScramCredential>>,
 }
 
 impl ScramImage {
-    /// What is kept of a user's password for a mechanism.
+    /// Returns a user's credential for a mechanism.
     pub fn get(&self, user: &str, mechanism: ScramMechanism) -> Option<&ScramCredential> {
         self.users.get(user.as_bytes())?.get(&mechanism)
     }
 
-    /// Every user with at least one credential, by name.
+    /// Returns every user with at least one credential, sorted by name.
     pub fn users(&self) -> impl Iterator<Item = &StrBytes> {
         self.users.keys()
     }
 
-    /// What is kept of a user's password, by mechanism.
+    /// Returns a user's credentials, by mechanism.
     pub fn of(&self, user: &str) -> impl Iterator<Item = (ScramMechanism, &ScramCredential)> {
         self.users.get(user.as_bytes()).into_iter().flatten().map(|(mechanism, kept)| (*mechanism, kept))
     }
@@ -57,7 +57,7 @@ impl ScramImage {
         }
     }
 
-    /// The records that make the image.
+    /// Returns the records that recreate this image.
     pub(crate) fn records(&self) -> impl Iterator<Item = UserScramCredentialRecord> {
         self.users.iter().flat_map(|(user, kept)| {
             kept.iter().map(|(mechanism, credential)| credential_record(user.clone(), *mechanism, credential))
@@ -65,7 +65,7 @@ impl ScramImage {
     }
 }
 
-/// The record that has a user's password kept.
+/// Returns the record that stores a user's credential.
 pub fn credential_record(
     name: StrBytes,
     mechanism: ScramMechanism,

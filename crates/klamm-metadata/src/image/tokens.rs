@@ -6,19 +6,18 @@ use klamm_wire::StrBytes;
 use crate::record::{DelegationTokenRecord, MetadataError, RemoveDelegationTokenRecord};
 use crate::tokens::DelegationToken;
 
-/// Every token that was created and is not removed yet, even if its time is over.
+/// All tokens that were created and not yet removed, including expired ones.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TokensImage {
     tokens: SortedMap<StrBytes, DelegationToken>,
 }
 
 impl TokensImage {
-    /// The token of an id.
     pub fn get(&self, id: &str) -> Option<&DelegationToken> {
         self.tokens.get(id.as_bytes())
     }
 
-    /// Every token, by id.
+    /// Returns every token, sorted by id.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = &DelegationToken> {
         self.tokens.values()
     }
@@ -30,8 +29,8 @@ impl TokensImage {
         Ok(())
     }
 
-    /// One that is not there is no mistake: a token can be removed by its owner and by the
-    /// controller at once.
+    /// Removes a token. A missing token is not an error, because its owner and the controller can
+    /// remove it concurrently.
     pub(crate) fn remove(&mut self, record: &RemoveDelegationTokenRecord) {
         self.tokens.remove(&record.token_id);
     }

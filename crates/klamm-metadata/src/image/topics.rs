@@ -11,24 +11,24 @@ use crate::record::{
     ClearElrRecord, MetadataError, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord, TopicRecord,
 };
 
-/// The leader of a partition that has none.
+/// The leader id of a partition that has no leader.
 pub const NO_LEADER: NodeId = NodeId(-1);
-/// In a PartitionChangeRecord: the leader stays, and so does its epoch.
+/// The leader value in a PartitionChangeRecord that leaves the leader and its epoch unchanged.
 pub const NO_LEADER_CHANGE: i32 = -2;
 
-/// Whether a leader came from an unclean election and still recovers (KIP-704).
+/// Whether a partition's leader is still recovering from an unclean election (KIP-704).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 #[repr(i8)]
 pub enum LeaderRecoveryState {
-    /// The leader was in the ISR, or has recovered.
+    /// The leader was elected from the ISR, or has finished recovering.
     #[default]
     Recovered = 0,
-    /// The leader was elected uncleanly.
+    /// The leader was elected uncleanly, and has not finished recovering.
     Recovering = 1,
 }
 
 impl LeaderRecoveryState {
-    /// The state for a number from the wire.
+    /// Returns the state for a protocol code, or `None` if the code is unknown.
     pub const fn from_code(code: i8) -> Option<Self> {
         match code {
             0 => Some(Self::Recovered),
@@ -37,13 +37,13 @@ impl LeaderRecoveryState {
         }
     }
 
-    /// The number that goes over the wire.
+    /// Returns the protocol code.
     pub const fn code(self) -> i8 {
         self as i8
     }
 }
 
-/// The controller's word on one partition (`PartitionRegistration`).
+/// A partition's state as decided by the controller (`PartitionRegistration`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionRegistration {
     /// The replicas, the preferred leader first.
@@ -56,48 +56,47 @@ pub struct PartitionRegistration {
     pub elr: Vec<NodeId>,
     /// The last leader, kept while ISR and ELR are empty (KIP-966).
     pub last_known_elr: Vec<NodeId>,
-    /// Replicas that a reassignment takes away.
+    /// The replicas that a reassignment is removing.
     pub removing_replicas: Vec<NodeId>,
-    /// Replicas that a reassignment brings in.
+    /// The replicas that a reassignment is adding.
     pub adding_replicas: Vec<NodeId>,
-    /// The leader; [`NO_LEADER`] for none.
+    /// The leader, or [`NO_LEADER`].
     pub leader: NodeId,
-    /// Grows with each record that names a leader, even the same one.
+    /// Bumped by every record that sets a leader, even the same one.
     pub leader_epoch: i32,
-    /// Grows with each record.
+    /// Bumped by every record.
     pub partition_epoch: i32,
-    /// Whether the leader recovers from an unclean election.
+    /// Whether the leader is recovering from an unclean election.
     pub leader_recovery_state: LeaderRecoveryState,
 }
 
 impl PartitionRegistration {
-    /// Whether a broker holds a replica.
+    /// Whether a broker hosts a replica.
     pub fn has_replica(&self, broker: NodeId) -> bool {
         self.replicas.contains(&broker)
     }
 
-    /// Whether there is a leader.
     pub fn has_leader(&self) -> bool {
         self.leader != NO_LEADER
     }
 
-    /// The first replica: the one that should lead.
+    /// Returns the preferred leader, which is the first replica.
     pub fn preferred_replica(&self) -> NodeId {
         self.replicas.first().copied().unwrap_or(NO_LEADER)
     }
 
-    /// Whether replicas are being moved.
+    /// Whether a reassignment is in progress.
     pub fn is_reassigning(&self) -> bool {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
 
-    /// The log directory of a replica.
+    /// Returns the log directory of a broker's replica.
     pub fn directory(&self, broker: NodeId) -> Option<Uuid> {
         let at = self.replicas.iter().position(|replica| *replica == broker)?;
         self.directories.get(at).copied()
     }
 
-    /// The registration that a PartitionRecord states.
+    /// Builds the registration from a PartitionRecord.
     pub fn from_record(r: PartitionRecord) -> Result<Self, MetadataError> {
         const NAME: &str = "PartitionRecord";
         let replicas = ids(r.replicas);
@@ -117,8 +116,8 @@ impl PartitionRegistration {
         })
     }
 
-    /// The registration after a change: the partition epoch grows by one, and the leader epoch too
-    /// if the change names a leader, even the same one (`PartitionRegistration.merge`).
+    /// Returns the registration after a change (`PartitionRegistration.merge`). The partition epoch
+    /// is always bumped. The leader epoch is bumped if the change sets a leader, even the same one.
     pub fn merge(&self, r: &PartitionChangeRecord) -> Result<Self, MetadataError> {
         const NAME: &str = "PartitionChangeRecord";
         let pick = |new: &Option<Vec<i32>>, old: &Vec<NodeId>| new.clone().map_or_else(|| old.clone(), ids);
@@ -162,8 +161,7 @@ pub const DIRECTORY_UNASSIGNED: Uuid = Uuid::from_u128(1);
 /// The directory of a replica whose directory is offline (`DirectoryId.LOST`).
 pub const DIRECTORY_LOST: Uuid = Uuid::from_u128(2);
 
-/// Whether a directory id is one of the hundred that Kafka keeps for itself
-/// (`DirectoryId.reserved`).
+/// Whether a directory id is one of the 100 that Kafka reserves (`DirectoryId.reserved`).
 pub fn is_reserved_directory(id: Uuid) -> bool {
     id.as_u128() < 100
 }
@@ -182,30 +180,27 @@ fn directories(record: &'static str, list: Vec<Uuid>, replicas: usize) -> Result
     Ok(list)
 }
 
-/// A topic.
+/// A topic and its partitions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicImage {
-    /// The topic's name.
     pub name: StrBytes,
-    /// The topic's id.
     pub id: Uuid,
-    /// Its partitions, by index.
+    /// The partitions, by index.
     pub partitions: Vec<Arc<PartitionRegistration>>,
 }
 
 impl TopicImage {
-    /// A partition.
     pub fn partition(&self, index: i32) -> Option<&Arc<PartitionRegistration>> {
         self.partitions.get(usize::try_from(index).ok()?)
     }
 
-    /// Every partition with its index.
+    /// Returns every partition with its index.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (i32, &Arc<PartitionRegistration>)> {
         self.partitions.iter().enumerate().map(|(index, partition)| (index as i32, partition))
     }
 }
 
-/// Every topic, by id and by name.
+/// All topics, indexed by id and by name.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TopicsImage {
     by_id: SortedMap<Uuid, Arc<TopicImage>>,
@@ -213,42 +208,38 @@ pub struct TopicsImage {
 }
 
 impl TopicsImage {
-    /// A topic by its id.
     pub fn by_id(&self, id: Uuid) -> Option<&Arc<TopicImage>> {
         self.by_id.get(&id)
     }
 
-    /// A topic by its name.
     pub fn by_name(&self, name: &str) -> Option<&Arc<TopicImage>> {
         self.by_id.get(self.by_name.get(name.as_bytes())?)
     }
 
-    /// The id of the topic called `name`.
+    /// Returns the id of the topic with the given name.
     pub fn id(&self, name: &str) -> Option<Uuid> {
         self.by_name.get(name.as_bytes()).copied()
     }
 
-    /// A partition by its topic's id.
+    /// Looks up a partition by topic id.
     pub fn partition(&self, topic_id: Uuid, index: i32) -> Option<&Arc<PartitionRegistration>> {
         self.by_id.get(&topic_id)?.partition(index)
     }
 
-    /// A partition by its topic's name.
+    /// Looks up a partition by topic name.
     pub fn partition_by_name(&self, topic: &str, index: i32) -> Option<&Arc<PartitionRegistration>> {
         self.by_name(topic)?.partition(index)
     }
 
-    /// Every topic, in order of name.
+    /// Returns every topic, sorted by name.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<TopicImage>> {
         self.by_name.values().filter_map(|id| self.by_id.get(id))
     }
 
-    /// How many topics there are.
     pub fn len(&self) -> usize {
         self.by_id.len()
     }
 
-    /// Whether there is no topic.
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }

@@ -1,4 +1,4 @@
-//! An administrator's requests, sent to any broker and not waited for.
+//! Admin requests that the simulator sends to a broker without waiting for the response.
 
 use klamm_node::{ConnectionId, NodeId};
 use klamm_wire::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener};
@@ -19,7 +19,7 @@ use crate::options::Topic;
 
 const TIMEOUT_MS: i32 = 10_000;
 
-/// The administrator's connections: a new one for each request.
+/// An admin client that opens a new connection for each request.
 #[derive(Debug, Default)]
 pub(crate) struct Admin {
     next: u64,
@@ -52,13 +52,13 @@ impl Admin {
     }
 }
 
-/// Asks a broker to create a topic, and does not wait for it.
+/// Sends a CreateTopics request to a broker, without waiting for the response.
 pub fn create_topic(world: &mut World, broker: NodeId, topic: &Topic) {
     let (api, request) = create(topic);
     Admin::default().ask(world, broker, api, request, &mut Vec::new());
 }
 
-/// CreateTopics.
+/// Builds a CreateTopics request.
 pub(crate) fn create(topic: &Topic) -> ((ApiKey, i16), Request) {
     let config = |name: &'static str, value: String| {
         CreatableTopicConfig::default().with_name(name.into()).with_value(Some(value.into()))
@@ -77,19 +77,19 @@ pub(crate) fn create(topic: &Topic) -> ((ApiKey, i16), Request) {
     ((ApiKey::CreateTopics, 7), Request::CreateTopics(request))
 }
 
-/// DeleteTopics.
+/// Builds a DeleteTopics request.
 pub(crate) fn delete(name: &str) -> ((ApiKey, i16), Request) {
     let names = vec![TopicName(name.to_owned().into())];
     let request = DeleteTopicsRequest::default().with_topic_names(names).with_timeout_ms(TIMEOUT_MS);
     ((ApiKey::DeleteTopics, 5), Request::DeleteTopics(request))
 }
 
-/// IncrementalAlterConfigs.
+/// Builds an IncrementalAlterConfigs request that sets `min.insync.replicas`.
 pub(crate) fn min_isr(topic: &str, value: i32) -> ((ApiKey, i16), Request) {
     configure(topic, &[("min.insync.replicas", value.to_string())])
 }
 
-/// IncrementalAlterConfigs of a topic.
+/// Builds an IncrementalAlterConfigs request for a topic.
 pub(crate) fn configure(topic: &str, values: &[(&'static str, String)]) -> ((ApiKey, i16), Request) {
     let config = |(name, value): &(&'static str, String)| {
         AlterableConfig::default()
@@ -105,7 +105,7 @@ pub(crate) fn configure(topic: &str, values: &[(&'static str, String)]) -> ((Api
     ((ApiKey::IncrementalAlterConfigs, 1), Request::IncrementalAlterConfigs(request))
 }
 
-/// ElectLeaders: the preferred ones, of every partition.
+/// Builds an ElectLeaders request for the preferred leaders of all partitions.
 pub(crate) fn elect() -> ((ApiKey, i16), Request) {
     let request = ElectLeadersRequest::default()
         .with_election_type(0)
@@ -114,7 +114,7 @@ pub(crate) fn elect() -> ((ApiKey, i16), Request) {
     ((ApiKey::ElectLeaders, 2), Request::ElectLeaders(request))
 }
 
-/// AlterPartitionReassignments.
+/// Builds an AlterPartitionReassignments request.
 pub(crate) fn reassign(topic: &str, partition: i32, replicas: &[i32]) -> ((ApiKey, i16), Request) {
     let partition = ReassignablePartition::default()
         .with_partition_index(partition)
@@ -127,7 +127,7 @@ pub(crate) fn reassign(topic: &str, partition: i32, replicas: &[i32]) -> ((ApiKe
     ((ApiKey::AlterPartitionReassignments, 0), Request::AlterPartitionReassignments(request))
 }
 
-/// DeleteRecords, up to the high watermark.
+/// Builds a DeleteRecords request, up to the high watermark.
 pub(crate) fn delete_records(topic: &str, partition: i32) -> ((ApiKey, i16), Request) {
     let partition = DeleteRecordsPartition::default().with_partition_index(partition).with_offset(-1);
     let topic = DeleteRecordsTopic::default()
@@ -137,7 +137,7 @@ pub(crate) fn delete_records(topic: &str, partition: i32) -> ((ApiKey, i16), Req
     ((ApiKey::DeleteRecords, 2), Request::DeleteRecords(request))
 }
 
-/// UpdateFeatures: from now on the voters of the metadata quorum can change.
+/// Builds an UpdateFeatures request that upgrades `kraft.version`, so that the voters can change.
 pub(crate) fn free_voters() -> ((ApiKey, i16), Request) {
     /// `FeatureUpdate.UpgradeType.UPGRADE`
     const UPGRADE: i8 = 1;
@@ -150,7 +150,7 @@ pub(crate) fn free_voters() -> ((ApiKey, i16), Request) {
     ((ApiKey::UpdateFeatures, 2), Request::UpdateFeatures(request))
 }
 
-/// AddRaftVoter, of a controller with this log directory.
+/// Builds an AddRaftVoter request for the controller with the given directory id.
 pub(crate) fn add_voter(node: NodeId, directory: Uuid) -> ((ApiKey, i16), Request) {
     let listener =
         Listener::default().with_name("CONTROLLER".into()).with_host("localhost".into()).with_port(9093);
@@ -163,7 +163,7 @@ pub(crate) fn add_voter(node: NodeId, directory: Uuid) -> ((ApiKey, i16), Reques
     ((ApiKey::AddRaftVoter, 1), Request::AddRaftVoter(request))
 }
 
-/// RemoveRaftVoter.
+/// Builds a RemoveRaftVoter request.
 pub(crate) fn remove_voter(node: NodeId, directory: Uuid) -> ((ApiKey, i16), Request) {
     let request = RemoveRaftVoterRequest::default()
         .with_cluster_id(None)

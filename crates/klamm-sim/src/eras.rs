@@ -1,4 +1,4 @@
-//! Whether the checker can fail: every old rule must break its invariant.
+//! Sensitivity testing of the invariant checker: every legacy behavior must violate its invariant.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ use crate::plan::{Decision, Plan, What};
 use crate::run::{run, run_for};
 use crate::shrink::{Shrunk, shrink_for};
 
-/// How an old rule was found out.
+/// The result of searching for a seed with which a legacy behavior violates an invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sensitivity {
-    /// The switch.
+    /// The legacy behavior.
     pub era: &'static EraInfo,
-    /// The seed that broke an invariant, the last that was tried; `None` when none did.
+    /// The seed that violated an invariant, which is the last one tried, or `None` if none did.
     pub seeds: Option<u64>,
-    /// Which invariant broke, and the smallest plan that breaks it.
+    /// The shrunk plan, and the invariant that it violates.
     pub shrunk: Option<Shrunk>,
 }
 
-/// What runs are drawn from to find an old rule out: the faults that its loss needs, and few
+/// Returns the plan parameters for exposing a legacy behavior: the faults that it needs, and few
 /// others.
 pub(crate) fn wanted(era: Era) -> Wanted {
     use FaultKind::{Admin, Controller, Crash, Cut, Pause, Power, Slow, Stop};
@@ -42,8 +42,9 @@ pub(crate) fn wanted(era: Era) -> Wanted {
     Wanted { profile, faults, minutes: 2, eras: Eras::NEWEST.with(era, !info.newest), ..Wanted::default() }
 }
 
-/// The plan of a seed that an old rule is tried with. Two of them lose something only where faults
-/// follow each other closely, which those of a profile rarely do.
+/// Returns the plan for testing a legacy behavior with a seed. Two behaviors lose data only when
+/// faults occur in quick succession, which is rare in a generated plan, so their plans are
+/// adjusted.
 fn plan(era: Era, seed: u64) -> Plan {
     let mut plan = Plan::draw(seed, &wanted(era));
     match era {
@@ -54,8 +55,8 @@ fn plan(era: Era, seed: u64) -> Plan {
     plan
 }
 
-/// What leaves a follower behind in two elections in a row: the brokers do not hear of each other's
-/// records in time, the preferred replica is elected, and stops soon.
+/// Adjusts a plan so that a follower lags through two consecutive elections: replication between
+/// the brokers is delayed, and the preferred replica is elected and soon stopped.
 fn close_elections(plan: &mut Plan) {
     for decision in &mut plan.decisions {
         let mut rng = stream(plan.options.seed, decision);
@@ -70,9 +71,9 @@ fn close_elections(plan: &mut Plan) {
     }
 }
 
-/// What has a fetch of an earlier life arrive after its broker is registered anew: it is on its way
-/// for longer than a session lasts, and its broker loses power meanwhile, with what it had not
-/// flushed, and is back at once.
+/// Adjusts a plan so that a fetch from a broker's previous incarnation arrives after the broker has
+/// registered again. The fetch is delayed beyond the session timeout, while the broker loses power
+/// and its unflushed data, and restarts immediately.
 fn late_fetches(plan: &mut Plan) {
     let config = &mut plan.options.config;
     config.insert("broker.session.timeout.ms".to_owned(), "3000".to_owned());
@@ -104,18 +105,19 @@ fn stream(seed: u64, decision: &Decision) -> Rng {
     Rng::stream(seed, &format!("sim era decision {}", decision.id))
 }
 
-/// From one of two brokers to the other.
+/// Returns the link between brokers 1 and 2 that starts at broker 1 if `from` is 1, and at broker 2
+/// otherwise.
 fn between_brokers(from: NodeId) -> (NodeId, NodeId) {
     if from == NodeId(1) { (NodeId(1), NodeId(2)) } else { (NodeId(2), NodeId(1)) }
 }
 
-/// As [`sensitivity_in`], of the seeds from 1 to `seeds`.
+/// Like [`sensitivity_in`], for the seeds from 1 to `seeds`.
 pub fn sensitivity(era: Era, seeds: u64, tries: u32) -> Sensitivity {
     sensitivity_in(era, Range { first: 1, last: seeds }, tries)
 }
 
-/// Runs seeds with one old rule, one after another, until an invariant breaks that it is known to
-/// break. The run that found it is made small in at most `tries` runs.
+/// Runs the seeds in order with one legacy behavior, until a run violates an invariant that the
+/// behavior is known to violate. Shrinks that plan in at most `max_runs` runs.
 pub fn sensitivity_in(era: Era, seeds: Range, tries: u32) -> Sensitivity {
     let info = era.info();
     for seed in seeds.first..=seeds.last {
@@ -129,14 +131,14 @@ pub fn sensitivity_in(era: Era, seeds: Range, tries: u32) -> Sensitivity {
     Sensitivity { era: info, seeds: None, shrunk: None }
 }
 
-/// Runs one seed with one old rule: the id of the first invariant to break of those that the rule
-/// is known to break.
+/// Runs one seed with a legacy behavior. Returns the id of the first violated invariant among those
+/// that the behavior is known to violate.
 pub fn breaks(era: Era, seed: u64) -> Option<&'static str> {
     run_for(&plan(era, seed), era.info().breaks).broken()
 }
 
-/// Runs the same seed with the newest rule in its place: the id of the first invariant to break, of
-/// all of them.
+/// Runs the same plan without the legacy behavior, and returns the id of the first violated
+/// invariant, if any.
 pub fn breaks_without(era: Era, seed: u64) -> Option<&'static str> {
     let mut plan = plan(era, seed);
     plan.options.eras = Eras::NEWEST;

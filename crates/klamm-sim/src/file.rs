@@ -1,4 +1,4 @@
-//! A plan as a file: KDL that a person can read, edit and run again.
+//! The plan file format: KDL that can be read, edited and run again.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -16,34 +16,33 @@ use crate::plan::{Decision, NEWCOMERS, Plan, What};
 use crate::request::{APIS, Hit, HitRequests};
 use crate::transactions;
 
-/// A plan in a file, and the invariant that it broke when it was written.
+/// A plan file: the plan, and the invariant that it violated when it was written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct File {
-    /// The plan.
     pub plan: Plan,
-    /// The id of the invariant; `None` when it says none.
+    /// The id of the violated invariant, or `None` if the file names none.
     pub breaks: Option<String>,
 }
 
-/// A file that holds no plan, and why.
+/// An error from parsing a plan file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {what}")]
 pub struct FileError {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong there, and what would be right.
+    /// A description of the problem and of what was expected.
     pub what: String,
 }
 
 impl File {
-    /// Whether a text is meant to be such a file: its first word is `simulation`.
+    /// Whether the text looks like a plan file, meaning that its first node is `simulation`.
     pub fn is_one(text: &str) -> bool {
         let mut lines =
             text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
         lines.next().is_some_and(|line| line.split_whitespace().next() == Some("simulation"))
     }
 
-    /// The file's text.
+    /// Formats the file as KDL.
     pub fn render(&self) -> String {
         let o = &self.plan.options;
         let mut text = String::from("// Run it again with: klamm scenario run FILE\n");
@@ -128,10 +127,11 @@ impl File {
         text
     }
 
-    /// Reads a file's text.
+    /// Parses a plan file.
     ///
     /// # Errors
-    /// When it is no plan; nothing of it is used then.
+    ///
+    /// Returns the first error if the text is not a valid plan.
     pub fn parse(text: &str) -> Result<Self, FileError> {
         let document: KdlDocument = text.parse().map_err(|error: kdl::KdlError| {
             let at = error.diagnostics.first().map_or(0, |diagnostic| diagnostic.span.offset());
@@ -141,7 +141,7 @@ impl File {
         let [root] = document.nodes() else {
             return Err(FileError {
                 line: 1,
-                what: "one simulation is expected, and nothing else".to_owned(),
+                what: "expected exactly one top-level `simulation` node".to_owned(),
             });
         };
         let root = Node { text, node: root };
@@ -322,7 +322,7 @@ impl<'a> Node<'a> {
 
     fn word(&self, at: usize) -> Result<&'a str, FileError> {
         let value = self.node.get(at).and_then(KdlValue::as_string);
-        value.ok_or_else(|| self.wrong("expected a name in quotes here"))
+        value.ok_or_else(|| self.wrong("expected a quoted string argument"))
     }
 
     fn argument<T: TryFrom<i128>>(&self, at: usize) -> Result<T, FileError> {
@@ -331,14 +331,14 @@ impl<'a> Node<'a> {
         value.ok_or_else(|| self.wrong(&format!("expected a number as argument {}", at + 1)))
     }
 
-    /// A node of the cluster.
+    /// Parses an argument as the id of a node in the cluster.
     fn member(&self, at: usize, options: &Options) -> Result<NodeId, FileError> {
         self.known(self.argument(at)?, options)
     }
 
     fn known(&self, id: i32, options: &Options) -> Result<NodeId, FileError> {
         let known = (1..=options.brokers).contains(&id) || (100..100 + options.controllers).contains(&id);
-        if known { Ok(NodeId(id)) } else { Err(self.wrong(&format!("there is no node {id}"))) }
+        if known { Ok(NodeId(id)) } else { Err(self.wrong(&format!("unknown node id {id}"))) }
     }
 
     fn topic(&self, at: usize, options: &Options) -> Result<usize, FileError> {
@@ -346,7 +346,7 @@ impl<'a> Node<'a> {
         if topic < options.topics.len() {
             Ok(topic)
         } else {
-            Err(self.wrong(&format!("there is no topic number {topic}")))
+            Err(self.wrong(&format!("unknown topic index {topic}")))
         }
     }
 
@@ -372,7 +372,11 @@ impl<'a> Node<'a> {
         let node = || self.member(0, options);
         let pair = || -> Result<(NodeId, NodeId), FileError> {
             let (from, to) = (self.member(0, options)?, self.member(1, options)?);
-            if from == to { Err(self.wrong("a node has no link to itself")) } else { Ok((from, to)) }
+            if from == to {
+                Err(self.wrong("the two ends of a link must be different nodes"))
+            } else {
+                Ok((from, to))
+            }
         };
         Ok(match self.name() {
             "crash" => What::Crash(node()?),
@@ -411,7 +415,7 @@ impl<'a> Node<'a> {
                 let known = APIS.iter().map(|(api, _)| *api).find(|known| format!("{known:?}") == api);
                 let api = known.ok_or_else(|| {
                     let known = APIS.map(|(api, _)| format!("{api:?}")).join(", ");
-                    self.wrong(&format!("there is no API {api:?} here; there are {known}"))
+                    self.wrong(&format!("unknown API {api:?}; expected one of {known}"))
                 })?;
                 let to = match self.node.get("to") {
                     Some(_) => Some(self.known(self.number("to")?, options)?),
@@ -421,7 +425,8 @@ impl<'a> Node<'a> {
                 let action = Hit::named(action, by).ok_or_else(|| {
                     let names = Hit::names();
                     self.wrong(&format!(
-                        "expected one of {names}, and by-ms=NUMBER with a delay, not {action:?}"
+                        "invalid action {action:?}; expected one of {names} (delays also need \
+                         by-ms=NUMBER)"
                     ))
                 })?;
                 What::Request(HitRequests { api, to, percent: self.number("percent")?, action })
@@ -440,8 +445,10 @@ impl<'a> Node<'a> {
             },
             _ => {
                 return Err(self.wrong(
-                    "unknown; there are cluster, era, config, topic, producer, transactional, consumer, reader, watcher, member, crash, power-loss, stop, pause, isolate, cut, slow, skew, \
-                     disk, extra-topic, min-isr, elect, reassign, delete-records, request, breakpoint, coordinator",
+                    "unknown keyword; expected one of cluster, era, config, topic, life, producer, \
+                     transactional, consumer, reader, watcher, member, crash, power-loss, stop, pause, \
+                     isolate, cut, slow, skew, disk, voter, extra-topic, min-isr, elect, reassign, \
+                     delete-records, request, breakpoint, coordinator",
                 ));
             }
         })
@@ -465,7 +472,8 @@ mod tests {
             let file = File { plan: plan.clone(), breaks: Some("S2".to_owned()) };
             let text = file.render();
             assert!(File::is_one(&text));
-            // What it was drawn with is not in the file: nothing more is drawn.
+            // The file omits the generation parameters, because nothing is generated from a parsed
+            // plan.
             plan.options.weights.clear();
             plan.options.pace = Duration::ZERO;
             assert_eq!(File::parse(&text), Ok(File { plan, breaks: Some("S2".to_owned()) }), "{text}");
@@ -486,6 +494,6 @@ mod tests {
         }
         let cut = "simulation seed=1 profile=\"small\" {\n cluster brokers=1 controllers=1 latency-us=0 jitter-us=0 duration-ms=1\n \
                    crash 7 id=0 at-ms=1 lasts-ms=1\n}";
-        assert_eq!(File::parse(cut).unwrap_err().to_string(), "line 3: crash: there is no node 7");
+        assert_eq!(File::parse(cut).unwrap_err().to_string(), "line 3: crash: unknown node id 7");
     }
 }

@@ -1,44 +1,44 @@
-//! The kinds of things that the simulator makes happen.
+//! The kinds of faults that the simulator injects.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// A kind of fault, or of an administrator's doing.
+/// A kind of fault or admin operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {
-    /// A process is killed, and starts again later.
+    /// A process is killed, and restarts later.
     Crash,
-    /// A machine loses power: what was not flushed is lost, or torn.
+    /// A machine loses power: unflushed data is lost or torn.
     Power,
-    /// A broker stops in order, and starts again later.
+    /// A broker shuts down gracefully, and restarts later.
     Stop,
-    /// A process stands still for a while: a zombie.
+    /// A process is paused for a while, and becomes a zombie.
     Pause,
-    /// A link between two nodes is cut, one way or both.
+    /// A link between two nodes is cut, in one or both directions.
     Cut,
-    /// A link becomes slow.
+    /// A link's latency increases.
     Slow,
-    /// A wall clock is set wrong.
+    /// A wall clock is skewed.
     Skew,
     /// A disk fails or fills up.
     Disk,
-    /// A controller is killed, and starts again later.
+    /// A controller is killed, and restarts later.
     Controller,
-    /// Topics are created and deleted, configurations change, leaders are elected, replicas and
-    /// records are moved and deleted.
+    /// Admin operations: creating and deleting topics, changing configs, electing leaders,
+    /// reassigning replicas and deleting records.
     Admin,
-    /// Requests or their answers are delayed, lost, held, refused, or their connections closed.
+    /// Requests or responses are delayed, dropped, held or failed, or their connections are closed.
     Request,
-    /// A node is held at a named point.
+    /// A node is held at a breakpoint.
     Breakpoint,
-    /// The coordinator of transactions or groups is killed, or stands still.
+    /// A transaction or group coordinator is killed or paused.
     Coordinator,
-    /// Controllers are removed from the metadata quorum, and added to it.
+    /// Controllers are added to and removed from the metadata quorum.
     Voters,
 }
 
 impl FaultKind {
-    /// Every kind.
+    /// All kinds.
     pub const ALL: [Self; 14] = [
         Self::Crash,
         Self::Power,
@@ -56,13 +56,13 @@ impl FaultKind {
         Self::Voters,
     ];
 
-    /// So many of them, from the first, are in every profile; the others are drawn where they are
-    /// asked for.
+    /// The number of kinds, from the start of `ALL`, that every profile with faults may use.
     pub(crate) const USUAL: usize = 10;
-    /// So many may be drawn without being asked for.
+    /// The number of kinds, from the start of `ALL`, that may be used without being requested
+    /// explicitly.
     pub(crate) const COMMON: usize = 13;
 
-    /// Its name on the command line.
+    /// Returns the name used on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Crash => "crash",
@@ -89,9 +89,9 @@ impl fmt::Display for FaultKind {
     }
 }
 
-/// A name that no kind of fault has.
+/// The error for an unknown fault kind name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no kind of fault {0:?}; there are {names}", names = FaultKind::ALL.map(FaultKind::name).join(", "))]
+#[error("unknown fault kind {0:?}; expected one of {names}", names = FaultKind::ALL.map(FaultKind::name).join(", "))]
 pub struct UnknownFaultKind(pub String);
 
 impl FromStr for FaultKind {

@@ -1,10 +1,10 @@
-//! The simulator: a cluster, a load and faults drawn from a seed; every invariant checked after
-//! every event; and what breaks one made as small as it gets.
+//! The deterministic simulator. It generates a cluster, a workload and faults from a seed, checks
+//! every invariant after every event, and shrinks failing cases.
 //!
-//! A [`Plan`] is everything that a run is made of, drawn from the seed before it begins: nothing is
-//! drawn while it runs but by the world itself, whose streams are keyed by names. So a plan can be
-//! edited (a fault left out, a producer, a partition) and the rest stays what it was, which is what
-//! lets [`shrink()`] make a failing one small.
+//! A [`Plan`] describes an entire run, and is generated from the seed before the run starts. During
+//! the run, only the world itself uses randomness, from streams that are keyed by name. Removing a
+//! fault, a producer or a partition from a plan therefore leaves the rest unchanged, which lets
+//! [`shrink()`] minimize a failing plan.
 
 mod admin;
 mod eras;

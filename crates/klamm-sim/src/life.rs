@@ -1,27 +1,26 @@
-//! How long a topic keeps its records: retention and compaction.
+//! Retention and compaction settings of simulated topics.
 
 use std::fmt;
 use std::time::Duration;
 
 use klamm_node::Rng;
 
-/// What takes records out of a topic's logs, besides deletion on request.
+/// A topic's retention and compaction settings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Life {
-    /// Whether only the newest record of each key stays.
+    /// Whether the topic is compacted.
     pub compact: bool,
-    /// `retention.ms`; `None` for ever.
+    /// `retention.ms`, or `None` for no time limit.
     pub retention: Option<Duration>,
-    /// `retention.bytes`; `None` for all.
+    /// `retention.bytes`, or `None` for no size limit.
     pub retention_bytes: Option<u64>,
 }
 
-/// How long a segment takes records (`segment.ms`), so that there is something to delete or to
-/// compact.
+/// The `segment.ms` value. It is short so that there are closed segments to delete or compact.
 const SEGMENT_MS: u64 = 5_000;
 
 impl Life {
-    /// A life; most topics keep everything.
+    /// Returns a random policy, or `None` for a topic that keeps everything, as most do.
     pub(crate) fn draw(rng: &mut Rng) -> Option<Self> {
         let life = Self {
             compact: rng.chance(0.25),
@@ -31,7 +30,7 @@ impl Life {
         (life != Self::default()).then_some(life)
     }
 
-    /// The topic's configuration.
+    /// Returns the topic configs for this policy.
     pub(crate) fn config(&self) -> Vec<(&'static str, String)> {
         let Self { compact, retention, retention_bytes } = self;
         let deletes = retention.is_some() || retention_bytes.is_some();

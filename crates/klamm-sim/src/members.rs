@@ -1,4 +1,4 @@
-//! The run's one group: who is in it, with which protocol, and from when until when.
+//! The members of the run's consumer group: their protocols, and when they join and leave.
 
 use std::fmt;
 use std::time::Duration;
@@ -11,30 +11,29 @@ use klamm_world::scripted::{
 
 use crate::options::{Options, Topic};
 
-/// A member of the run's one group, which reads and commits.
+/// A member of the run's consumer group, which consumes and commits offsets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// The topic.
     pub topic: String,
     /// Whether it is a static member.
     pub is_static: bool,
-    /// Whether it speaks the consumer protocol (KIP-848).
+    /// Whether it uses the consumer group protocol (KIP-848).
     pub modern: bool,
-    /// Whether it gives up only what it has to (cooperative-sticky, not range): all members that
-    /// speak the classic protocol, or none.
+    /// Whether it uses the cooperative-sticky assignor instead of range. This is the same for all
+    /// members that use the classic protocol.
     pub cooperative: bool,
-    /// `session.timeout.ms`, where it speaks the classic protocol.
+    /// `session.timeout.ms`, for the classic protocol.
     pub session: Duration,
-    /// When it joins, from the first fault on.
+    /// When it joins, relative to the start of the fault phase.
     pub joins: Duration,
-    /// When it goes; `None` for never.
+    /// When it leaves, or `None` if it stays.
     pub leaves: Option<Duration>,
-    /// Whether it goes without a word.
+    /// Whether it disappears without leaving the group.
     pub vanishes: bool,
 }
 
 impl Member {
-    /// The member as a client.
+    /// Returns the client spec for the member.
     pub(crate) fn spec(&self, i: usize) -> ScriptedConsumerSpec {
         let assignor = if self.cooperative { Assignor::CooperativeSticky } else { Assignor::Range };
         let group = GroupSettings {
@@ -59,8 +58,8 @@ impl Options {
         let count = 1 + rng.below(4);
         let (topic, cooperative) = (&topics[rng.below(topics.len() as u64) as usize], rng.chance(0.4));
         let session = Duration::from_secs([6, 10][rng.below(2) as usize]);
-        // All classic, all modern, or some of each: then the group changes its protocol as they
-        // come and go.
+        // All classic, all KIP-848, or a mix. With a mix, the group migrates between protocols as
+        // members join and leave.
         let modern = [0.0, 1.0, 0.5][rng.below(3) as usize];
         let millis = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX).max(1);
         let some_time = |rng: &mut Rng| Duration::from_millis(rng.below(millis));
@@ -80,12 +79,12 @@ impl Options {
         (0..count).map(member).collect()
     }
 
-    /// What coordinators ask of members of the consumer protocol.
+    /// Sets random coordinator configs for members that use the consumer group protocol.
     pub(crate) fn draw_group_config(rng: &mut Rng, config: &mut SortedMap<String, String>) {
         let mut set = |key: &str, value: u64| config.insert(key.to_owned(), value.to_string());
         set("group.consumer.min.session.timeout.ms", 6_000);
-        // Members' sessions are over, and what follows from that is replicated, before everything
-        // has to be quiet.
+        // Sessions must expire, and the resulting records replicate, before the cluster has to be
+        // quiescent.
         set("group.consumer.session.timeout.ms", [10_000, 30_000][rng.below(2) as usize]);
         set("group.consumer.min.heartbeat.interval.ms", 1_000);
         set("group.consumer.heartbeat.interval.ms", [2_000, 5_000][rng.below(2) as usize]);
@@ -96,7 +95,7 @@ impl Options {
 impl fmt::Display for Member {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { topic, is_static, modern, cooperative, session, joins, leaves, vanishes } = self;
-        write!(f, "member of a group, of {topic}, ")?;
+        write!(f, "group member for {topic}, ")?;
         match (modern, cooperative) {
             (true, _) => f.write_str("consumer protocol")?,
             (false, true) => write!(f, "cooperative, session {session:?}")?,
@@ -106,7 +105,7 @@ impl fmt::Display for Member {
             f.write_str(", static")?;
         }
         if !joins.is_zero() {
-            write!(f, ", from {joins:?}")?;
+            write!(f, ", joins at {joins:?}")?;
         }
         if let Some(leaves) = leaves {
             write!(f, ", {} at {leaves:?}", if *vanishes { "vanishes" } else { "leaves" })?;

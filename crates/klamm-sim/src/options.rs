@@ -1,4 +1,4 @@
-//! What a run is made of besides its decisions, drawn from the seed.
+//! The cluster and workload of a run, generated from the seed.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,35 +14,36 @@ use crate::life::Life;
 use crate::members::Member;
 use crate::transactions;
 
-/// What runs are drawn from.
+/// A preset that determines the clusters, workloads and faults to generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Profile {
-    /// Clusters, loads and faults of every sort: some runs have members of a group, some
-    /// transactional producers, some both, and some every kind of fault.
+    /// All kinds of clusters, workloads and faults. Some runs have group members, some have
+    /// transactional producers, some have both, and some use every kind of fault.
     #[default]
     Default,
-    /// As [`Profile::Default`], without groups and transactions, and without faults of requests,
-    /// breakpoints and coordinators.
+    /// Like [`Profile::Default`], without groups and transactions, and without request, breakpoint
+    /// and coordinator faults.
     Replication,
-    /// No fault at all: what goes wrong is wrong by itself.
+    /// No faults, so any violation is a bug in normal operation.
     Calm,
     /// One small topic under many faults.
     Small,
-    /// As [`Profile::Small`], with two brokers that both have to be in sync, and producers that do
-    /// not wait for all: each is soon elected without what the other has.
+    /// Like [`Profile::Small`], with two brokers, `min.insync.replicas=2`, and producers that may
+    /// not use `acks=all`. Each broker is often elected while it lacks records of the other.
     Pair,
-    /// As [`Profile::Replication`], with unclean elections allowed and producers that do not wait
-    /// for all: most losses are expected ones.
+    /// Like [`Profile::Replication`], with unclean elections enabled and producers that may not use
+    /// `acks=all`. Most data loss is expected.
     Lossy,
-    /// As [`Profile::Default`], with transactional producers and every kind of fault in every run.
+    /// Like [`Profile::Default`], with transactional producers and every kind of fault in every
+    /// run.
     Transactions,
-    /// As [`Profile::Replication`], with three controllers, and a quorum that controllers leave and
-    /// join.
+    /// Like [`Profile::Replication`], with three controllers, and voters that are added and
+    /// removed.
     Voters,
 }
 
 impl Profile {
-    /// Every profile.
+    /// All profiles.
     pub const ALL: [Self; 8] = [
         Self::Default,
         Self::Replication,
@@ -54,12 +55,12 @@ impl Profile {
         Self::Voters,
     ];
 
-    /// Whether it has one topic of one partition.
+    /// Whether the profile has a single topic with a single partition.
     const fn is_small(self) -> bool {
         matches!(self, Self::Small | Self::Pair)
     }
 
-    /// Its name on the command line.
+    /// Returns the name used on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Default => "default",
@@ -74,9 +75,9 @@ impl Profile {
     }
 }
 
-/// A name that no profile has.
+/// The error for an unknown profile name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no profile {0:?}; there are {names}", names = Profile::ALL.map(Profile::name).join(", "))]
+#[error("unknown profile {0:?}; expected one of {names}", names = Profile::ALL.map(Profile::name).join(", "))]
 pub struct UnknownProfile(pub String);
 
 impl FromStr for Profile {
@@ -87,31 +88,24 @@ impl FromStr for Profile {
     }
 }
 
-/// Seeds `first..=last`.
+/// An inclusive range of seeds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Range {
-    /// The first seed.
     pub first: u64,
-    /// The last seed.
     pub last: u64,
 }
 
-/// A range of seeds that is none.
+/// An error from parsing a seed range.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RangeError {
-    /// It ends before it begins.
-    #[error("the seeds {first}..{last} are upside down; did you mean {last}..{first}?")]
-    UpsideDown {
-        /// What came first.
-        first: u64,
-        /// What came last.
-        last: u64,
-    },
-    /// Its last seed is the last number there is, behind which nothing could stop.
-    #[error("the last seed is at most {}", u64::MAX - 1)]
+    /// The first seed is greater than the last.
+    #[error("seed range {first}..{last} is reversed; did you mean {last}..{first}?")]
+    UpsideDown { first: u64, last: u64 },
+    /// The last seed is `u64::MAX`, which leaves no room for an exclusive end.
+    #[error("the last seed must be at most {}", u64::MAX - 1)]
     TooLarge,
-    /// It is no range.
-    #[error("{0:?} is no range of seeds; write 1..1000, or one seed: 7")]
+    /// The string is not a range.
+    #[error("invalid seed range {0:?}; expected a range such as 1..1000, or a single seed such as 7")]
     Malformed(String),
 }
 
@@ -135,20 +129,19 @@ impl FromStr for Range {
     }
 }
 
-/// What is asked of a run besides its seed.
+/// The parameters from which a plan is generated, in addition to the seed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// What it is drawn from.
     pub profile: Profile,
-    /// Only these kinds of faults; `None` for what the profile has.
+    /// The kinds of faults to inject, or `None` for those of the profile.
     pub faults: Option<Vec<FaultKind>>,
-    /// How long faults happen, in simulated minutes.
+    /// The length of the fault phase, in simulated minutes.
     pub minutes: u64,
-    /// Old rules to bring back.
+    /// The legacy behaviors to enable.
     pub eras: Eras,
-    /// The `transaction.version` that transactional producers work at, at most. At 0 no leader asks
-    /// the coordinator before it appends. Below 2 they abort without waiting for what they have
-    /// sent, which is what the newer versions are for.
+    /// The maximum `transaction.version` of transactional producers. At 0, leaders do not verify
+    /// with the coordinator before they append. Below 2, producers abort without waiting for
+    /// in-flight batches, which is the case that the newer versions make safe.
     pub transaction_version: u8,
 }
 
@@ -164,8 +157,8 @@ impl Default for Wanted {
     }
 }
 
-/// Who works with the cluster besides plain producers and consumers, and whether every kind of
-/// fault may meet them.
+/// The clients of a run in addition to plain producers and consumers, and whether every kind of
+/// fault is enabled.
 struct Company {
     members: bool,
     transactions: bool,
@@ -189,67 +182,62 @@ impl Company {
     }
 }
 
-/// A topic of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Topic {
-    /// Its name.
     pub name: String,
-    /// How many partitions it has.
+    /// The number of partitions.
     pub partitions: i32,
-    /// How many replicas each has.
+    /// The replication factor.
     pub replicas: i16,
     /// `min.insync.replicas`
     pub min_isr: i32,
     /// `unclean.leader.election.enable`
     pub unclean: bool,
-    /// The size of a segment, in bytes: below what `segment.bytes` may be, so that small logs have
-    /// several.
+    /// The segment size in bytes. It is below the minimum of `segment.bytes`, so that small logs
+    /// have several segments.
     pub segment_bytes: Option<i32>,
 }
 
-/// Everything that a run is made of besides its decisions.
+/// The cluster and workload of a run: everything in a plan except its faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// The root of the world's random streams.
+    /// The seed of the world's random streams.
     pub seed: u64,
-    /// What it was drawn from.
+    /// The profile that the options were generated from.
     pub profile: Profile,
-    /// Old rules.
+    /// The legacy behaviors that are enabled.
     pub eras: Eras,
-    /// How long faults happen.
+    /// The length of the fault phase.
     pub duration: Duration,
-    /// Brokers 1 to so many.
+    /// The number of brokers. Their ids start at 1.
     pub brokers: i32,
-    /// Controllers 100 to so many more.
+    /// The number of controllers. Their ids start at 100.
     pub controllers: i32,
-    /// Every link.
+    /// The latency and jitter of every link.
     pub link: LinkSettings,
     /// Server properties.
     pub config: SortedMap<String, String>,
-    /// Topics.
     pub topics: Vec<Topic>,
-    /// The topics that do not keep everything.
+    /// The cleanup policies of the topics that have retention or compaction.
     pub lives: SortedMap<String, Life>,
-    /// Producers.
     pub producers: Vec<ProducerSpec>,
-    /// Transactional producers.
     pub transactional: Vec<TransactionalSpec>,
-    /// Topics that a consumer each reads.
+    /// The topics to consume, with one consumer per entry.
     pub consumers: Vec<String>,
-    /// Topics that have a consumer of committed records.
+    /// The topics that have a `read_committed` consumer.
     pub readers: Vec<String>,
-    /// Clients that ask where partitions end.
+    /// Clients that poll the end offsets of partitions.
     pub watchers: Vec<WatcherSpec>,
-    /// The members of a group.
+    /// The members of the consumer group.
     pub members: Vec<Member>,
-    /// How often each kind of fault happens, against the others; the rest never do.
+    /// The relative frequency of each kind of fault. Kinds that are not listed never occur.
     pub weights: SortedMap<FaultKind, u64>,
-    /// The mean time from one fault to the next.
+    /// The mean time between faults.
     pub pace: Duration,
 }
 
 impl Options {
-    /// The options of a seed.
+    /// Generates the options for a seed.
     pub fn draw(seed: u64, wanted: &Wanted) -> Self {
         let stream = |name: &str| Rng::stream(seed, &format!("sim {name}"));
         let duration = Duration::from_secs(wanted.minutes * 60);
@@ -310,7 +298,7 @@ impl Options {
         let mut weights: SortedMap<_, _> =
             kinds.into_iter().map(weigh).filter(|(_, weight)| *weight > 0).collect();
         if wanted.profile == Profile::Voters && !asked_for {
-            // About every third decision, whatever else there is.
+            // About one in three faults, regardless of the other weights.
             weights.insert(FaultKind::Voters, 2 + weights.values().sum::<u64>() / 2);
         }
         let pace = Duration::from_millis([500, 2_000, 5_000, 15_000][swarm.below(4) as usize]);
@@ -336,7 +324,7 @@ impl Options {
         }
     }
 
-    /// How many simulated clients there are.
+    /// Returns the number of simulated clients.
     pub fn clients(&self) -> usize {
         let readers = self.consumers.len() + self.readers.len() + self.watchers.len();
         self.producers.len() + self.transactional.len() + readers + self.members.len()
@@ -432,7 +420,7 @@ impl fmt::Display for Options {
             self.brokers, self.controllers, self.link.latency, self.link.jitter
         )?;
         if self.eras != Eras::NEWEST {
-            writeln!(f, "eras {}", self.eras)?;
+            writeln!(f, "legacy behaviors {}", self.eras)?;
         }
         for (key, value) in &self.config {
             writeln!(f, "config {key}={value}")?;
@@ -450,12 +438,12 @@ impl fmt::Display for Options {
             )?;
         }
         for (topic, life) in &self.lives {
-            writeln!(f, "life of {topic} {life}")?;
+            writeln!(f, "cleanup policy for {topic}: {life}")?;
         }
         for p in &self.producers {
             writeln!(
                 f,
-                "producer of {} acks {}{} {} records, {} every {:?}, {} in flight",
+                "producer to {} acks {}{} {} records, {} every {:?}, {} in flight",
                 p.topic,
                 p.acks,
                 if p.idempotent { " idempotent" } else { "" },
@@ -472,10 +460,10 @@ impl fmt::Display for Options {
             writeln!(f, "consumer of {topic}")?;
         }
         for topic in &self.readers {
-            writeln!(f, "consumer of what is committed in {topic}")?;
+            writeln!(f, "read_committed consumer of {topic}")?;
         }
         for w in &self.watchers {
-            writeln!(f, "watcher of {} every {:?}", w.topic, w.interval)?;
+            writeln!(f, "offset poller for {} every {:?}", w.topic, w.interval)?;
         }
         for m in &self.members {
             writeln!(f, "{m}")?;
@@ -500,7 +488,7 @@ mod tests {
         assert_eq!("3..=4".parse(), Ok(Range { first: 3, last: 4 }));
         assert_eq!("7".parse(), Ok(Range { first: 7, last: 7 }));
         let error = "20..1".parse::<Range>().unwrap_err();
-        assert_eq!(error.to_string(), "the seeds 20..1 are upside down; did you mean 1..20?");
+        assert_eq!(error.to_string(), "seed range 20..1 is reversed; did you mean 1..20?");
         assert!("a..b".parse::<Range>().unwrap_err().to_string().contains("1..1000"));
         assert!("defualt".parse::<Profile>().unwrap_err().to_string().contains("default, replication"));
     }

@@ -1,4 +1,4 @@
-//! A plan: the options, and every decision with the time at which it happens.
+//! Plans: a run's options, and its faults with their start times.
 
 use std::fmt;
 use std::time::Duration;
@@ -11,119 +11,108 @@ use crate::kind::FaultKind;
 use crate::options::{Options, Wanted};
 use crate::request::HitRequests;
 
-/// Something that happens, and ends by itself.
+/// A fault or admin operation in a plan. It is reverted when its duration ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum What {
-    /// A node's process is killed, and starts again.
+    /// A node's process is killed, and restarts.
     Crash(NodeId),
-    /// A node loses power, and starts again.
+    /// A node loses power, and restarts.
     Power(NodeId),
-    /// A broker stops in order, and starts again.
+    /// A broker shuts down gracefully, and restarts.
     Stop(NodeId),
-    /// A node stands still.
+    /// A node is paused.
     Pause(NodeId),
-    /// Messages do not get from one node to another.
+    /// The link from one node to another is cut.
     Cut {
-        /// Where they leave.
         from: NodeId,
-        /// Where they would arrive.
         to: NodeId,
-        /// Whether the other way too.
+        /// Whether the reverse direction is cut too.
         both: bool,
-        /// Whether they are gone, or come late.
+        /// Whether messages are dropped, rather than held and delivered late.
         lost: bool,
     },
-    /// Nothing gets through between a node and any other.
+    /// A node is partitioned from all other nodes.
     Isolate(NodeId),
-    /// Messages take longer.
+    /// The latency of a link increases.
     Slow {
-        /// Where they leave.
         from: NodeId,
-        /// Where they arrive.
         to: NodeId,
-        /// How much longer.
+        /// The additional latency.
         by: Duration,
     },
-    /// A wall clock is ahead by so many milliseconds.
+    /// A node's wall clock is ahead by this many milliseconds.
     Skew(NodeId, i64),
-    /// A disk is full (`true`), or fails.
+    /// A disk is full (`true`) or fails (`false`).
     Disk(NodeId, bool),
-    /// A topic is created, which is deleted in the end.
+    /// An extra topic is created, and later deleted.
     Topic(u32),
     /// A topic's `min.insync.replicas` is set.
     MinIsr {
-        /// The topic's place in the options.
+        /// The topic's index in the options.
         topic: usize,
-        /// The value.
         value: i32,
     },
     /// Preferred leaders are elected, for every partition.
     Elect,
-    /// A partition's replicas are moved.
+    /// A partition is reassigned.
     Reassign {
-        /// The topic's place in the options.
+        /// The topic's index in the options.
         topic: usize,
-        /// The partition.
         partition: i32,
-        /// The new replicas.
+        /// The target replicas.
         replicas: Vec<i32>,
     },
     /// Records are deleted, up to the high watermark.
     DeleteRecords {
-        /// The topic's place in the options.
+        /// The topic's index in the options.
         topic: usize,
-        /// The partition.
         partition: i32,
     },
-    /// Something happens to requests.
+    /// A fault is applied to requests.
     Request(HitRequests),
-    /// A node is held at a named point, when it gets there.
+    /// A node is held when it reaches a breakpoint.
     Break(NodeId, PausePoint),
-    /// The broker that leads a partition of a coordinator's topic then is killed and starts again,
-    /// or stands still.
+    /// The current leader of a partition of a coordinator's topic is killed and restarts, or is
+    /// paused.
     Coordinator {
-        /// Of transactions, or of groups.
+        /// Whether it is the transaction coordinator, rather than the group coordinator.
         transactions: bool,
-        /// The partition.
         partition: i32,
-        /// Whether it only stands still.
+        /// Whether the broker is paused, rather than killed.
         pause: bool,
     },
-    /// A controller that votes in the metadata quorum is removed from it, and later added again.
-    /// One that does not is added, and later removed.
+    /// A voter is removed from the metadata quorum and later added again, or a non-voter is added
+    /// and later removed.
     Voter(NodeId),
 }
 
-/// How many controllers may join later.
+/// The number of additional controllers that may join the quorum.
 pub(crate) const NEWCOMERS: i32 = 2;
 
-/// One decision. Its id is its own for ever: leaving others out does not change it.
+/// One fault in a plan. Its id is stable: removing other faults does not change it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Decision {
-    /// Its id.
     pub id: u32,
-    /// When, from the run's beginning.
+    /// The start time, relative to the start of the run.
     pub at: Timestamp,
-    /// What happens.
     pub what: What,
-    /// When it ends by itself, from then on. Everything ends when the cluster is healed.
+    /// The duration. All faults also end when the cluster is healed.
     pub lasts: Duration,
 }
 
-/// Everything that a run is made of.
+/// The complete description of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
-    /// The options.
     pub options: Options,
-    /// The decisions, in order of time.
+    /// The faults, in order of start time.
     pub decisions: Vec<Decision>,
 }
 
-/// How long the cluster has to start, and its topics to be created.
+/// The time allowed for the cluster to start and its topics to be created.
 pub(crate) const WARM_UP: Duration = Duration::from_secs(5);
 
 impl Plan {
-    /// The plan of a seed.
+    /// Generates the plan for a seed.
     pub fn draw(seed: u64, wanted: &Wanted) -> Self {
         let options = Options::draw(seed, wanted);
         let mut pace = Rng::stream(seed, "sim pace");
@@ -157,12 +146,12 @@ impl Plan {
         Self { options, decisions }
     }
 
-    /// Whether the voters of the metadata quorum change.
+    /// Whether the plan changes the voters of the metadata quorum.
     pub(crate) fn changes_voters(&self) -> bool {
         self.decisions.iter().any(|decision| matches!(decision.what, What::Voter(_)))
     }
 
-    /// How big it is, for a person who compares: decisions, producers, partitions, brokers.
+    /// Summarizes the plan's size for comparison: faults, producers, partitions and brokers.
     pub fn size(&self) -> String {
         let partitions: i32 = self.options.topics.iter().map(|topic| topic.partitions).sum();
         format!(
@@ -175,7 +164,7 @@ impl Plan {
     }
 }
 
-/// A count with its noun: `2 brokers`.
+/// Formats a count with its noun, such as `2 brokers`.
 fn count(count: usize, of: &str) -> String {
     match count {
         0 => format!("no {of}"),
@@ -257,7 +246,7 @@ fn draw(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> What {
     }
 }
 
-/// The topic that a coordinator keeps what it knows in.
+/// Returns the internal topic of the transaction or group coordinator.
 pub(crate) const fn coordinators_topic(transactions: bool) -> &'static str {
     if transactions { "__transaction_state" } else { "__consumer_offsets" }
 }
@@ -279,10 +268,10 @@ impl fmt::Display for What {
             }
             Self::Isolate(node) => write!(f, "isolate {node}"),
             Self::Slow { from, to, by } => write!(f, "slow {from} -> {to} by {by:?}"),
-            Self::Skew(node, millis) => write!(f, "wall clock of {node} {millis:+} ms"),
-            Self::Disk(node, true) => write!(f, "disk of {node} full"),
-            Self::Disk(node, false) => write!(f, "disk of {node} fails"),
-            Self::Topic(id) => write!(f, "create, then delete, topic x{id}"),
+            Self::Skew(node, millis) => write!(f, "skew wall clock of node {node} by {millis:+} ms"),
+            Self::Disk(node, true) => write!(f, "fill disk of node {node}"),
+            Self::Disk(node, false) => write!(f, "fail disk of node {node}"),
+            Self::Topic(id) => write!(f, "create and later delete topic x{id}"),
             Self::MinIsr { topic, value } => write!(f, "t{topic} min.insync.replicas={value}"),
             Self::Elect => f.write_str("elect preferred leaders"),
             Self::Reassign { topic, partition, replicas } => {
@@ -290,8 +279,8 @@ impl fmt::Display for What {
             }
             Self::DeleteRecords { topic, partition } => write!(f, "delete records of t{topic}-{partition}"),
             Self::Request(hit) => write!(f, "{hit}"),
-            Self::Break(node, at) => write!(f, "hold {node} at {at}"),
-            Self::Voter(node) => write!(f, "{node} joins the quorum, or leaves it"),
+            Self::Break(node, at) => write!(f, "hold node {node} at breakpoint {at}"),
+            Self::Voter(node) => write!(f, "add or remove voter {node}"),
             Self::Coordinator { transactions, partition, pause } => write!(
                 f,
                 "{} the leader of {}-{partition}",

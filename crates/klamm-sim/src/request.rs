@@ -1,4 +1,4 @@
-//! Faults of requests, as the simulator draws them.
+//! Request faults that the simulator generates.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,44 +7,42 @@ use klamm_node::{NodeId, Rng};
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{Chance, RequestAction, RequestFault, RequestMatch};
 
-/// Some of the requests of one API are hit.
+/// A fault that affects a percentage of one API's requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HitRequests {
-    /// The API.
     pub api: ApiKey,
-    /// The broker that is asked; `None` for requests that go to the controller.
+    /// The destination broker, or `None` for requests to the controller.
     pub to: Option<NodeId>,
-    /// How many in a hundred.
+    /// The percentage of requests that are affected.
     pub percent: u32,
-    /// What happens to them.
     pub action: Hit,
 }
 
-/// What happens to a request.
+/// The effect of a fault on a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Hit {
-    /// It arrives later.
+    /// The request is delayed.
     Delay(Duration),
-    /// Its answer leaves later.
+    /// The response is delayed.
     DelayAnswer(Duration),
-    /// It is lost, and its connection is silent.
+    /// The request is dropped, and the connection goes silent.
     Drop,
-    /// Its answer is lost, and its connection is silent.
+    /// The response is dropped, and the connection goes silent.
     DropAnswer,
-    /// It arrives when the fault ends.
+    /// The request is held until the fault ends.
     Hold,
-    /// Its answer leaves when the fault ends.
+    /// The response is held until the fault ends.
     HoldAnswer,
-    /// Its connection is closed before it is handled.
+    /// The connection is closed before the request is handled.
     CloseBefore,
-    /// Its connection is closed after it was handled.
+    /// The connection is closed after the request is handled.
     CloseAfter,
-    /// It is answered with an error that its sender may try again after.
+    /// The request fails with a retriable error.
     Error,
 }
 
-/// The APIs whose requests are hit, and the error that a broker or controller would answer when it
-/// is the wrong one to ask.
+/// The APIs that can be affected, each with the error that it returns when sent to the wrong broker
+/// or controller.
 pub(crate) const APIS: [(ApiKey, ErrorCode); 17] = [
     (ApiKey::Produce, ErrorCode::NotLeaderOrFollower),
     (ApiKey::Fetch, ErrorCode::NotLeaderOrFollower),
@@ -65,7 +63,7 @@ pub(crate) const APIS: [(ApiKey, ErrorCode); 17] = [
     (ApiKey::WriteTxnMarkers, ErrorCode::NotLeaderOrFollower),
 ];
 
-/// How many of them are hit where there are no transactions.
+/// The number of APIs, from the start of `APIS`, that are affected in runs without transactions.
 const USUAL: usize = 12;
 
 const HITS: [(&str, Hit); 9] = [
@@ -81,7 +79,7 @@ const HITS: [(&str, Hit); 9] = [
 ];
 
 impl Hit {
-    /// Its name in files, and how long it takes where that has to be said.
+    /// Returns the name used in plan files, and the delay if there is one.
     pub(crate) fn name(self) -> (&'static str, Option<Duration>) {
         let same = |hit: &&(&str, Self)| std::mem::discriminant(&hit.1) == std::mem::discriminant(&self);
         let name = HITS.iter().find(same).map_or("", |(name, _)| *name);
@@ -91,7 +89,7 @@ impl Hit {
         }
     }
 
-    /// What has this name.
+    /// Parses a name from a plan file. `by` supplies the delay if one is needed.
     pub(crate) fn named(name: &str, by: impl FnOnce() -> Option<Duration>) -> Option<Self> {
         match HITS.iter().find(|(known, _)| *known == name)?.1 {
             Self::Delay(_) => by().map(Self::Delay),
@@ -100,17 +98,17 @@ impl Hit {
         }
     }
 
-    /// The names.
+    /// Returns all names, separated by commas.
     pub(crate) fn names() -> String {
         HITS.map(|(name, _)| name).join(", ")
     }
 }
 
 impl HitRequests {
-    /// Draws one.
+    /// Generates a random request fault.
     pub(crate) fn draw(rng: &mut Rng, broker: NodeId, transactions: bool) -> Self {
         let known = if transactions { APIS.len() } else { USUAL };
-        // What makes a transaction is hit more often than the rest.
+        // Transaction APIs are affected more often than the rest.
         let among_transactions = transactions && rng.chance(0.5);
         let at = match among_transactions {
             true => (USUAL + rng.below(6) as usize) % APIS.len(),
@@ -128,7 +126,7 @@ impl HitRequests {
         Self { api, to: (!to_controller).then_some(broker), percent, action }
     }
 
-    /// The fault.
+    /// Converts this to a fault that the world can inject.
     pub(crate) fn fault(self) -> RequestFault {
         let mut on = RequestMatch::api(self.api).chance(Chance::percent(self.percent));
         on.to = self.to;

@@ -1,4 +1,4 @@
-//! Running a plan.
+//! Runs a plan.
 
 mod recovery;
 
@@ -23,76 +23,77 @@ use crate::admin::{self, Admin};
 use crate::options::Topic;
 use crate::plan::{Decision, Plan, WARM_UP, What, coordinators_topic};
 
-/// The time from one checkpoint to the next.
+/// The interval between the checker's checkpoints.
 const CHECKPOINT: Duration = Duration::from_secs(5);
-/// How much of the trace is kept for a person, who is shown the last 60 events. It is short because
-/// every event of a longer one would be written to memory that no cache holds.
+/// The number of trace events to retain. Reports show the last 60. It is small because a larger
+/// buffer would not fit in the CPU cache.
 const TRACE: usize = 256;
-/// How much of what members did is kept: more than one step of one of them brings.
+/// The number of client history entries to retain, which exceeds what one step of one member
+/// produces.
 const HISTORY: usize = 2_048;
-/// The most events of one run: a run that has more than this is cut short, and says so.
+/// The maximum number of events in a run. A longer run is truncated, and reported as such.
 const MAX_EVENTS: u64 = 5_000_000;
 
-/// How often a member reads and commits before it is told anew.
+/// The number of consume-and-commit rounds that are queued for a member at a time.
 const READS: usize = 5;
-/// How long it reads before it commits.
+/// The time that a member consumes before it commits.
 const READ: Duration = Duration::from_secs(1);
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
-    /// What does not hold; the run ended with the first.
+    /// The invariant violations. The run ended at the first.
     pub violations: Vec<Violation>,
-    /// What was lost and not promised.
+    /// Data loss that no guarantee ruled out.
     pub losses: Vec<ExpectedLoss>,
-    /// Records that acks=1 acknowledged, and that are gone.
+    /// The number of records that were acknowledged with acks=1 and then lost.
     pub lost_with_leader_acks: u64,
-    /// The trace before the end.
+    /// The last trace events.
     pub trace: Vec<TraceEvent>,
     /// A hash over every event of the run.
     pub hash: u64,
-    /// How many events there were.
+    /// The number of events.
     pub events: u64,
-    /// How much time passed in the world.
+    /// The simulated time that elapsed.
     pub simulated: Duration,
-    /// How many records of clients were committed.
+    /// The number of client records that were committed.
     pub committed: i64,
-    /// Whether it was cut short for its number of events.
+    /// Whether the run was truncated at the event limit.
     pub cut_short: bool,
 }
 
 impl Outcome {
-    /// The id of the first invariant that does not hold.
+    /// Returns the id of the first violated invariant.
     pub fn broken(&self) -> Option<&'static str> {
         self.violations.first().map(|violation| violation.invariant.id)
     }
 
-    /// Whether every invariant held because nothing happened: no record of a client was committed.
+    /// Whether the run passed only because nothing happened: no client record was committed.
     pub fn is_inert(&self) -> bool {
         self.violations.is_empty() && self.committed == 0
     }
 }
 
-/// Runs a plan, with the checker attached, until the first invariant breaks.
+/// Runs a plan with the checker attached, and stops at the first violation.
 pub fn run(plan: &Plan) -> Outcome {
     run_for(plan, &[])
 }
 
-/// Runs a plan until one of these invariants breaks, whatever else does before; any, where none is
-/// named.
+/// Runs a plan until one of `invariants` is violated, ignoring all others. An empty list selects
+/// all invariants.
 pub fn run_for(plan: &Plan, invariants: &'static [&'static str]) -> Outcome {
     Runner::new(plan, invariants, Recovery::Whole).run()
 }
 
-/// As [`run`], but the run ends as soon as the cluster has recovered from its faults. Until then it
-/// is the same run. If an invariant breaks, the outcome is that of [`run`], so that its plan can be
-/// made small and run again as any other.
+/// Like [`run`], but ends as soon as the cluster has recovered from its faults. Up to that point
+/// the runs are identical. On a violation, returns the outcome of [`run`], so that the plan can be
+/// shrunk and rerun like any other.
 pub fn run_briefly(plan: &Plan) -> Outcome {
     let outcome = Runner::new(plan, &[], Recovery::Brief).run();
     if outcome.violations.is_empty() { outcome } else { run(plan) }
 }
 
-/// What the runner does at its time.
+/// A step that the runner has scheduled.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Act {
     Begin(usize),
@@ -104,7 +105,7 @@ enum Act {
 
 struct Runner<'a> {
     plan: &'a Plan,
-    /// The invariants that end the run; every one, where none is named.
+    /// The invariants whose violation ends the run. An empty list selects all.
     invariants: &'static [&'static str],
     world: World,
     checker: Checker,
@@ -113,11 +114,11 @@ struct Runner<'a> {
     hash: u64,
     admin: Admin,
     recovery: Recovery,
-    /// How many decisions keep a node down, or a link slow.
+    /// The number of active faults that keep each node down.
     down: SortedMap<NodeId, u32>,
-    /// The members that are in the group, or want to be.
+    /// The members that are in the group or are joining it.
     present: SortedSet<usize>,
-    /// The coordinators that decisions brought down.
+    /// The coordinator that each coordinator fault affected, by fault id.
     coordinators: SortedMap<u32, NodeId>,
 }
 
@@ -180,7 +181,7 @@ impl<'a> Runner<'a> {
         !ends && self.world.stall().is_none() && self.events < MAX_EVENTS
     }
 
-    /// Looks at what a step did.
+    /// Updates the hash and runs the checker after a step.
     fn look(&mut self) {
         self.events += 1;
         let node = self.world.stepped().map_or(0, |node| node.0 as u64 + 1);
@@ -253,13 +254,13 @@ impl<'a> Runner<'a> {
         ClientId((self.plan.options.clients() - self.plan.options.members.len() + i) as u32)
     }
 
-    /// Tells a member of the group what to do next.
+    /// Queues an operation for a group member.
     fn tell(&mut self, i: usize, op: ConsumerOp) {
         let client = self.member(i);
         self.command(Command::Client { client, op: Box::new(op.into()) });
     }
 
-    /// Has every member that is done read on, and commit now and then.
+    /// Queues more consume-and-commit rounds for every member that has finished its operations.
     fn keep_reading(&mut self) {
         for i in self.present.clone() {
             let client = self.member(i);
@@ -289,7 +290,7 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Everything that the plan decides, each at its time.
+    /// Runs the fault phase: executes every scheduled step of the plan at its time.
     fn safety(&mut self) {
         let end = Timestamp::ZERO + WARM_UP + self.plan.options.duration;
         let mut acts: Vec<(Timestamp, u8, Act)> = Vec::new();
@@ -329,7 +330,7 @@ impl<'a> Runner<'a> {
         self.run_until(end);
     }
 
-    /// Tells the checker what keeps controllers from talking to each other in time.
+    /// Notifies the checker of faults that may disrupt communication between controllers.
     fn disturb(&mut self, what: &What, begins: bool) {
         let now = self.world.now();
         let (nodes, alone) = match what {
@@ -443,15 +444,15 @@ impl<'a> Runner<'a> {
             What::Topic(id) => self.ask(self.any_broker(), admin::delete(&format!("x{id}"))),
             What::MinIsr { .. } | What::Elect | What::Reassign { .. } | What::DeleteRecords { .. } => {}
         }
-        // A disk that failed stays offline until its broker starts again.
+        // A failed disk stays offline until its broker restarts.
         if let What::Disk(node, _) = decision.what {
             self.take_down(node, Command::Crash(node));
             self.bring_up(node);
         }
     }
 
-    /// Asks that a controller that votes leaves the quorum, and that another one joins it. One that
-    /// was never there is started.
+    /// Removes the controller from the quorum if it is a voter, and adds it otherwise. A controller
+    /// that does not exist yet is started.
     fn change_voter(&mut self, decision: &Decision, node: NodeId) {
         if !self.world.settings().controllers.contains(&node) {
             return self.inject(decision, ClusterFault::AddController { node }.into());
@@ -461,7 +462,7 @@ impl<'a> Runner<'a> {
         let request = match (voter, self.world.controller_directory(node)) {
             (Some(voter), _) => admin::remove_voter(node, voter.directory_id),
             (None, Some(directory)) => admin::add_voter(node, directory),
-            // It has to run, to catch up first.
+            // The controller must be running, so that it can catch up first.
             (None, None) => return,
         };
         self.ask(self.any_broker(), request);

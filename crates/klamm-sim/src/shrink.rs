@@ -1,5 +1,5 @@
-//! Making a failing plan small: delta debugging over its decisions, then its load, then its
-//! partitions and brokers.
+//! Shrinks a failing plan: delta debugging over its faults, then its workload, then its partitions
+//! and brokers.
 
 use std::time::Duration;
 
@@ -8,24 +8,23 @@ use klamm_node::NodeId;
 use crate::plan::{Plan, What};
 use crate::run::{Outcome, run_for};
 
-/// A plan that fails as the first did, and is as small as the tries allowed.
+/// The smallest plan found within the run limit that fails like the original.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shrunk {
-    /// The plan.
     pub plan: Plan,
-    /// What came of it.
+    /// The outcome of the shrunk plan.
     pub outcome: Outcome,
-    /// How many runs it took.
+    /// The number of runs that shrinking took.
     pub tries: u32,
 }
 
-/// Makes a plan small that breaks `invariant`, in at most `tries` runs. A smaller plan is kept when
-/// the same invariant is the first to break.
+/// Shrinks a failing plan in at most `runs` runs. A smaller plan is kept if the same invariant is
+/// the first to be violated.
 pub fn shrink(plan: &Plan, outcome: Outcome, tries: u32) -> Shrunk {
     shrink_for(plan, outcome, tries, &[])
 }
 
-/// As [`shrink`], where the run ends with one of these invariants whatever else breaks before.
+/// Like [`shrink`], but only a violation of one of `invariants` ends a run.
 pub(crate) fn shrink_for(
     plan: &Plan,
     outcome: Outcome,
@@ -34,7 +33,7 @@ pub(crate) fn shrink_for(
 ) -> Shrunk {
     let best = Shrunk { plan: plan.clone(), outcome, tries: 0 };
     let mut shrinker = Shrinker { best, most: tries, invariants };
-    // What happens after the violation, and recovery, cannot matter.
+    // Faults that start after the violation cannot matter.
     shrinker.cut_end();
     loop {
         let before = shrinker.best.plan.clone();
@@ -55,7 +54,7 @@ struct Shrinker {
 }
 
 impl Shrinker {
-    /// Keeps a smaller plan if it fails in the same way.
+    /// Runs a smaller plan, and keeps it if it violates the same invariant.
     fn keep(&mut self, plan: Plan) -> bool {
         if self.best.tries >= self.most || plan == self.best.plan {
             return false;
@@ -82,7 +81,7 @@ impl Shrinker {
         self.keep(plan);
     }
 
-    /// Leaves out halves, then quarters … of the decisions, down to single ones (ddmin).
+    /// Removes halves of the faults, then quarters, and so on down to single faults (ddmin).
     fn decisions(&mut self) {
         let mut chunk = self.best.plan.decisions.len().div_ceil(2);
         while chunk > 0 && self.best.tries < self.most {
@@ -141,7 +140,7 @@ impl Shrinker {
         }
     }
 
-    /// Fewer and smaller transactions.
+    /// Reduces the number and size of a producer's transactions.
     fn transactions(&mut self, i: usize) {
         loop {
             let plan = self.with(|plan| {
@@ -201,7 +200,7 @@ impl Shrinker {
         self.keep(plan);
     }
 
-    /// Round times are easier to read.
+    /// Rounds fault durations to whole seconds, for readability.
     fn durations(&mut self) {
         for i in 0..self.best.plan.decisions.len() {
             let plan = self.with(|plan| {
@@ -213,7 +212,7 @@ impl Shrinker {
     }
 }
 
-/// Whether a decision is about a broker.
+/// Whether an action involves the given broker.
 fn names(what: &What, broker: i32) -> bool {
     match what {
         What::Crash(node) | What::Power(node) | What::Stop(node) | What::Pause(node) => node.0 == broker,

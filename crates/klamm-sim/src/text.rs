@@ -1,4 +1,4 @@
-//! A plan as text: what a person reads to see what happened.
+//! The human-readable format of a plan.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Transactional producers, as the simulator draws them, and their lines in a file.
+//! Generation and formatting of transactional producers, and sensitivity tests for
+//! `transaction.version`.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -15,12 +16,13 @@ use crate::run::run_for;
 use crate::shrink::{Shrunk, shrink_for};
 use crate::{FaultKind, Profile};
 
-/// How late records are that show what a `transaction.version` loses: later than the transaction
-/// after theirs begins.
+/// The Produce delay that exposes the weaknesses of an older `transaction.version`. The records
+/// arrive after the next transaction has started.
 const LATE: Duration = Duration::from_millis(300);
 
-/// Draws the transactional producers of a run: one or two ids, the first often with two producers
-/// that fence each other, the second often reading what the first writes.
+/// Generates the transactional producers of a run, with one or two transactional ids. An id often
+/// has two producers that fence each other, and the second id often consumes what the first
+/// produces.
 pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<TransactionalSpec> {
     let ids = 1 + rng.below(2);
     let mut producers = Vec::new();
@@ -46,8 +48,8 @@ pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<Tran
             hasty: false,
         };
         for _ in 0..instances {
-            // Only the epoch of its own that each transaction has makes it safe to go on while
-            // records are on their way.
+            // Continuing while batches are in flight is safe only if each transaction has its own
+            // epoch.
             let hasty = rng.chance(0.3) && spec.v2 || wanted.transaction_version < 2;
             producers.push(TransactionalSpec { hasty, ..spec.clone() });
         }
@@ -55,7 +57,7 @@ pub(crate) fn draw(rng: &mut Rng, wanted: &Wanted, topics: &[Topic]) -> Vec<Tran
     producers
 }
 
-/// What the cluster is configured with where there are transactions.
+/// Sets the broker configs for a run with transactions.
 pub(crate) fn configure(
     rng: &mut Rng,
     wanted: &Wanted,
@@ -74,7 +76,7 @@ pub(crate) fn configure(
     }
 }
 
-/// A producer's line in a file.
+/// Formats a producer as a line of a plan file.
 pub(crate) fn render(spec: &TransactionalSpec) -> String {
     let mut line = format!("transactional {:?} {:?}", spec.id.to_string(), spec.topic.to_string());
     if let Some(reads) = &spec.reads {
@@ -96,11 +98,12 @@ pub(crate) fn render(spec: &TransactionalSpec) -> String {
     line
 }
 
-/// A producer, for a person.
+/// Formats a producer for display.
 pub(crate) fn describe(spec: &TransactionalSpec) -> String {
-    let reads = spec.reads.as_ref().map(|topic| format!(", from {topic}")).unwrap_or_default();
+    let reads = spec.reads.as_ref().map(|topic| format!(", consuming {topic}")).unwrap_or_default();
     format!(
-        "transactional producer {} of {}{reads}: {} transactions of {}×{}, one every {:?}, {} % aborted, timeout {:?}, rests {:?}{}{}",
+        "transactional producer {} to {}{reads}: {} transactions of {}×{}, one every {:?}, {}% \
+         aborted, timeout {:?}, backoff after fencing {:?}{}{}",
         spec.id,
         spec.topic,
         spec.transactions,
@@ -111,11 +114,11 @@ pub(crate) fn describe(spec: &TransactionalSpec) -> String {
         spec.timeout,
         spec.rest,
         if spec.v2 { "" } else { ", transaction.version 1" },
-        if spec.hasty { ", hasty" } else { "" }
+        if spec.hasty { ", aborts without flushing" } else { "" }
     )
 }
 
-/// The invariant that a `transaction.version` below the newest breaks.
+/// Returns the invariants that an older `transaction.version` is known to violate.
 pub const fn breaks_of_version(version: u8) -> &'static [&'static str] {
     match version {
         0 => &["T5"],
@@ -124,7 +127,8 @@ pub const fn breaks_of_version(version: u8) -> &'static [&'static str] {
     }
 }
 
-/// What shows what a `transaction.version` loses: records that arrive late, and few other faults.
+/// Returns a plan that exposes the weaknesses of a `transaction.version`: delayed Produce requests,
+/// and few other faults.
 fn plan_of_version(version: u8, seed: u64) -> Plan {
     let faults = Some(vec![FaultKind::Request, FaultKind::Slow, FaultKind::Pause]);
     let wanted = Wanted {
@@ -144,19 +148,19 @@ fn plan_of_version(version: u8, seed: u64) -> Plan {
     plan
 }
 
-/// Runs one seed at a `transaction.version`: the id of the first invariant to break of those that
-/// it is known to break.
+/// Runs one seed at a `transaction.version`. Returns the id of the first violated invariant among
+/// those that the version is known to violate.
 pub fn version_breaks(version: u8, seed: u64) -> Option<&'static str> {
     run_for(&plan_of_version(version, seed), breaks_of_version(version)).broken()
 }
 
-/// As [`version_sensitivity_in`], of the seeds from 1 to `seeds`.
+/// Like [`version_sensitivity_in`], for the seeds from 1 to `seeds`.
 pub fn version_sensitivity(version: u8, seeds: u64, tries: u32) -> Option<(u64, Shrunk)> {
     version_sensitivity_in(version, Range { first: 1, last: seeds }, tries)
 }
 
-/// Runs seeds at a `transaction.version`, one after another, until an invariant breaks that it is
-/// known to break. The seed that found it, and the smallest run, made in at most `tries` runs.
+/// Runs the seeds in order at a `transaction.version`, until a run violates an invariant that the
+/// version is known to violate. Returns that seed and its plan, shrunk in at most `max_runs` runs.
 pub fn version_sensitivity_in(version: u8, seeds: Range, tries: u32) -> Option<(u64, Shrunk)> {
     let breaks = breaks_of_version(version);
     (seeds.first..=seeds.last).find_map(|seed| {

@@ -1,4 +1,4 @@
-//! The end of a run: every fault is healed, and all has to become well.
+//! The recovery phase of a run: all faults are healed, and the cluster must recover.
 
 use std::time::Duration;
 
@@ -6,34 +6,34 @@ use klamm_world::{ClientId, Command};
 
 use super::{CHECKPOINT, Runner};
 
-/// How long the cluster has to become well once everything is healed: the longest session, lag and
-/// retry, several times over.
+/// The time allowed for recovery after healing: several times the longest session, lag and retry
+/// timeout.
 const RECOVERY: Duration = Duration::from_secs(240);
-/// How long all takes to become equal once nobody sends anything more: what is on its way arrives,
+/// The time allowed for replicas to converge after the clients stop: in-flight messages arrive, and
 /// followers fetch twice.
 const QUIET: Duration = Duration::from_secs(45);
-/// How much later it is looked at once more: the controller moves leaders to the preferred replicas
-/// now and then, and one may be on its way.
+/// The delay before a second check, because a periodic preferred leader election may be in
+/// progress.
 const SECOND_LOOK: Duration = Duration::from_secs(3);
-/// How long a group has to read and commit what there is once nobody sends anything more.
+/// The time allowed for the group to consume and commit everything after the producers stop.
 const SETTLE: Duration = Duration::from_secs(60);
-/// How often it is looked at meanwhile.
+/// The number of checks during that time.
 const SETTLES: u32 = 4;
-/// How often a brief run asks whether the cluster has recovered.
+/// The interval at which a brief run checks whether the cluster has recovered.
 const GLANCE: Duration = Duration::from_millis(250);
 
-/// How long a run goes on after its faults.
+/// The length of the recovery phase.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Recovery {
-    /// For all the time that recovery may take.
+    /// The full recovery timeout.
     Whole,
-    /// Until the cluster has recovered; if it does not, as [`Recovery::Whole`].
+    /// Until the cluster has recovered. If it does not, the same as [`Recovery::Whole`].
     Brief,
 }
 
 impl Runner<'_> {
-    /// Ends every fault, lets producers finish, gives the cluster the time that recovery may take,
-    /// and looks whether all is well.
+    /// Heals every fault, lets the producers finish, waits for recovery, and checks that the
+    /// cluster has recovered.
     pub(super) fn heal(&mut self) {
         let healed = self.world.now();
         self.command(Command::HealAll);
@@ -46,7 +46,7 @@ impl Runner<'_> {
                 self.command(Command::SetLink { from: *from, to: *to, link: self.plan.options.link });
             }
         }
-        // Twice: a broker may still be stopping in order.
+        // Start nodes twice, because a broker may still be shutting down gracefully the first time.
         for part in [1, 3] {
             for node in &nodes {
                 if !self.world.is_up(*node) {
@@ -92,7 +92,7 @@ impl Runner<'_> {
         }
     }
 
-    /// Lets time pass, while members go on reading. True when it ends early, because `is_over`.
+    /// Advances time while the members keep consuming. Returns `true` if `is_done` ended it early.
     fn pass(&mut self, time: Duration, is_over: impl Fn(&Self) -> bool) -> bool {
         let end = self.world.now() + time;
         let mut reads_at = self.world.now();

@@ -1,4 +1,4 @@
-//! The simulator runs, is deterministic, and finds what is wrong.
+//! Simulator tests: runs are deterministic, and violations are detected.
 
 mod property;
 mod sensitivity;
@@ -34,7 +34,7 @@ fn nothing_is_wrong_with_the_default_profile() {
 #[test]
 fn nothing_is_wrong_with_changing_voters() {
     let mut changes = 0;
-    // In the second minute of the first seed a change is not committed in time.
+    // With the first seed, a voter change times out before it commits, in the second minute.
     for (seed, minutes) in [(1, 2), (2, 1), (3, 1), (4, 1)] {
         let plan = Plan::draw(seed, &Wanted { profile: Profile::Voters, minutes, ..Wanted::default() });
         changes += plan.decisions.iter().filter(|decision| matches!(decision.what, What::Voter(_))).count();
@@ -63,9 +63,9 @@ fn leaving_a_decision_out_leaves_the_others_as_they_are() {
     assert!(run(&less).violations.is_empty());
 }
 
-/// A leader loses power with what it had not flushed, and is back before its session ends. Until
-/// the controller has it registered anew, its metadata says that it leads; a broker that answered
-/// then would have its follower truncate what is committed.
+/// A leader loses power and its unflushed data, and restarts before its session expires. Until it
+/// has registered again, its metadata still shows it as the leader. If it served fetches then, its
+/// follower would truncate committed records.
 #[test]
 fn a_leader_that_is_back_at_once_without_its_log_truncates_nobody() {
     let wanted = Wanted { profile: Profile::Replication, minutes: 1, ..Wanted::default() };
@@ -92,7 +92,7 @@ fn a_brief_run_waits_for_a_broker_that_was_down_until_the_end() {
         Wanted { profile: Profile::Small, faults: Some(Vec::new()), minutes: 1, ..Wanted::default() };
     let mut plan = Plan::draw(1, &wanted);
     let calm = run_briefly(&plan);
-    // It is refused until the session of its last life has ended.
+    // The broker's registration is rejected until the session of its previous incarnation expires.
     plan.options.config.insert("broker.session.timeout.ms".to_owned(), "9000".to_owned());
     let at = Timestamp::ZERO + calm.simulated.saturating_sub(Duration::from_secs(2));
     plan.decisions.push(Decision {

@@ -1,5 +1,5 @@
-//! Any faults at any time: proptest draws the decisions, and makes what breaks an invariant small
-//! by itself.
+//! Property test with arbitrary faults at arbitrary times. proptest generates the faults, and
+//! shrinks failing cases itself.
 
 use std::time::Duration;
 
@@ -51,6 +51,6 @@ proptest! {
         plan.decisions = decisions;
         let outcome = run(&plan);
         prop_assert!(outcome.violations.is_empty(), "{}\n{plan}", outcome.violations[0]);
-        prop_assert!(outcome.losses.is_empty(), "nothing may be lost: {}\n{plan}", outcome.losses[0]);
+        prop_assert!(outcome.losses.is_empty(), "unexpected data loss: {}\n{plan}", outcome.losses[0]);
     }
 }

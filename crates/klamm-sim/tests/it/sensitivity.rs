@@ -1,5 +1,5 @@
-//! The checker can fail: old rules break their invariants. `klamm sim --sensitivity` looks for the
-//! seeds and prints the table; here are those that it found.
+//! Sensitivity tests of the checker: legacy behaviors must violate their invariants. The seeds here
+//! were found by `klamm sim --sensitivity`, which prints them as a table.
 
 use klamm_node::era::Era;
 use klamm_sim::{File, Range, breaks, breaks_without, run_for, sensitivity, sensitivity_in, version_breaks};
@@ -25,7 +25,7 @@ fn seeds_are_tried_from_the_first_that_is_named() {
     let first = sensitivity(era, 20, 0).seeds.unwrap();
     let others = Range { first: first + 1, last: first + 20 };
     let next = sensitivity_in(era, others, 0).seeds.unwrap();
-    assert!(next > first, "{next} comes after {first}");
+    assert!(next > first, "seed {next} must be greater than {first}");
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn truncating_to_the_high_watermark_is_found() {
 #[test]
 fn logs_that_differ_after_two_quick_elections_are_found() {
     is_found(Era::Kip101Only, 3, "S1");
-    assert_eq!(breaks_without(Era::Kip101Only, 3), None, "the newest rule holds under the same faults");
+    assert_eq!(breaks_without(Era::Kip101Only, 3), None, "the current behavior passes under the same faults");
 }
 
 #[test]
@@ -67,7 +67,11 @@ fn a_member_without_committed_records_is_found() {
 #[test]
 fn a_member_that_lost_records_and_is_vouched_for_by_its_earlier_life_is_found() {
     is_found(Era::NoBrokerEpoch, 9, "S17");
-    assert_eq!(breaks_without(Era::NoBrokerEpoch, 9), None, "the newest rule holds under the same faults");
+    assert_eq!(
+        breaks_without(Era::NoBrokerEpoch, 9),
+        None,
+        "the current behavior passes under the same faults"
+    );
 }
 
 #[test]

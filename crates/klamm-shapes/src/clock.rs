@@ -1,4 +1,4 @@
-//! The cluster's time.
+//! The cluster's clock.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use serde::Serialize;
 /// The cluster's clock.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Clock {
-    /// How much of the cluster's time has passed since it began, in milliseconds.
+    /// The cluster time elapsed since startup, in milliseconds.
     pub elapsed_ms: f64,
-    /// What its wall clocks show, in milliseconds since 1970.
+    /// The cluster's wall-clock time, in milliseconds since the Unix epoch.
     pub time_ms: i64,
-    /// Whether its time stands still.
+    /// Whether the clock is paused.
     pub paused: bool,
-    /// How many times as fast as real time it passes while it is not paused.
+    /// The speed of the clock relative to real time, while it is not paused.
     pub scale: f64,
 }
 
 impl Clock {
-    /// The clock of a world that is so old.
+    /// Returns the clock of a world that has run for `elapsed`.
     pub fn new(world: &World, elapsed: Duration, paused: bool, scale: f64) -> Self {
         Self {
             elapsed_ms: elapsed.as_secs_f64() * 1e3,

@@ -7,29 +7,29 @@ use serde::Serialize;
 
 use crate::{Group, Node, Topic, groups, nodes, topics};
 
-/// The cluster.
+/// A summary of the cluster and its nodes.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Cluster {
     /// The brokers as a `bootstrap.servers` value.
     bootstrap_servers: String,
-    /// The controllers as a `bootstrap.controllers` value; empty at a proxy.
+    /// The controllers as a `bootstrap.controllers` value. Empty for a proxy.
     bootstrap_controllers: String,
-    /// The cluster's id.
+    /// The cluster id.
     cluster_id: String,
-    /// The release of Kafka that it is.
+    /// The Kafka release that the cluster emulates.
     kafka_version: String,
-    /// The version of klamm.
+    /// The klamm version.
     klamm_version: &'static str,
-    /// The controller that decides for the cluster; none while there is none.
+    /// The node id of the active controller, or null if there is none.
     active_controller: Option<i32>,
-    /// Whether every node runs and does its work.
+    /// Whether every node is running and ready.
     ready: bool,
-    /// Every broker and controller.
+    /// All brokers and controllers.
     nodes: Vec<Node>,
 }
 
 impl Cluster {
-    /// A cluster whose brokers clients reach there: each broker's id and its `host:port`.
+    /// Builds the summary. `addresses` has each broker's id and advertised `host:port`.
     pub fn new(world: &World, addresses: &[(i32, String)]) -> Self {
         Self {
             bootstrap_servers: addresses.iter().map(|(_, at)| at.as_str()).collect::<Vec<_>>().join(","),
@@ -44,21 +44,21 @@ impl Cluster {
     }
 }
 
-/// The whole cluster at one moment.
+/// The state of the whole cluster at one point in time.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Snapshot {
     /// The cluster and its nodes.
     cluster: Cluster,
-    /// Every topic with its partitions, Kafka's own among them.
+    /// All topics with their partitions, including internal topics.
     topics: Vec<Topic>,
-    /// Every group.
+    /// All groups.
     groups: Vec<Group>,
-    /// Connections of clients that are open.
+    /// The number of open client connections.
     connections: usize,
 }
 
 impl Snapshot {
-    /// Everything there is; `addresses` as in [`Cluster::new`].
+    /// Builds the snapshot. `addresses` is as for [`Cluster::new`].
     pub fn new(world: &World, addresses: &[(i32, String)]) -> Self {
         Self {
             cluster: Cluster::new(world, addresses),

@@ -1,17 +1,17 @@
-//! What the cluster decides, event by event.
+//! Trace events.
 
 use klamm_node::{Timestamp, TraceEvent};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A decision of a node.
+/// A trace event.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Event {
     id: u64,
-    /// The event that led to it.
+    /// The id of the event that caused this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<u64>,
-    /// When, on the cluster's clock, in nanoseconds.
+    /// The time of the event on the cluster's clock, in nanoseconds.
     at: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<i32>,
@@ -21,7 +21,7 @@ pub struct Event {
     #[serde(skip_serializing_if = "Option::is_none")]
     partition: Option<i32>,
     text: String,
-    /// The same in plain English.
+    /// A description of the event in plain English.
     sentence: String,
 }
 

@@ -1,27 +1,27 @@
-//! Groups, as their coordinators have them.
+//! Groups, as seen by their coordinators.
 
 use klamm_wire::StrBytes;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A group.
+/// A group, as seen by its coordinator.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Group {
-    /// Its `group.id`.
+    /// The `group.id`.
     pub id: String,
-    /// `classic`, `consumer` or `share`.
+    /// The group type: `classic`, `consumer` or `share`.
     kind: &'static str,
-    /// Kafka's name of its state.
+    /// The group state, by Kafka's name.
     state: &'static str,
-    /// Its generation, or its epoch.
+    /// The generation id or group epoch.
     generation: i32,
-    /// The assignor that was chosen.
+    /// The selected assignor.
     protocol: Option<String>,
-    /// The broker that coordinates it.
+    /// The node id of the group's coordinator.
     coordinator: i32,
     members: Vec<Member>,
-    /// What it has committed.
+    /// The committed offsets.
     offsets: Vec<Offset>,
 }
 
@@ -30,11 +30,11 @@ pub struct Group {
 struct Member {
     id: String,
     client_id: String,
-    /// The partitions that it has.
+    /// The partitions assigned to the member.
     assigned: Vec<Place>,
 }
 
-/// A partition.
+/// A partition assigned to a group member.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "AssignedPartition")]
 struct Place {
@@ -42,7 +42,7 @@ struct Place {
     partition: i32,
 }
 
-/// An offset that a group has committed.
+/// A committed offset of a group.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Offset {
     topic: String,
@@ -50,7 +50,7 @@ struct Offset {
     offset: i64,
 }
 
-/// Every group.
+/// Returns all groups.
 pub fn groups(world: &World) -> Vec<Group> {
     let group = |(id, status): (StrBytes, klamm_world::GroupStatus)| Group {
         id: id.to_string(),

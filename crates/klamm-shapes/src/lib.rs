@@ -1,5 +1,5 @@
-//! What klamm tells of a cluster as JSON: the control API's answers have these shapes, and so has
-//! what a page is told. Nothing is worked out here: a `World` says it.
+//! JSON views of a cluster, used in the responses of the HTTP control API and by the web UI. They
+//! only convert data from a `World`, and compute nothing themselves.
 
 mod clock;
 mod cluster;

@@ -1,4 +1,4 @@
-//! The messages between the places of a cluster, for a page that shows them travel.
+//! Messages between nodes and clients, for the web UI's animation.
 
 use std::time::Duration;
 
@@ -8,47 +8,47 @@ use klamm_world::{Flight, Says};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A request or an answer on its way.
+/// A request or response in transit.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Message {
-    /// The sender; none for a client.
+    /// The sender's node id, or null for a client.
     from: Option<i32>,
-    /// The receiver; none for a client.
+    /// The receiver's node id, or null for a client.
     to: Option<i32>,
-    /// The client's `client.id`, where a client asks.
+    /// The `client.id`, if the request is from a client.
     client: Option<String>,
-    /// Kafka's name of the request, such as `Fetch`.
+    /// The Kafka API name, such as `Fetch`.
     api: &'static str,
     says: What,
     sent_ms: f64,
-    /// When it arrives, if it does.
+    /// The arrival time in milliseconds, or null if the message does not arrive.
     arrives_ms: Option<f64>,
     fate: Way,
 }
 
-/// What a message says.
+/// The kind of a message.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MessageSays")]
 enum What {
     Request,
     Answer,
-    /// The receiver finds its connection broken.
+    /// The receiver sees a connection failure.
     Failure,
 }
 
-/// What becomes of a message.
+/// The delivery outcome of a message.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "MessageFate")]
 enum Way {
     Arrives,
-    /// It leaves again when its fault is healed.
+    /// The message is held until its fault is healed.
     Held,
     Lost,
 }
 
-/// Each message, with its times counted from `began`.
+/// Converts captured messages, with times relative to `start`.
 pub fn messages(flights: &[Flight], began: Timestamp) -> Vec<Message> {
     flights.iter().map(|flight| message(flight, began)).collect()
 }
@@ -75,7 +75,7 @@ fn message(flight: &Flight, began: Timestamp) -> Message {
     }
 }
 
-/// A node's id; none for a client.
+/// Returns a node's id, or `None` for a client.
 fn place(NodeId(id): NodeId) -> Option<i32> {
     (id >= 0).then_some(id)
 }

@@ -7,22 +7,22 @@ use klamm_world::{MetricValue, Series, World};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A metric of the cluster.
+/// The value of a metric across the cluster.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Measured {
-    /// One number: the sum over the nodes, and for shares and times the average.
+    /// The aggregate value: the sum over all nodes, or the average for ratios and times.
     value: f64,
-    /// What it comes from.
+    /// The individual series behind the aggregate.
     series: Vec<Value>,
 }
 
-/// A metric of one node, topic or request.
+/// The value of a metric for one node, topic or request type.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "MetricValue")]
 struct Value {
-    /// The node that tells it, if one does.
+    /// The node that reports the value, if any.
     node: Option<i32>,
-    /// What it is of, as `topic` or `request`.
+    /// The tags of the series, such as `topic` or `request`.
     tags: BTreeMap<&'static str, String>,
     value: f64,
 }
@@ -42,23 +42,23 @@ impl From<klamm_world::Measured> for Measured {
     }
 }
 
-/// A metric, and what it says.
+/// A metric with its description and value.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Metric {
-    /// Kafka's name: `UnderReplicatedPartitions`.
+    /// Kafka's metric name, such as `UnderReplicatedPartitions`.
     name: &'static str,
-    /// The type that has it: `ReplicaManager`.
+    /// Kafka's metric type, such as `ReplicaManager`.
     #[serde(rename = "type")]
     kind: &'static str,
-    /// What it says.
+    /// A description of the metric.
     doc: &'static str,
-    /// Whether it only ever grows while a node runs.
+    /// Whether the metric is a counter, which only increases while a node runs.
     counts: bool,
     #[serde(flatten)]
     measured: Measured,
 }
 
-/// Every metric that has a number now.
+/// Returns every metric that currently has a value.
 pub fn metrics(world: &World) -> Vec<Metric> {
     let metric = |(metric, measured): (&'static klamm_world::Metric, klamm_world::Measured)| Metric {
         name: metric.name,

@@ -1,4 +1,4 @@
-//! Brokers and controllers, and how each is.
+//! Brokers and controllers, with their status.
 
 use klamm_world::{NodeRole, NodeState, NodeStatus, World};
 use schemars::JsonSchema;
@@ -7,20 +7,20 @@ use serde::Serialize;
 /// A broker or a controller.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Node {
-    /// Its node id.
+    /// The node id.
     pub id: i32,
-    /// Whether it is a broker or a controller.
+    /// Whether the node is a broker or a controller.
     role: Role,
-    /// Where clients reach a broker: `host:port`.
+    /// The broker's advertised address, as `host:port`.
     address: Option<String>,
-    /// A broker's rack, where it has one.
+    /// The broker's rack, if it has one.
     rack: Option<String>,
-    /// How it stands.
+    /// The node's state.
     state: State,
-    /// Whether its process runs.
+    /// Whether the node's process is running.
     pub up: bool,
-    /// Whether the controller has fenced a broker, or does not know it. Nobody can say while no
-    /// controller runs.
+    /// Whether the broker is fenced or unregistered. Null for a controller, and while no controller
+    /// is running.
     fenced: Option<bool>,
 }
 
@@ -31,19 +31,19 @@ enum Role {
     Controller,
 }
 
-/// How a node stands.
+/// The state of a node.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 enum State {
-    /// Its process does not run.
+    /// The process is not running.
     Down,
-    /// Its process is stopped, as by SIGSTOP.
+    /// The process is paused, as by SIGSTOP.
     Paused,
-    /// A broker that the controller has not let in since it started.
+    /// The broker has started, but the controller has not admitted it yet.
     Waiting,
-    /// It runs, and does not do its work.
+    /// The process is running but not ready.
     NotReady,
-    /// It does its work.
+    /// The node is running and ready.
     Up,
 }
 
@@ -74,7 +74,7 @@ impl Node {
     }
 }
 
-/// Every node, in the order of their ids. `addresses` has each broker's `host:port`.
+/// Returns all nodes, sorted by id. `addresses` has each broker's `host:port`.
 pub fn nodes(world: &World, addresses: &[(i32, String)]) -> Vec<Node> {
     world.nodes().iter().map(|status| Node::new(status, world, addresses)).collect()
 }

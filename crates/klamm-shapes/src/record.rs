@@ -1,4 +1,4 @@
-//! What is in a replica's log.
+//! Records in a replica's log.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,21 +7,21 @@ use klamm_world::StoredRecord;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A record as it lies in a log.
+/// A record as stored in a log.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Record {
     offset: i64,
-    /// The leader epoch of its batch.
+    /// The leader epoch of the record's batch.
     leader_epoch: i32,
-    /// The key as text; bytes that are no text show as a replacement character.
+    /// The key as a string. Invalid UTF-8 is shown as the replacement character.
     key: Option<String>,
-    /// The value as text; none is a tombstone.
+    /// The value as a string, or null for a tombstone.
     value: Option<String>,
-    /// The key in base64, where it is no text.
+    /// The key in base64, if it is not valid UTF-8.
     key_base64: Option<String>,
-    /// The value in base64, where it is no text.
+    /// The value in base64, if it is not valid UTF-8.
     value_base64: Option<String>,
-    /// Whether it marks the end of a transaction.
+    /// Whether this is a control record, which marks the end of a transaction.
     control: bool,
 }
 

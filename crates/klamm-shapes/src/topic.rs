@@ -5,22 +5,22 @@ use klamm_world::{PartitionStatus, ReplicaStatus, World};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A topic.
+/// A topic and its partitions.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Topic {
     name: String,
-    /// Whether it is one of Kafka's own.
+    /// Whether this is an internal topic.
     internal: bool,
-    /// Its partitions, in order.
+    /// The partitions, in index order.
     partitions: Vec<Partition>,
 }
 
-/// A partition, as the controller has it; its logs as each replica has them.
+/// A partition's state according to the controller, and the log of each replica.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Partition {
     topic: String,
     partition: i32,
-    /// The leader's node id; none while there is none.
+    /// The leader's node id, or null if there is no leader.
     leader: Option<i32>,
     leader_epoch: i32,
     partition_epoch: i32,
@@ -30,18 +30,18 @@ pub struct Partition {
     isr: Vec<i32>,
     /// The eligible leader replicas.
     elr: Vec<i32>,
-    /// The leader's high watermark; none while there is no leader.
+    /// The leader's high watermark, or null if there is no leader.
     high_watermark: Option<i64>,
-    /// The next offset of the leader's log; none while there is no leader.
+    /// The leader's log end offset, or null if there is no leader.
     log_end: Option<i64>,
-    /// The log of each replica whose broker runs.
+    /// The log of each replica whose broker is running.
     logs: Vec<Log>,
 }
 
-/// A replica's log. Offsets are exclusive ends.
+/// A replica's log. End offsets are exclusive.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Log {
-    /// The replica's broker.
+    /// The node id of the replica's broker.
     broker: i32,
     leader_epoch: i32,
     log_start: i64,
@@ -55,7 +55,7 @@ fn ids(nodes: &[NodeId]) -> Vec<i32> {
 }
 
 impl Partition {
-    /// A partition that stands so.
+    /// Builds the view of a partition from its status.
     pub fn new(topic: &str, partition: i32, status: &PartitionStatus) -> Self {
         let log = |(broker, log): (&NodeId, &ReplicaStatus)| Log {
             broker: broker.0,
@@ -82,7 +82,7 @@ impl Partition {
 }
 
 impl Topic {
-    /// A topic with so many partitions.
+    /// Builds the view of a topic with `count` partitions.
     pub fn new(world: &World, name: &str, count: i32) -> Self {
         let partition = |at| Some(Partition::new(name, at, &world.partition(name, at)?));
         Self {
@@ -93,7 +93,7 @@ impl Topic {
     }
 }
 
-/// Every topic.
+/// Returns all topics.
 pub fn topics(world: &World) -> Vec<Topic> {
     world.topics().iter().map(|(name, count)| Topic::new(world, name, *count)).collect()
 }

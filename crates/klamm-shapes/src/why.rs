@@ -1,29 +1,29 @@
-//! Why a cluster is as it is, in sentences.
+//! Plain-English explanations of a cluster's state.
 
 use klamm_node::TopicPartition;
 use klamm_world::{Explanation, Question};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What is asked about a partition.
+/// The aspect of a partition to explain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum About {
-    /// Why the high watermark is where it is.
+    /// The current position of the high watermark.
     #[default]
     HighWatermark,
-    /// Why this broker leads, or none.
+    /// The choice of the current leader, or the lack of one.
     Leader,
-    /// Why replicas are not in the ISR.
+    /// The reason that replicas are not in the ISR.
     Isr,
-    /// Why a produce with acks=all waits, or is refused.
+    /// The reason that a produce request with acks=all is delayed or rejected.
     Produce,
-    /// Why a consumer does not see a record.
+    /// The reason that a consumer does not see a record.
     Consume,
 }
 
 impl About {
-    /// The question about a partition, where nothing more is said of what is meant.
+    /// Returns the query for a partition, with default values for all optional parameters.
     pub const fn question(self, partition: TopicPartition) -> Question {
         match self {
             Self::HighWatermark => Question::HighWatermark(partition),
@@ -35,20 +35,20 @@ impl About {
     }
 }
 
-/// An answer in sentences.
+/// An explanation, as a list of sentences.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Why {
-    /// The answer to a question about how things are now comes first; what led to an event begins
-    /// with the first cause.
+    /// The sentences. An explanation of the current state starts with the conclusion, and an
+    /// explanation of an event starts with its root cause.
     pub sentences: Vec<Sentence>,
 }
 
-/// One sentence of an answer.
+/// One sentence of an explanation.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Sentence {
-    /// The sentence.
+    /// The text of the sentence.
     pub text: String,
-    /// The trace events that it rests on, as far as they are kept.
+    /// The ids of the trace events that support the sentence, as far as they are retained.
     pub events: Vec<u64>,
 }
 
@@ -62,7 +62,7 @@ impl From<Explanation> for Why {
     }
 }
 
-/// The partition that is called so: `orders-0`.
+/// Parses a partition name such as `orders-0`.
 pub fn partition(name: &str) -> Option<TopicPartition> {
     let (topic, at) = name.rsplit_once('-')?;
     Some(TopicPartition::new(topic.to_owned(), at.parse::<i32>().ok()?))

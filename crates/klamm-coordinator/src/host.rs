@@ -1,7 +1,7 @@
-//! What the coordinators need of the broker around them.
+//! The interface between the coordinators and their broker.
 //!
-//! The broker implements [`Host`]; a test implements it with a log in memory, and drives a
-//! coordinator without a broker.
+//! The broker implements [`Host`]. Tests implement it with an in-memory log, to run a coordinator
+//! without a broker.
 
 use klamm_log::AppendAs;
 use klamm_node::config::BrokerConfig;
@@ -17,28 +17,29 @@ use crate::marker::{MarkerOutcome, MarkersId};
 use crate::share_coordinator::timer::ShareCoordinatorTimer;
 use crate::transaction::timer::TransactionTimer;
 
-/// Kafka's name of the topic that keeps group offsets.
+/// The internal topic that stores group metadata and offsets.
 pub const GROUP_METADATA_TOPIC: &str = "__consumer_offsets";
-/// Kafka's name of the topic that keeps the state of share groups.
+/// The internal topic that stores share group state.
 pub const SHARE_GROUP_STATE_TOPIC: &str = "__share_group_state";
-/// Kafka's name of the topic that keeps transactions.
+/// The internal topic that stores transaction state.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
-/// Whether Kafka keeps its own state in a topic (`Topic.isInternal`).
+/// Whether a topic is one of Kafka's internal topics (`Topic.isInternal`).
 pub fn is_internal(topic: &str) -> bool {
     matches!(topic, GROUP_METADATA_TOPIC | TRANSACTION_STATE_TOPIC | SHARE_GROUP_STATE_TOPIC)
 }
 
-/// The broker, as the coordinators see it.
+/// The broker services that the coordinators use.
 pub trait Host {
-    /// The broker's configuration as it is now.
+    /// Returns the broker's current configuration.
     fn config(&self) -> &BrokerConfig;
 
-    /// Appends one batch to the log of a partition that this broker leads. The batch is committed
-    /// once the high watermark reaches its end.
+    /// Appends one batch to a partition that this broker leads. The batch is committed once the
+    /// high watermark reaches its end.
     ///
     /// # Errors
-    /// Why the log or the partition refused it.
+    ///
+    /// Returns the error with which the log or the partition rejected the batch.
     fn append(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -46,10 +47,12 @@ pub trait Host {
         batch: RecordBatch,
     ) -> Result<InternalAppend, ErrorCode>;
 
-    /// As [`Host::append`], of a batch that belongs to a transaction. The error is the log's own.
+    /// Like [`Host::append`], for a batch that belongs to a transaction. The log's error is
+    /// returned unmapped.
     ///
     /// # Errors
-    /// As [`Host::append`].
+    ///
+    /// See [`Host::append`].
     fn append_as(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -58,14 +61,15 @@ pub trait Host {
         how: AppendAs,
     ) -> Result<InternalAppend, ErrorCode>;
 
-    /// Whether a breakpoint holds a coordinator that was elected and has read nothing yet.
+    /// Whether a breakpoint pauses a newly elected coordinator before it loads the partition.
     fn is_held_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool;
 
-    /// Reads a partition that this broker leads up to its log end, from `offset` on. At least one
-    /// batch is returned when there is one.
+    /// Reads a partition that this broker leads, from `offset` up to the log end offset. Returns at
+    /// least one batch if there is any.
     ///
     /// # Errors
-    /// Why the log cannot be read here.
+    ///
+    /// Returns an error if this broker cannot read the log.
     fn read(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -74,86 +78,87 @@ pub trait Host {
         max_bytes: usize,
     ) -> Result<LogPiece, ErrorCode>;
 
-    /// Where the local log of a partition starts.
+    /// Returns the log start offset of the local replica.
     fn log_start(&self, partition: &TopicPartition) -> Option<i64>;
 
-    /// The local high watermark of a partition.
+    /// Returns the high watermark of the local replica.
     fn high_watermark(&self, partition: &TopicPartition) -> Option<i64>;
 
-    /// Whether as many replicas are in sync as `min.insync.replicas` asks for; true for a partition
-    /// that is not here.
+    /// Whether the ISR has at least `min.insync.replicas` members. Returns `true` if this broker
+    /// does not host the partition.
     fn has_enough_replicas(&self, partition: &TopicPartition) -> bool;
 
-    /// Moves the start of a log that this broker leads up to `offset`, but not beyond what is
-    /// committed.
+    /// Advances the log start offset of a partition that this broker leads to `offset`, but not
+    /// past the high watermark.
     fn delete_below(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, offset: i64);
 
-    /// A topic in this broker's metadata.
+    /// Looks up a topic in this broker's metadata.
     fn topic(&self, name: &str) -> Option<Topic>;
 
-    /// The name of a topic in this broker's metadata.
+    /// Looks up a topic name by id in this broker's metadata.
     fn topic_name(&self, id: Uuid) -> Option<StrBytes>;
 
-    /// The names of all topics that the client may see whose request is served.
+    /// Returns the names of all topics that the current request's client is authorized to see.
     fn topic_names(&self) -> Vec<StrBytes>;
 
-    /// Whether the client whose request is served may create a topic.
+    /// Whether the current request's client is authorized to create a topic.
     fn may_create(&self, topic: &str) -> bool;
 
-    /// The racks of a partition's replicas, those that are known.
+    /// Returns the known racks of a partition's replicas.
     fn partition_racks(&self, topic: &str, partition: i32) -> Vec<StrBytes>;
 
-    /// Who leads a partition.
+    /// Returns the leader of a partition.
     fn leader(&self, partition: &TopicPartition) -> Leader;
 
-    /// How far this broker has read the metadata.
+    /// Returns the offset up to which this broker has fetched the metadata log.
     fn metadata_offset(&self) -> i64;
 
-    /// The offset of the last record that is part of the metadata that this broker acts on.
+    /// Returns the offset of the last metadata record that this broker has applied.
     fn applied_metadata_offset(&self) -> i64;
 
-    /// How far this broker had read the metadata when it last learnt of a new topic.
+    /// Returns the metadata offset at which this broker last saw a new topic.
     fn topics_created_at(&self) -> i64;
 
-    /// The level of `transaction.version` that the cluster has.
+    /// Returns the cluster's `transaction.version` feature level.
     fn transaction_version(&self) -> i16;
 
-    /// What is set on a group itself.
+    /// Returns the value of a group-level configuration override.
     fn group_override(&self, group: &str, key: &str) -> Option<StrBytes>;
 
-    /// Sets or moves a deadline.
+    /// Sets or reschedules a timer.
     fn set_timer(&mut self, timer: CoordinatorTimer, at: Timestamp);
 
-    /// Whether a deadline is set.
+    /// Whether a timer is set.
     fn has_timer(&self, timer: &CoordinatorTimer) -> bool;
 
-    /// Removes a deadline.
+    /// Cancels a timer.
     fn cancel_timer(&mut self, timer: &CoordinatorTimer);
 
-    /// A producer id that nobody has; `None` when there is none at hand.
+    /// Takes an unused producer id, or returns `None` if none is available.
     fn take_producer_id(&mut self) -> Option<i64>;
 
-    /// Asks for producer ids; false when nobody can be asked now. Otherwise
-    /// [`CoordinatorEvent::ProducerIds`] comes when they are here, or will not come.
+    /// Requests producer ids from the controller. Returns `false` if the request cannot be sent
+    /// now. Otherwise [`CoordinatorEvent::ProducerIds`] follows when it succeeds or fails.
     fn request_producer_ids(&mut self, ctx: &mut Ctx<'_>) -> bool;
 
-    /// Has the coordinators told of something before the step ends.
+    /// Queues an event, which the coordinators receive before the current step ends.
     fn tell(&mut self, event: CoordinatorEvent);
 
-    /// Sends the markers of decided transactions to the leader of their partitions. The answer
-    /// comes to `TransactionCoordinator::on_markers_answered`.
+    /// Sends transaction markers to the leader of their partitions. The response goes to
+    /// `TransactionCoordinator::on_markers_response`.
     fn send_markers(&mut self, ctx: &mut Ctx<'_>, leader: NodeId, request: WriteTxnMarkersRequest);
 
-    /// A marker of a WriteTxnMarkers request is committed, or has failed to be.
+    /// Reports that a marker of a WriteTxnMarkers request is committed or has failed.
     fn marker_written(&mut self, ctx: &mut Ctx<'_>, id: MarkersId, outcome: MarkerOutcome);
 
-    /// Asks the share coordinator about partitions of a group; the answers come to
-    /// `GroupCoordinator::on_share_answers`.
+    /// Sends requests to the share coordinator on behalf of a group. The results go to
+    /// `GroupCoordinator::on_persister_results`.
     fn ask_share_coordinator(&mut self, ctx: &mut Ctx<'_>, asks: Asks, asked: ShareAsked);
 
-    /// Asks the controller for topics that a Kafka Streams application needs, each once however
-    /// often it is asked for in the meantime. Returns those that it refused to make, with why, for
-    /// as long as is given in milliseconds; they are not asked for again until then.
+    /// Requests that the controller create the internal topics of a Kafka Streams application,
+    /// skipping topics with a request in flight. Returns the topics whose creation failed, with
+    /// their errors. An error is cached for `error_ttl_ms` milliseconds, during which the topic is
+    /// not retried.
     fn create_streams_topics(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -161,8 +166,8 @@ pub trait Host {
         errors_last_ms: i32,
     ) -> SortedMap<StrBytes, String>;
 
-    /// Asks leaders where partitions end; the answers come to
-    /// `GroupCoordinator::share_offsets_known`.
+    /// Fetches end offsets from the partition leaders. The results go to
+    /// `GroupCoordinator::on_share_end_offsets`.
     fn ask_for_ends(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -172,55 +177,52 @@ pub trait Host {
     );
 }
 
-/// A topic, as far as a coordinator is concerned.
+/// The topic metadata that coordinators need.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Topic {
-    /// Its id.
     pub id: Uuid,
-    /// How many partitions it has.
+    /// The number of partitions.
     pub partitions: i32,
 }
 
-/// Who leads a partition.
+/// The leader of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leader {
-    /// There is no such partition (any more).
+    /// The partition does not exist.
     Gone,
-    /// Nobody who can be reached.
+    /// The partition has no reachable leader.
     Nobody,
-    /// This broker.
+    /// The broker that leads the partition.
     At(NodeId),
 }
 
-/// The offset after the last committed record of each partition, or why it is not known.
+/// The offset after the last committed record of each partition, or the error from fetching it.
 pub type Ends = SortedMap<TopicPartition, Result<i64, ErrorCode>>;
 
-/// What an internal append did.
+/// The result of an append to an internal topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct InternalAppend {
     /// Offset of the first record.
     pub base_offset: i64,
-    /// The log end after the append. The records are committed once the high watermark reaches it.
+    /// The log end offset after the append. The records are committed once the high watermark
+    /// reaches it.
     pub next_offset: i64,
 }
 
-/// A piece of a log, read by a coordinator that loads it.
+/// A chunk of a log that a coordinator is loading.
 #[derive(Debug, Clone)]
 pub struct LogPiece {
     /// Whole batches, in order; empty at the end of the log.
     pub batches: Vec<RecordBatch>,
-    /// Where to read on.
+    /// The offset of the next read.
     pub next_offset: i64,
 }
 
-/// A deadline of a coordinator.
+/// A timer key of any coordinator.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CoordinatorTimer {
-    /// The group coordinator's.
     Group(GroupTimer),
-    /// The share coordinator's.
     Share(ShareCoordinatorTimer),
-    /// The transaction coordinator's.
     Transaction(TransactionTimer),
 }
 
@@ -242,48 +244,28 @@ impl From<TransactionTimer> for CoordinatorTimer {
     }
 }
 
-/// What a coordinator is told.
+/// An event that the broker delivers to its coordinators.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CoordinatorEvent {
-    /// This broker became leader of a partition of an internal topic: load it. Until it is loaded,
-    /// requests are answered with `COORDINATOR_LOAD_IN_PROGRESS`. Also sent when the leader epoch
-    /// grew while this broker stayed leader.
-    Elected {
-        /// The topic.
-        topic: StrBytes,
-        /// The partition.
-        partition: i32,
-        /// The leader epoch.
-        leader_epoch: i32,
-    },
-    /// This broker leads the partition no more, or its replica is gone: unload it, and answer what
-    /// waits with `NOT_COORDINATOR`.
-    Resigned {
-        /// The topic.
-        topic: StrBytes,
-        /// The partition.
-        partition: i32,
-    },
-    /// The high watermark of an internal topic's partition that this broker leads moved: records
-    /// below it are committed.
-    HighWatermark {
-        /// The topic.
-        topic: StrBytes,
-        /// The partition.
-        partition: i32,
-        /// The high watermark.
-        offset: i64,
-    },
-    /// These topics were deleted from the cluster.
+    /// This broker became the leader of a partition of an internal topic, or its leader epoch was
+    /// bumped. The coordinator loads the partition, and returns `COORDINATOR_LOAD_IN_PROGRESS`
+    /// until it is loaded.
+    Elected { topic: StrBytes, partition: i32, leader_epoch: i32 },
+    /// This broker no longer leads or hosts the partition. The coordinator unloads it and fails
+    /// pending requests with `NOT_COORDINATOR`.
+    Resigned { topic: StrBytes, partition: i32 },
+    /// The high watermark advanced on an internal topic's partition that this broker leads.
+    HighWatermark { topic: StrBytes, partition: i32, offset: i64 },
+    /// Topics were deleted from the cluster.
     TopicsDeleted {
-        /// Their names and ids.
+        /// The names and ids of the topics.
         topics: Vec<(StrBytes, Uuid)>,
     },
-    /// The broker's own configuration changed.
+    /// The broker's configuration changed.
     Configured,
-    /// The controller handed out producer ids that were asked for, or did not.
+    /// A request for producer ids has completed.
     ProducerIds {
-        /// Whether there are some.
+        /// Whether the request succeeded.
         arrived: bool,
     },
 }

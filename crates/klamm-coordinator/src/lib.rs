@@ -1,11 +1,11 @@
-//! The coordinators of a broker: of groups, of transactions, and of the state of share groups.
+//! The group, transaction and share coordinators of a broker.
 //!
-//! Each keeps its state in an internal topic, and serves the partitions of that topic that its
-//! broker leads. A change is a record: it is appended to the partition's log, and replaying the log
-//! is how a coordinator that was just elected learns everything.
+//! Each coordinator stores its state in an internal topic and serves the partitions of that topic
+//! that its broker leads. Every state change is appended to the partition as a record, and a newly
+//! elected coordinator rebuilds its state by replaying the log.
 //!
-//! This crate owns what the records mean and who is answered what. It knows the broker around it
-//! only as a [`host::Host`]: logs, metadata, deadlines and messages. It never names the broker.
+//! This crate defines the meaning of the records and builds the responses. It does not depend on
+//! the broker crate: logs, metadata, timers and messaging are accessed through [`host::Host`].
 
 mod copies;
 pub mod group;
@@ -25,7 +25,6 @@ use klamm_wire::ErrorCode;
 pub use host::{CoordinatorEvent, CoordinatorTimer, Host};
 pub use partitioner::partition_for;
 
-/// What Kafka says of a partition that a broker does not have
-/// (`Errors.UNKNOWN_TOPIC_OR_PARTITION`).
+/// Kafka's default message for `Errors.UNKNOWN_TOPIC_OR_PARTITION`.
 pub const UNKNOWN_PARTITION: &str =
-    ErrorCode::UnknownTopicOrPartition.message().expect("Kafka has words for it");
+    ErrorCode::UnknownTopicOrPartition.message().expect("the error code has a default message");

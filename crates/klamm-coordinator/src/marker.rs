@@ -1,4 +1,4 @@
-//! The marker that ends a producer's transaction in one partition.
+//! Transaction markers, which end a producer's transaction in one partition.
 
 use klamm_log::{AppendAs, AppendOrigin};
 use klamm_node::{Ctx, TopicPartition, TransactionEvent};
@@ -7,33 +7,33 @@ use klamm_wire::{ErrorCode, RecordBatch};
 
 use crate::transaction::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID};
 
-/// The end of a producer's transaction, as its coordinator decided it.
+/// The outcome of a producer's transaction, as decided by its coordinator.
 #[derive(Debug, Clone, Copy)]
 pub struct TxnEnd {
-    /// The producer.
     pub producer_id: i64,
-    /// Its epoch: from `transaction.version` 2 on above that of its records.
+    /// The producer epoch. Since `transaction.version` 2 it is higher than that of the
+    /// transaction's records.
     pub producer_epoch: i16,
-    /// What was decided, and by a coordinator of which epoch.
+    /// The commit or abort decision, and the coordinator epoch.
     pub marker: EndTxnMarker,
-    /// The `transaction.version`.
+    /// The `transaction.version` level.
     pub version: i16,
 }
 
 impl TxnEnd {
-    /// Whether there can be such a batch (`MemoryRecordsBuilder.validateProducerState`): its
-    /// producer must be one.
+    /// Whether the producer id and epoch are both set, as a control batch requires
+    /// (`MemoryRecordsBuilder.validateProducerState`).
     pub const fn can_be_written(&self) -> bool {
         self.producer_id != NO_PRODUCER_ID && self.producer_epoch != NO_PRODUCER_EPOCH
     }
 
-    /// What is appended, and how.
+    /// Returns the control batch and the options for appending it.
     pub fn batch(&self, wall_ms: i64) -> (RecordBatch, AppendAs) {
         let how = AppendAs { transaction_version: self.version, ..AppendOrigin::Coordinator.into() };
         (self.marker.batch(self.producer_id, self.producer_epoch, wall_ms), how)
     }
 
-    /// Tells that it is in a partition's log.
+    /// Traces that the marker was appended to a partition.
     pub fn trace(&self, ctx: &mut Ctx<'_>, partition: &TopicPartition, offset: i64) {
         if ctx.tracing() {
             ctx.trace(TransactionEvent::MarkerAppended {
@@ -48,17 +48,14 @@ impl TxnEnd {
     }
 }
 
-/// A WriteTxnMarkers request whose markers are being written.
+/// The id of a WriteTxnMarkers request in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct MarkersId(pub u64);
 
-/// What became of one marker.
+/// The result of writing one marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MarkerOutcome {
-    /// The producer.
     pub producer_id: i64,
-    /// Where it was to be written.
     pub partition: TopicPartition,
-    /// How that went.
     pub error: ErrorCode,
 }

@@ -1,20 +1,20 @@
-//! Regular expressions of clients.
+//! Compiles the regular expressions that clients send.
 //!
-//! Kafka reads them with RE2J. The `regex` crate has the same ancestor. Like RE2J, it refuses
-//! expressions that need more than linear time or grow without bound.
+//! Kafka uses RE2J, and the `regex` crate also derives from RE2. Both reject expressions that need
+//! more than linear time or unbounded memory.
 
 use regex::{Regex, RegexBuilder};
 
-/// The longest expression, in bytes: the key of its record has no room for a longer one.
+/// The maximum length of an expression in bytes, limited by the size of its record key.
 const MAX_LENGTH: usize = i16::MAX as usize;
-/// How large an expression may become when it is compiled, in bytes.
+/// The maximum size of a compiled expression, in bytes.
 const MAX_COMPILED: usize = 1 << 20;
 
-/// Compiles an expression of a client's that must match a whole name; the error says what is wrong
-/// with it.
+/// Compiles an expression so that it must match a whole topic name. The error describes why it is
+/// invalid.
 pub(crate) fn compile(expression: &str) -> Result<Regex, String> {
     if expression.len() > MAX_LENGTH {
-        return Err(format!("expression is {} bytes long, {MAX_LENGTH} are allowed", expression.len()));
+        return Err(format!("expression is {} bytes long, the maximum is {MAX_LENGTH}", expression.len()));
     }
     let whole = format!("^(?:{})$", unquote(expression));
     let compiled = RegexBuilder::new(&whole).size_limit(MAX_COMPILED).dfa_size_limit(MAX_COMPILED).build();
@@ -28,7 +28,7 @@ pub(crate) fn compile(expression: &str) -> Result<Regex, String> {
     })
 }
 
-/// `\Q…\E`, which RE2 has and the `regex` crate has not, as escaped characters.
+/// Replaces `\Q…\E`, which RE2 supports and the `regex` crate does not, with escaped characters.
 fn unquote(expression: &str) -> String {
     let mut plain = String::with_capacity(expression.len());
     let mut rest = expression;
@@ -44,7 +44,7 @@ fn unquote(expression: &str) -> String {
     plain
 }
 
-/// Where `\Q` begins; not where the backslash is itself escaped.
+/// Returns the position of the first `\Q` whose backslash is not itself escaped.
 fn find_quote(text: &str) -> Option<usize> {
     let mut characters = text.char_indices();
     while let Some((at, character)) = characters.next() {

@@ -1,15 +1,15 @@
-//! What the records of all coordinators have in common: a key and a value, each behind a version,
-//! read a batch at a time (`CoordinatorRecordSerde`, `CoordinatorLoaderImpl`).
+//! Serialization common to the records of all coordinators: a version-prefixed key and value,
+//! decoded one batch at a time (`CoordinatorRecordSerde`, `CoordinatorLoaderImpl`).
 
 use bytes::Bytes;
 use klamm_wire::RecordBatch;
 use klamm_wire::internal::{Schema, SchemaError};
 
-/// What a batch of records may expand to when it is read back, in bytes.
+/// The maximum decompressed size of a batch, in bytes.
 const MAX_BATCH_SIZE: usize = 256 * 1024 * 1024;
 
-/// The records of a batch with their offsets. What `read` makes nothing of (another kind of record,
-/// a newer version) is left out, as are markers: so does Kafka when it loads.
+/// Decodes the records of a batch, with their offsets. Skips markers and records for which `read`
+/// returns `None` (another record type or a newer version), as Kafka does when it loads a log.
 pub(crate) fn decode_batch<T>(
     batch: &RecordBatch,
     read: impl Fn(&Bytes, Option<&Bytes>) -> Option<T>,
@@ -31,16 +31,17 @@ pub(crate) fn decode_batch<T>(
     decoded
 }
 
-/// A value in version 0; a tombstone stays one.
+/// Serializes a value in version 0. A tombstone stays `None`.
 ///
 /// # Errors
-/// When a field is too long for its schema.
+///
+/// Returns an error if a field is too long for its schema.
 pub(crate) fn write_value<T: Schema>(value: Option<T>) -> Result<Option<Bytes>, SchemaError> {
     value.map(|value| value.to_versioned_bytes(0)).transpose()
 }
 
-/// A value of any version that its schema knows; a tombstone stays one. `None` for what cannot be
-/// read.
+/// Deserializes a value of any supported version. Returns `Some(None)` for a tombstone and `None`
+/// for a malformed value.
 pub(crate) fn read_value<T: Schema>(value: Option<&Bytes>) -> Option<Option<T>> {
     match value {
         None => Some(None),

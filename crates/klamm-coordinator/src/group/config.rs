@@ -1,4 +1,4 @@
-//! What the group coordinator is configured with (Kafka's `GroupCoordinatorConfig`).
+//! Group coordinator configuration (Kafka's `GroupCoordinatorConfig`).
 
 use klamm_node::config::{Key, group, share, streams};
 use klamm_wire::record::compress::Compression;
@@ -7,14 +7,13 @@ use klamm_wire::{KafkaVersion, Uuid};
 use super::modern::assignor::Assignor;
 use klamm_node::config::BrokerConfig;
 
-/// How long a new member's JoinGroup may wait before its client counts as gone, in milliseconds
-/// (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`, not configurable in Kafka either).
+/// The maximum time that a new member's JoinGroup stays parked before the member is removed, in
+/// milliseconds (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`, not configurable in Kafka either).
 pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i32 = 5 * 60 * 1000;
 
-/// How much of a log is read at a time while it is loaded, in bytes (`offsets.load.buffer.size`).
+/// The size of each read while loading a log, in bytes (`offsets.load.buffer.size`).
 pub(crate) const LOAD_BUFFER_SIZE: usize = 5 * 1024 * 1024;
 
-/// The coordinator's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct GroupConfig {
     /// `offsets.topic.num.partitions`.
@@ -23,8 +22,8 @@ pub(crate) struct GroupConfig {
     pub(crate) min_session_timeout_ms: i32,
     /// `group.max.session.timeout.ms`.
     pub(crate) max_session_timeout_ms: i32,
-    /// `group.initial.rebalance.delay.ms`. 0 here, where Kafka has 3000: a test should not wait for
-    /// consumers that never come.
+    /// `group.initial.rebalance.delay.ms`. Defaults to 0 instead of Kafka's 3000, so that tests do
+    /// not wait for more consumers.
     pub(crate) initial_rebalance_delay_ms: i32,
     /// `group.max.size`.
     pub(crate) max_size: usize,
@@ -38,17 +37,14 @@ pub(crate) struct GroupConfig {
     pub(crate) commit_timeout_ms: u64,
     /// `offsets.topic.compression.codec`.
     pub(crate) compression: Compression,
-    /// Which release's rules are followed where they changed.
+    /// The Kafka release to emulate where behavior differs between releases.
     pub(crate) release: KafkaVersion,
-    /// What consumer groups are configured with.
     pub(crate) consumer: ConsumerConfig,
-    /// What share groups are configured with.
     pub(crate) share: ShareConfig,
-    /// What streams groups are configured with.
     pub(crate) streams: StreamsConfig,
 }
 
-/// The `group.streams.*` keys, but those that only bound others.
+/// The `group.streams.*` settings, except those that only set bounds for others.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct StreamsConfig {
     /// `group.streams.session.timeout.ms`.
@@ -87,7 +83,7 @@ impl StreamsConfig {
     }
 }
 
-/// The `group.share.*` keys of the group coordinator.
+/// The `group.share.*` settings of the group coordinator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ShareConfig {
     /// `group.share.session.timeout.ms`.
@@ -114,7 +110,7 @@ impl ShareConfig {
     }
 }
 
-/// The `group.consumer.*` keys, but those that only bound others.
+/// The `group.consumer.*` settings, except those that only set bounds for others.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConsumerConfig {
     /// `group.consumer.session.timeout.ms`.
@@ -134,7 +130,7 @@ pub(crate) struct ConsumerConfig {
 }
 
 impl ConsumerConfig {
-    /// The assignor of groups whose members prefer none.
+    /// Returns the assignor to use when no member has a preference.
     pub(crate) fn default_assignor(&self) -> Assignor {
         self.assignors.first().copied().unwrap_or(Assignor::Uniform)
     }
@@ -157,22 +153,22 @@ impl ConsumerConfig {
     }
 }
 
-/// Which way groups with members may change their protocol (Kafka's
+/// The directions in which a non-empty group may migrate between protocols (Kafka's
 /// `ConsumerGroupMigrationPolicy`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MigrationPolicy {
-    /// None.
+    /// No online migration.
     Disabled,
     /// From classic to consumer.
     Upgrade,
     /// From consumer to classic.
     Downgrade,
-    /// Both.
+    /// Both directions.
     Bidirectional,
 }
 
 impl MigrationPolicy {
-    /// The policy of a name; case does not matter.
+    /// Parses a policy name, ignoring case.
     fn named(name: &str) -> Self {
         match name.to_ascii_lowercase().as_str() {
             "bidirectional" => Self::Bidirectional,
@@ -194,8 +190,8 @@ impl MigrationPolicy {
 }
 
 impl GroupConfig {
-    /// Reads the broker's configuration. The intervals between assignments can change while the
-    /// broker runs.
+    /// Reads the settings from the broker configuration. The assignment intervals can change at run
+    /// time.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let unsigned = |key: Key<i32>| u64::try_from(config.get(key)).unwrap_or(0);
         let size = |key: Key<i32>| usize::try_from(config.get(key)).unwrap_or(0);
@@ -222,13 +218,13 @@ impl GroupConfig {
         }
     }
 
-    /// What is kept of a topic's id beside a committed offset: nothing before 4.0, whose records
-    /// have no room for it.
+    /// Returns the topic id to store with a committed offset. It is nil before 4.0, whose records
+    /// have no such field.
     pub(crate) fn kept_id(&self, topic: Uuid) -> Uuid {
         if self.release < KafkaVersion::V4_0 { Uuid::nil() } else { topic }
     }
 
-    /// The epoch of a consumer group that nobody has joined yet; it was 0 before 4.3.
+    /// Returns the initial epoch of a consumer group: 1 since 4.3, and 0 before.
     pub(crate) fn first_group_epoch(&self) -> i32 {
         i32::from(self.release >= KafkaVersion::V4_3)
     }

@@ -10,8 +10,8 @@ use super::groups::Group;
 use super::shard::Shard;
 
 impl Shard {
-    /// Describes a group. One that does not exist is `Dead`; since version 6 that is an error too
-    /// (KIP-1043).
+    /// Describes a group. A missing group is reported as `Dead`, and since version 6 also with an
+    /// error (KIP-1043).
     pub(crate) fn describe(&self, id: &StrBytes, version: i16) -> DescribedGroup {
         let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
         let Some(group) = self.groups.classic(id) else {
@@ -46,8 +46,8 @@ impl Shard {
             .with_members(members.collect())
     }
 
-    /// Lists the groups whose state and type are asked for; a filter without entries lets
-    /// everything through. Case does not matter, nor blanks around a state.
+    /// Lists the groups that match the state and type filters. An empty filter matches everything.
+    /// Case and surrounding whitespace are ignored.
     pub(crate) fn list(&self, states: &[StrBytes], types: &[StrBytes]) -> Vec<ListedGroup> {
         let named = |filter: &[StrBytes], name: &str| {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))

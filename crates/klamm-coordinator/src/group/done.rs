@@ -1,5 +1,5 @@
-//! What waits until an operation's records are committed. [`finish`](super::finish) says what
-//! follows then.
+//! Work that is deferred until an operation's records are committed (Kafka's `DeferredEvent`).
+//! [`complete`](super::complete) runs it.
 
 use bytes::Bytes;
 use klamm_node::ReplyTo;
@@ -20,178 +20,119 @@ use super::modern::share::asked::{Asks, ShareAsked};
 use super::modern::share::deletion::OffsetsDeletion;
 use crate::marker::{MarkerOutcome, MarkersId};
 
-/// What waits for a commit.
+/// An action to run once the preceding writes are committed or have failed.
 #[derive(Debug, Clone)]
 pub(crate) enum Done {
-    /// Nothing: the records speak for themselves.
+    /// No follow-up action.
     Nothing,
-    /// A group was made by a JoinGroup; if its record fails it is gone again.
-    NewGroup {
-        /// The group.
-        group: StrBytes,
-    },
-    /// The leader's assignment: the group becomes stable and every member gets its part.
+    /// A JoinGroup created the group. It is removed again if its record cannot be appended.
+    NewGroup { group: StrBytes },
+    /// The leader's assignment: the group becomes stable and each member receives its own
+    /// assignment.
     Sync {
-        /// The group.
         group: StrBytes,
-        /// The generation that the assignment is for.
+        /// The generation of the assignment.
         generation: i32,
         /// Assignments by member id.
         assignments: SortedMap<StrBytes, Bytes>,
     },
-    /// A static member came back under a new id while the group was stable.
+    /// A static member rejoined with a new member id while the group was stable.
     StaticJoin(Box<StaticJoin>),
-    /// A Heartbeat's answer.
-    Heartbeat {
-        /// Where it goes.
-        to: ReplyTo,
-        /// What it says.
-        error: ErrorCode,
-    },
-    /// A LeaveGroup's answer.
-    Leave {
-        /// Who asked.
-        asker: Parked,
-        /// What it says.
-        response: LeaveGroupResponse,
-    },
-    /// A ConsumerGroupHeartbeat's answer.
-    ConsumerHeartbeat {
-        /// Where it goes.
-        to: ReplyTo,
-        /// What it says.
-        response: Box<ConsumerGroupHeartbeatResponse>,
-    },
-    /// A ShareGroupHeartbeat's answer.
+    /// A Heartbeat response.
+    Heartbeat { to: ReplyTo, error: ErrorCode },
+    /// A LeaveGroup response.
+    Leave { asker: Parked, response: LeaveGroupResponse },
+    /// A ConsumerGroupHeartbeat response.
+    ConsumerHeartbeat { to: ReplyTo, response: Box<ConsumerGroupHeartbeatResponse> },
+    /// A ShareGroupHeartbeat response.
     ShareHeartbeat {
-        /// Where it goes.
         to: ReplyTo,
-        /// What it says.
         response: Box<ShareGroupHeartbeatResponse>,
-        /// The group.
         group: StrBytes,
-        /// What to ask the share coordinator for.
+        /// The share-partitions to initialize at the share coordinator.
         initialize: Option<Asks>,
     },
-    /// A StreamsGroupHeartbeat's answer.
+    /// A StreamsGroupHeartbeat response.
     StreamsHeartbeat {
-        /// Where it goes.
         to: ReplyTo,
-        /// What it says.
         response: Box<StreamsGroupHeartbeatResponse>,
-        /// The group.
         group: StrBytes,
-        /// The application's own topics that are to be made.
+        /// The internal topics that must be created.
         missing: Vec<CreatableTopic>,
     },
-    /// A change to a share group is noted. The share coordinator is asked for it next.
+    /// Requests to send to the share coordinator once a change to a share group is committed.
     ShareAsk {
-        /// What for.
+        /// The operation to resume with the results.
         asked: ShareAsked,
-        /// About which partitions.
+        /// One request per share-partition.
         asks: Asks,
     },
-    /// Topics of a share group are forgotten: the answer to who asked for that.
+    /// A DeleteShareGroupOffsets response.
     ShareOffsetsDeleted(OffsetsDeletion),
     /// A classic member's JoinGroup to a consumer group.
     MemberJoin(Box<MemberJoin>),
     /// A classic member's SyncGroup to a consumer group.
-    MemberSync {
-        /// The group.
-        group: StrBytes,
-        /// The member.
-        member: StrBytes,
-        /// Who asked.
-        asker: Parked,
-        /// What it says.
-        response: Box<SyncGroupResponse>,
-    },
-    /// An OffsetCommit's answer.
+    MemberSync { group: StrBytes, member: StrBytes, asker: Parked, response: Box<SyncGroupResponse> },
+    /// An OffsetCommit response.
     Commit {
-        /// Where it goes.
         to: ReplyTo,
-        /// Topics that the broker refused before the coordinator saw them.
+        /// Topics that the broker rejected before they reached the coordinator.
         refused: Vec<OffsetCommitResponseTopic>,
-        /// The coordinator's own.
+        /// The coordinator's results.
         topics: Vec<OffsetCommitResponseTopic>,
     },
-    /// A TxnOffsetCommit's answer.
-    TxnCommit {
-        /// Where it goes.
-        to: ReplyTo,
-        /// The request's version.
-        version: i16,
-        /// What it says.
-        response: TxnOffsetCommitResponse,
-    },
-    /// A transaction's marker.
+    /// A TxnOffsetCommit response.
+    TxnCommit { to: ReplyTo, version: i16, response: TxnOffsetCommitResponse },
+    /// A transaction marker.
     Marker {
-        /// The request that brought it.
+        /// The WriteTxnMarkers request that carried the marker.
         id: MarkersId,
-        /// The producer and the partition. The error is filled in.
+        /// The producer and partition. The error is set on completion.
         outcome: MarkerOutcome,
     },
-    /// An OffsetDelete's answer.
-    OffsetDelete {
-        /// Where it goes.
-        to: ReplyTo,
-        /// What it says.
-        response: OffsetDeleteResponse,
-    },
-    /// One group's part of an OffsetFetch's answer.
+    /// An OffsetDelete response.
+    OffsetDelete { to: ReplyTo, response: OffsetDeleteResponse },
+    /// One group's entry in an OffsetFetch response.
     Fetch {
-        /// The answer.
         gather: GatherId,
-        /// The part.
+        /// The index of the entry in the response.
         slot: usize,
-        /// The request's version.
         version: i16,
-        /// What it says.
         group: OffsetFetchResponseGroup,
     },
-    /// Some groups' parts of a DeleteGroups' answer.
+    /// Some of the entries in a DeleteGroups response.
     Delete {
-        /// The answer.
         gather: GatherId,
-        /// The parts.
+        /// The entries, each with its index in the response.
         results: Vec<(usize, DeletableGroupResult)>,
     },
 }
 
-/// What is needed to answer a static member that came back, or to undo its coming.
+/// The state needed to respond to a static member's rejoin, or to revert it.
 #[derive(Debug, Clone)]
 pub(crate) struct StaticJoin {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// The member's instance id.
     pub(crate) instance_id: StrBytes,
-    /// The id it had.
+    /// The previous member id.
     pub(crate) old_id: StrBytes,
-    /// The id it has now.
+    /// The new member id.
     pub(crate) new_id: StrBytes,
-    /// What it offered.
     pub(crate) old_protocols: Vec<Protocol>,
-    /// Its rebalance timeout before, in milliseconds.
     pub(crate) old_rebalance_timeout_ms: i32,
-    /// Its session timeout before, in milliseconds.
     pub(crate) old_session_timeout_ms: i32,
-    /// The leader before.
     pub(crate) old_leader: Option<StrBytes>,
 }
 
-/// What happens once a classic member's JoinGroup is written down.
+/// The state needed to complete a classic member's JoinGroup to a consumer group.
 #[derive(Debug, Clone)]
 pub(crate) struct MemberJoin {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// Who asked.
     pub(crate) asker: Parked,
-    /// What it says.
     pub(crate) response: JoinGroupResponse,
     /// The member's session timeout, in milliseconds.
     pub(crate) session_timeout_ms: i32,
-    /// Its rebalance timeout, in milliseconds.
+    /// The member's rebalance timeout, in milliseconds.
     pub(crate) rebalance_timeout_ms: i32,
-    /// Whether the group is a classic one from now on.
+    /// Whether the join downgraded the group to a classic group.
     pub(crate) downgraded: bool,
 }

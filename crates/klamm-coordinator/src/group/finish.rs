@@ -1,4 +1,4 @@
-//! What follows once an operation's records are committed, or have failed to be.
+//! Completes deferred events once their records are committed or the write has failed.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{LeaveGroupResponse, OffsetDeleteResponse, ResponseKind};
@@ -14,7 +14,7 @@ use super::shard::Shard;
 use super::write::Failure;
 
 impl Shard {
-    /// Does what waited, now that its records are committed (`Ok`), or have failed to be.
+    /// Runs a deferred event. `result` is `Ok` if its records were committed.
     pub(crate) fn finish(&mut self, env: &mut Env<'_, '_>, done: Done, result: Result<(), Failure>) {
         let failure = result.err();
         let error = failure.map(|failure| failure.error);

@@ -1,4 +1,4 @@
-//! What faults do to a group: begin a rebalance, expire a member.
+//! Fault injection for groups: forces a rebalance or expires a member.
 
 use klamm_node::Ctx;
 use klamm_wire::StrBytes;
@@ -7,9 +7,9 @@ use super::GroupCoordinator;
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// Begins a rebalance of a group with members, as when one of them changes its subscription.
-    /// The epoch of a consumer or streams group grows: its target is computed anew with the next
-    /// heartbeat.
+    /// Forces a rebalance of a non-empty group, as if a member had changed its subscription. For a
+    /// consumer or streams group this bumps the group epoch, so that the next heartbeat recomputes
+    /// the target assignment.
     pub fn force_rebalance(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, group: &StrBytes) {
         if let Ok((shard, mut env)) = self.shard_of(host, ctx, group)
             && !shard.raise_epoch(&mut env, group, "forced by a fault")
@@ -19,7 +19,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Finds a member's session expired.
+    /// Expires a member's session immediately.
     pub fn expire_member(
         &mut self,
         host: &mut dyn Host,

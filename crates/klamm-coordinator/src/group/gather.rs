@@ -1,4 +1,4 @@
-//! Answers that are put together from several groups, each of which may be ready at another time.
+//! Aggregates responses that span several groups, whose results may be ready at different times.
 
 use klamm_node::Ctx;
 use klamm_sorted::SortedMap;
@@ -13,7 +13,7 @@ use klamm_wire::messages::{
 
 use super::classic::member::Parked;
 
-/// Names an answer that is being put together.
+/// The id of a partial response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct GatherId(u64);
 
@@ -31,7 +31,7 @@ struct Gather {
     parts: Parts,
 }
 
-/// Every answer that is being put together.
+/// The responses that are still waiting for some of their results.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Gathers {
     next: u64,
@@ -39,17 +39,17 @@ pub(crate) struct Gathers {
 }
 
 impl Gathers {
-    /// Opens an OffsetFetch answer of `groups` parts.
+    /// Starts an OffsetFetch response with `groups` entries.
     pub(crate) fn fetch(&mut self, ctx: &mut Ctx<'_>, asker: Parked, groups: usize) -> GatherId {
         self.open(ctx, asker, groups, Parts::Fetch(vec![OffsetFetchResponseGroup::default(); groups]))
     }
 
-    /// Opens a DeleteGroups answer of `groups` parts.
+    /// Starts a DeleteGroups response with `groups` entries.
     pub(crate) fn delete(&mut self, ctx: &mut Ctx<'_>, asker: Parked, groups: usize) -> GatherId {
         self.open(ctx, asker, groups, Parts::Delete(vec![DeletableGroupResult::default(); groups]))
     }
 
-    /// Opens a DescribeShareGroupOffsets answer of `groups` parts.
+    /// Starts a DescribeShareGroupOffsets response with `groups` entries.
     pub(crate) fn describe_share_offsets(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -67,7 +67,7 @@ impl Gathers {
         id
     }
 
-    /// Fills a part of an OffsetFetch answer; each part is filled once.
+    /// Sets one entry of an OffsetFetch response. Each entry must be set exactly once.
     pub(crate) fn fetched(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -82,7 +82,7 @@ impl Gathers {
         self.close_if_complete(ctx, id);
     }
 
-    /// Fills a part of a DeleteGroups answer; each part is filled once.
+    /// Sets one entry of a DeleteGroups response. Each entry must be set exactly once.
     pub(crate) fn deleted(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -97,7 +97,7 @@ impl Gathers {
         self.close_if_complete(ctx, id);
     }
 
-    /// Fills a part of a DescribeShareGroupOffsets answer; each part is filled once.
+    /// Sets one entry of a DescribeShareGroupOffsets response. Each entry must be set exactly once.
     pub(crate) fn share_offsets_described(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -112,7 +112,7 @@ impl Gathers {
         self.close_if_complete(ctx, id);
     }
 
-    /// How many answers are being put together.
+    /// Returns the number of partial responses.
     #[cfg(test)]
     pub(crate) fn len(&self) -> usize {
         self.open.len()
@@ -137,7 +137,8 @@ impl Gathers {
     }
 }
 
-/// Before version 8 an OffsetFetch was about one group, laid out at the top.
+/// Builds an OffsetFetch response. Before version 8 it covers a single group, whose fields are at
+/// the top level.
 fn fetch_response(mut groups: Vec<OffsetFetchResponseGroup>, version: i16) -> OffsetFetchResponse {
     if version >= 8 {
         return OffsetFetchResponse::default().with_groups(groups);

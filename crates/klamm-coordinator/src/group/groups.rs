@@ -1,4 +1,4 @@
-//! The groups of a shard, each of its kind (Kafka's `Group`, `Group.GroupType` and
+//! The groups of a shard, of all types (Kafka's `Group`, `Group.GroupType` and
 //! `GroupMetadataManager.groups`).
 
 use klamm_sorted::SortedMap;
@@ -11,21 +11,20 @@ use super::modern::share::group::ShareGroup;
 use super::modern::streams::group::StreamsGroup;
 use super::records::Record;
 
-/// A group.
+/// A group of any type.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Group {
-    /// Of the classic protocol; also one that only holds offsets.
+    /// A classic group, or a group that only stores offsets.
     Classic(Box<ClassicGroup>),
-    /// Of the consumer protocol (KIP-848).
+    /// A consumer group (KIP-848).
     Consumer(Box<ConsumerGroup>),
-    /// Of share consumers (KIP-932).
+    /// A share group (KIP-932).
     Share(Box<ShareGroup>),
-    /// Of a Kafka Streams application (KIP-1071).
+    /// A streams group (KIP-1071).
     Streams(Box<StreamsGroup>),
 }
 
 impl Group {
-    /// Its id.
     pub(crate) const fn id(&self) -> &StrBytes {
         match self {
             Self::Classic(group) => group.id(),
@@ -35,7 +34,7 @@ impl Group {
         }
     }
 
-    /// Kafka's name of its type.
+    /// Returns Kafka's name for the group type.
     pub(crate) const fn type_name(&self) -> &'static str {
         match self {
             Self::Classic(_) => "classic",
@@ -45,7 +44,7 @@ impl Group {
         }
     }
 
-    /// Kafka's name of its state.
+    /// Returns Kafka's name for the group state.
     pub(crate) fn state_name(&self) -> &'static str {
         match self {
             Self::Classic(group) => group.state().name(),
@@ -55,7 +54,7 @@ impl Group {
         }
     }
 
-    /// What its members speak; empty for a group that only holds offsets.
+    /// Returns the protocol type, which is empty for a group that only stores offsets.
     pub(crate) fn protocol_type(&self) -> StrBytes {
         match self {
             Self::Classic(group) => group.protocol_type().cloned().unwrap_or_default(),
@@ -65,7 +64,7 @@ impl Group {
         }
     }
 
-    /// Its generation or epoch.
+    /// Returns the generation or group epoch.
     pub(crate) fn generation(&self) -> i32 {
         match self {
             Self::Classic(group) => group.generation(),
@@ -75,7 +74,7 @@ impl Group {
         }
     }
 
-    /// Whether there are no members.
+    /// Whether the group has no members.
     pub(crate) fn is_empty(&self) -> bool {
         match self {
             Self::Classic(group) => group.is(ClassicState::Empty),
@@ -85,17 +84,17 @@ impl Group {
         }
     }
 
-    /// Whether JoinGroup can have to do with it.
+    /// Whether a JoinGroup request is valid for this group.
     pub(crate) fn takes_classic_members(&self) -> bool {
         match self {
             Self::Classic(_) | Self::Consumer(_) => true,
-            // Without members it makes room for a classic group.
+            // An empty streams group is replaced by a classic group.
             Self::Streams(group) => group.is_empty(),
             Self::Share(_) => false,
         }
     }
 
-    /// Whether it reads a topic, as far as the coordinator can know.
+    /// Whether the group is subscribed to a topic, as far as the coordinator can determine.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
         match self {
             Self::Classic(group) => group.is_subscribed_to(topic),
@@ -105,7 +104,7 @@ impl Group {
         }
     }
 
-    /// The records that delete the group, without its offsets.
+    /// Returns the tombstones that delete the group, excluding its offsets.
     pub(crate) fn tombstones(&self) -> Vec<Record> {
         match self {
             Self::Classic(group) => vec![Record::Group { group: group.id().clone(), value: None }],
@@ -115,7 +114,7 @@ impl Group {
         }
     }
 
-    /// Whether the group may be deleted.
+    /// Checks that the group can be deleted.
     pub(crate) fn validate_delete(&self) -> Result<(), ErrorCode> {
         match self {
             Self::Classic(group) => group.validate_delete(),
@@ -124,7 +123,7 @@ impl Group {
         }
     }
 
-    /// Whether single offsets of the group may be deleted.
+    /// Checks that individual offsets of the group can be deleted.
     pub(crate) fn validate_offset_delete(&self) -> Result<(), ErrorCode> {
         match self {
             Self::Classic(group) => group.validate_offset_delete(),
@@ -134,31 +133,28 @@ impl Group {
     }
 }
 
-/// Groups by their ids.
+/// Groups by id.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Groups {
     all: SortedMap<StrBytes, Group>,
-    /// The epoch of a consumer group that has no record of it.
+    /// The epoch of a consumer group that has no epoch record yet.
     pub(crate) first_epoch: i32,
 }
 
 impl Groups {
-    /// No groups yet.
     pub(crate) const fn new(first_epoch: i32) -> Self {
         Self { all: SortedMap::new(), first_epoch }
     }
 
-    /// A group of any kind.
     pub(crate) fn group(&self, id: &StrBytes) -> Option<&Group> {
         self.all.get(id)
     }
 
-    /// A group of any kind, to change.
     pub(crate) fn group_mut(&mut self, id: &StrBytes) -> Option<&mut Group> {
         self.all.get_mut(id)
     }
 
-    /// A classic group; `None` also for a group of another kind.
+    /// Returns a classic group, or `None` if the group is missing or has another type.
     pub(crate) fn classic(&self, id: &StrBytes) -> Option<&ClassicGroup> {
         match self.all.get(id) {
             Some(Group::Classic(group)) => Some(group),
@@ -166,7 +162,6 @@ impl Groups {
         }
     }
 
-    /// A classic group, to change.
     pub(crate) fn classic_mut(&mut self, id: &StrBytes) -> Option<&mut ClassicGroup> {
         match self.all.get_mut(id) {
             Some(Group::Classic(group)) => Some(group),
@@ -174,7 +169,7 @@ impl Groups {
         }
     }
 
-    /// A consumer group; `None` also for a group of another kind.
+    /// Returns a consumer group, or `None` if the group is missing or has another type.
     pub(crate) fn consumer(&self, id: &StrBytes) -> Option<&ConsumerGroup> {
         match self.all.get(id) {
             Some(Group::Consumer(group)) => Some(group),
@@ -182,7 +177,6 @@ impl Groups {
         }
     }
 
-    /// A consumer group, to change.
     pub(crate) fn consumer_mut(&mut self, id: &StrBytes) -> Option<&mut ConsumerGroup> {
         match self.all.get_mut(id) {
             Some(Group::Consumer(group)) => Some(group),
@@ -190,32 +184,30 @@ impl Groups {
         }
     }
 
-    /// Adds a group, or replaces the one of its name.
+    /// Adds a group, replacing any group with the same id.
     pub(crate) fn insert(&mut self, group: Group) {
         self.all.insert(group.id().clone(), group);
     }
 
-    /// Removes a group.
     pub(crate) fn remove(&mut self, id: &StrBytes) -> Option<Group> {
         self.all.remove(id)
     }
 
-    /// Whether there is a group of any kind.
+    /// Whether a group of any type has this id.
     pub(crate) fn contains(&self, id: &StrBytes) -> bool {
         self.all.contains_key(id)
     }
 
-    /// Every group, in order of their ids.
+    /// Returns all groups, ordered by id.
     pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = (&StrBytes, &Group)> {
         self.all.iter()
     }
 
-    /// Whether there are none.
     pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
-    /// Takes every group out.
+    /// Removes and returns all groups.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = (StrBytes, Group)> + use<> {
         std::mem::take(&mut self.all).into_iter()
     }

@@ -1,4 +1,4 @@
-//! Groups with all that a checker of the whole cluster wants to know of them.
+//! Detailed group snapshots for the cluster-wide invariant checker.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
@@ -11,68 +11,67 @@ use super::modern::consumer::group::ConsumerGroup;
 use super::modern::consumer::member::{Assigned, ConsumerMember};
 use super::offsets::store::View;
 
-/// A group as the coordinator that serves it has it now, committed or not.
+/// The latest state of a group at its coordinator, including uncommitted changes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupInspection {
-    /// Kafka's name of its type; empty for a group that the coordinator does not know.
+    /// Kafka's name for the group type; empty if the group does not exist.
     pub kind: &'static str,
-    /// Kafka's name of its state.
+    /// Kafka's name for the group state.
     pub state: &'static str,
-    /// Its generation, or its epoch.
+    /// The generation or group epoch.
     pub epoch: i32,
-    /// The epoch that its target is of; a classic group's generation.
+    /// The target assignment epoch, or a classic group's generation.
     pub target_epoch: i32,
-    /// A consumer group's epoch accounts for every topic that was created below this metadata
-    /// offset. `None` when that is not known.
+    /// The metadata offset below which every topic creation is reflected in a consumer group's
+    /// epoch; `None` if unknown.
     pub topics_known: Option<i64>,
-    /// Its members, in order of their ids in a consumer group.
+    /// The members. In a consumer group they are ordered by id.
     pub members: Vec<GroupMemberInspection>,
-    /// The positions that were committed; a failover may take back the last.
+    /// The committed offsets, including unreplicated ones that a failover may lose.
     pub offsets: SortedMap<TopicPartition, i64>,
 }
 
-/// Partitions by topic id and number, each with the epoch in which the member got it.
+/// The assignment epoch of each partition, by topic id and partition index.
 pub type AssignedPartitions = SortedMap<(Uuid, i32), i32>;
 
-/// A member of a group. What is about the consumer protocol is empty in a classic group.
+/// A snapshot of a group member. Fields specific to the consumer protocol are empty in a classic
+/// group.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupMemberInspection {
-    /// Its id.
     pub id: StrBytes,
-    /// Its group instance id.
+    /// The group instance id.
     pub instance: Option<StrBytes>,
-    /// Its epoch; a classic group's generation.
+    /// The member epoch, or a classic group's generation.
     pub epoch: i32,
-    /// Whether it speaks the classic protocol.
+    /// Whether the member uses the classic protocol.
     pub is_classic: bool,
-    /// Whether it has what it is to have.
+    /// Whether the member has reached its target assignment.
     pub is_reconciled: bool,
-    /// How long it may be silent, in milliseconds.
+    /// The session timeout, in milliseconds.
     pub session_timeout_ms: i32,
-    /// Whether its silence is excused: it waits for an answer.
+    /// Whether the member is exempt from session expiry because it is waiting for a response.
     pub waits: bool,
-    /// What a classic member waits for the answer to: `JoinGroup` or `SyncGroup`.
+    /// The API of a classic member's parked request: `JoinGroup` or `SyncGroup`.
     pub asked: Option<&'static str>,
-    /// The topics that it subscribes to.
+    /// The subscribed topics.
     pub topics: SortedSet<StrBytes>,
-    /// What it has.
+    /// The assigned partitions.
     pub assigned: AssignedPartitions,
-    /// What it must give up.
+    /// The partitions pending revocation.
     pub revoking: AssignedPartitions,
-    /// What it is to have.
+    /// The target assignment.
     pub target: SortedSet<(Uuid, i32)>,
 }
 
 impl GroupInspection {
-    /// A member.
     pub fn member(&self, id: &StrBytes) -> Option<&GroupMemberInspection> {
         self.members.iter().find(|member| member.id == *id)
     }
 }
 
 impl GroupCoordinator {
-    /// A group whose records are in a partition of `__consumer_offsets`; `None` where this broker
-    /// does not serve that partition, or is still loading it.
+    /// Returns a snapshot of a group in the given partition of `__consumer_offsets`, or `None` if
+    /// this broker does not lead that partition or is still loading it.
     pub fn inspect(&self, partition: i32, id: &StrBytes) -> Option<GroupInspection> {
         let shard = &self.shards.serving(partition).ok()?.state;
         let offsets = shard.offsets.of_group(View::Latest, id);

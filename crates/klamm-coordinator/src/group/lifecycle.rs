@@ -1,4 +1,4 @@
-//! A shard begins to serve, and ends.
+//! Loading and unloading of a shard.
 
 use klamm_node::GroupEvent;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -13,7 +13,7 @@ use super::write::Failure;
 use crate::runtime::Piece;
 
 impl Shard {
-    /// Applies a piece of the log.
+    /// Replays a chunk of the log.
     pub(crate) fn replay_piece(&mut self, piece: &Piece) {
         for batch in &piece.batches {
             if batch.header.is_control() {
@@ -26,7 +26,7 @@ impl Shard {
         self.offsets.commit(piece.high_watermark);
     }
 
-    /// The log is read to its end. Whoever is silent from now on can be missed.
+    /// Starts the session and expiration timers once the log is fully loaded.
     pub(crate) fn on_loaded(&mut self, env: &mut Env<'_, '_>) {
         self.offsets.commit(env.log.committed());
         if env.ctx.tracing() && !(self.groups.is_empty() && self.offsets.len() == 0) {
@@ -58,7 +58,8 @@ impl Shard {
         }
     }
 
-    /// The partition is led elsewhere: whoever waits is sent there.
+    /// Unloads the shard after a leadership change, failing all pending requests with
+    /// `NOT_COORDINATOR`.
     pub(crate) fn unload(mut self, env: &mut Env<'_, '_>) {
         let partition = self.partition;
         env.cancel_timer(GroupTimer::ExpireOffsets { partition });
@@ -103,7 +104,7 @@ impl Shard {
                 }
             }
         }
-        // The groups are gone, so nothing that was waiting can start another rebalance.
+        // The groups have been removed, so no deferred event can start another rebalance.
         while let Some(done) = env.log.next_abandoned() {
             let failure = Failure { error: ErrorCode::NotCoordinator, in_log: true };
             self.finish(env, done, Err(failure));

@@ -1,14 +1,13 @@
-//! The group coordinator (Kafka's `GroupCoordinatorService`): who may ask what, and which shard
-//! answers.
+//! The group coordinator (Kafka's `GroupCoordinatorService`): validates requests and routes them to
+//! shards.
 //!
-//! This room owns the groups, and their offsets, of those partitions of `__consumer_offsets` that
-//! this broker leads: a shard (`shard.rs`) for each. Requests come in through the `doors/`. Each is
-//! answered by one shard, except those that name several groups (`gather.rs`). A shard knows its
-//! broker only as a [`Host`].
+//! It has one shard (`shard.rs`) for each partition of `__consumer_offsets` that this broker leads.
+//! A shard holds that partition's groups and committed offsets, and accesses the broker only
+//! through [`Host`]. The request entry points are in `service/`. One shard handles each request,
+//! except for requests that name several groups (`aggregate.rs`).
 //!
-//! Rules are Kafka 4.4's. One thing differs for clients. When a member sends a second JoinGroup or
-//! SyncGroup while its first one still waits, the first one is answered with
-//! `REBALANCE_IN_PROGRESS`. Kafka never answers it.
+//! Behavior follows Kafka 4.4. If a member sends a second JoinGroup or SyncGroup while its first is
+//! still pending, the first never gets a response, as in Kafka.
 
 mod classic;
 mod config;
@@ -66,7 +65,7 @@ static TOPIC: StateTopic = StateTopic {
     write_timeout: |partition| GroupTimer::WriteTimeout { partition }.into(),
 };
 
-/// Groups, and the offsets they committed.
+/// The coordinator of groups and their committed offsets.
 #[derive(Debug, Clone)]
 pub struct GroupCoordinator {
     config: GroupConfig,
@@ -75,14 +74,15 @@ pub struct GroupCoordinator {
 }
 
 impl GroupCoordinator {
-    /// A coordinator that has loaded nothing.
+    /// Creates a coordinator with no partitions loaded.
     pub fn new(config: &BrokerConfig) -> Self {
         let config = GroupConfig::new(config);
         let shards = Partitions::new(&TOPIC, config.partitions);
         Self { config, shards, gathers: Gathers::default() }
     }
 
-    /// Takes note of an election, a resignation, a commit or a deletion.
+    /// Handles an election, a resignation, a high watermark update, a topic deletion or a
+    /// configuration change.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: CoordinatorEvent) {
         self.shards.learn_count(host);
         match event {
@@ -109,7 +109,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// A deadline has come.
+    /// Handles an expired timer.
     pub fn on_timer(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, timer: GroupTimer) {
         let partition = timer.partition();
         if matches!(timer, GroupTimer::Load { .. }) {
@@ -140,8 +140,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// When the offsets of a shard might expire, in milliseconds of the wall clock, as long as
-    /// nobody uses its groups; `None` for never.
+    /// Returns the earliest wall-clock time, in milliseconds, at which a shard's offsets can expire
+    /// if its groups stay idle, or `None` if they never do.
     pub fn next_expiry_ms(&self, partition: i32) -> Option<i64> {
         match self.shards.serving(partition) {
             Ok(led) => led.state.next_expiry_ms(self.config.offsets_retention_ms),
@@ -149,12 +149,12 @@ impl GroupCoordinator {
         }
     }
 
-    /// How often expired offsets are looked for.
+    /// Returns the interval between checks for expired offsets.
     pub const fn expiry_interval(&self) -> Duration {
         Duration::from_millis(self.config.offsets_retention_check_interval_ms)
     }
 
-    /// The partition of `__consumer_offsets` that keeps a group.
+    /// Returns the partition of `__consumer_offsets` that stores a group.
     pub fn partition_for(&self, group: &str) -> i32 {
         partition_for(group, self.shards.count())
     }
@@ -188,7 +188,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// The shard of a partition that serves, and what it works with.
+    /// Returns the shard of a fully loaded partition, with its `Env`.
     fn serving<'a, 'c>(
         &'a mut self,
         host: &'a mut dyn Host,
@@ -199,7 +199,7 @@ impl GroupCoordinator {
         Ok((state, Env { host, ctx, config: &self.config, gathers: &mut self.gathers, log }))
     }
 
-    /// The shard of a group, if it serves, and what it works with.
+    /// Returns the shard that owns a group, with its `Env`, if the shard is fully loaded.
     fn shard_of<'a, 'c>(
         &'a mut self,
         host: &'a mut dyn Host,
@@ -209,7 +209,7 @@ impl GroupCoordinator {
         self.serving(host, ctx, self.partition_for(group))
     }
 
-    /// As [`Self::shard_of`], for requests to which a group without a name is none.
+    /// Like [`Self::shard_of`], but rejects an empty group id with `INVALID_GROUP_ID`.
     fn shard_of_named<'a, 'c>(
         &'a mut self,
         host: &'a mut dyn Host,
@@ -220,7 +220,7 @@ impl GroupCoordinator {
     }
 }
 
-/// A partition of `__consumer_offsets`.
+/// Returns the given partition of `__consumer_offsets`.
 pub fn offsets_partition(partition: i32) -> TopicPartition {
     TopicPartition::new(StrBytes::from_static_str(GROUP_METADATA_TOPIC), partition)
 }

@@ -1,5 +1,5 @@
-//! The coordinator's records, and how they lie in `__consumer_offsets` (Kafka's
-//! `GroupCoordinatorRecordHelpers` and `…Serde`). Kafka's own tools can read them:
+//! Group coordinator records and their serialization in `__consumer_offsets` (Kafka's
+//! `GroupCoordinatorRecordHelpers` and `…Serde`). Kafka's tools can read them:
 //! `kafka-dump-log --offsets-decoder`.
 
 use bytes::Bytes;
@@ -24,8 +24,8 @@ use crate::record::decode_batch;
 /// The version that Kafka writes since 2.3 (`GROUP_METADATA_VALUE_VERSION`).
 const GROUP_METADATA_VALUE_VERSION: i16 = 3;
 
-/// The version of a committed offset that a release writes. Where the client set an expiry of its
-/// own it is 1: no other has room for that.
+/// Returns the offset commit value version that a release writes. It is 1 if the client set an
+/// expiration time, because no other version has that field.
 fn offset_commit_value_version(release: KafkaVersion, expires: bool) -> i16 {
     if expires {
         1
@@ -36,56 +36,28 @@ fn offset_commit_value_version(release: KafkaVersion, expires: bool) -> i16 {
     }
 }
 
-/// A record of the coordinator. A value of `None` is a tombstone.
+/// A group coordinator record. A value of `None` is a tombstone.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Record {
     /// A committed offset.
-    Offset {
-        /// The group.
-        group: StrBytes,
-        /// The topic.
-        topic: StrBytes,
-        /// The partition.
-        partition: i32,
-        /// The position.
-        value: Option<OffsetAndMetadata>,
-    },
-    /// A classic group's generation.
-    Group {
-        /// The group.
-        group: StrBytes,
-        /// The generation.
-        value: Option<GroupValue>,
-    },
+    Offset { group: StrBytes, topic: StrBytes, partition: i32, value: Option<OffsetAndMetadata> },
+    /// The metadata of a classic group's generation.
+    Group { group: StrBytes, value: Option<GroupValue> },
     /// A record of a consumer group.
-    Consumer {
-        /// The group.
-        group: StrBytes,
-        /// The record.
-        record: ConsumerRecord,
-    },
+    Consumer { group: StrBytes, record: ConsumerRecord },
     /// A record of a share group.
-    Share {
-        /// The group.
-        group: StrBytes,
-        /// The record.
-        record: ShareRecord,
-    },
+    Share { group: StrBytes, record: ShareRecord },
     /// A record of a streams group.
-    Streams {
-        /// The group.
-        group: StrBytes,
-        /// The record.
-        record: StreamsRecord,
-    },
+    Streams { group: StrBytes, record: StreamsRecord },
 }
 
-/// What a record says of a classic group.
+/// The value of a classic group's metadata record.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct GroupValue(GroupMetadataValue);
 
 impl GroupValue {
-    /// What a group looks like now, with each member's part of an assignment.
+    /// Builds the value for a group's current state, with the assignment that `assignment` returns
+    /// for each member.
     pub(crate) fn of(group: &ClassicGroup, assignment: impl Fn(&Member) -> Bytes) -> Self {
         let members = group.members().map(|member| MemberMetadata {
             member_id: member.id.clone(),
@@ -107,7 +79,7 @@ impl GroupValue {
         })
     }
 
-    /// A group that was made this moment.
+    /// Builds the value for a newly created group.
     pub(crate) fn empty(group: &ClassicGroup) -> Self {
         Self(GroupMetadataValue {
             current_state_timestamp: group.state_timestamp().unwrap_or(-1),
@@ -115,7 +87,7 @@ impl GroupValue {
         })
     }
 
-    /// The group that the record describes.
+    /// Restores the group from the value.
     pub(crate) fn into_group(self, id: StrBytes) -> ClassicGroup {
         let value = self.0;
         let protocol = value.protocol.as_ref().map(own);
@@ -152,7 +124,7 @@ impl GroupValue {
     }
 }
 
-/// One batch of these records, at offset 0, as the configured release writes it.
+/// Encodes records as one batch at offset 0, in the format of the configured release.
 pub(crate) fn encode(
     records: &[Record],
     wall_ms: i64,
@@ -162,7 +134,7 @@ pub(crate) fn encode(
     encode_into(batch, records, wall_ms, config.release)
 }
 
-/// As [`encode`], of what a producer commits in a transaction.
+/// Like [`encode`], for offsets that a producer commits in a transaction.
 pub(crate) fn encode_transactional(
     records: &[Record],
     wall_ms: i64,
@@ -219,9 +191,8 @@ fn encode_offset(value: &OffsetAndMetadata, release: KafkaVersion) -> Result<Byt
     .to_versioned_bytes(offset_commit_value_version(release, value.expire_timestamp.is_some()))
 }
 
-/// The records of a batch with their offsets, in memory of their own. What this coordinator does
-/// not know (another kind of group, a newer version, a marker) is left out, as Kafka does when it
-/// loads.
+/// Decodes the records of a batch into owned values, with their offsets. Unknown record types,
+/// newer versions and markers are skipped, as when Kafka loads a log.
 pub(crate) fn decode(batch: &RecordBatch) -> Vec<(i64, Record)> {
     decode_batch(batch, decode_record)
 }
@@ -238,7 +209,7 @@ fn decode_offset(bytes: &Bytes) -> Option<OffsetAndMetadata> {
     })
 }
 
-/// A tombstone stays one; `None` for a value that cannot be read.
+/// Decodes a nullable value. Returns `Some(None)` for a tombstone and `None` for a malformed value.
 fn known<T>(value: Option<&Bytes>, read: impl Fn(&Bytes) -> Option<T>) -> Option<Option<T>> {
     match value {
         None => Some(None),
@@ -252,7 +223,7 @@ fn decode_record(key: &Bytes, value: Option<&Bytes>) -> Option<Record> {
             let (group, topic) = (own(&group), own(&topic));
             Some(Record::Offset { group, topic, partition, value: known(value, decode_offset)? })
         }
-        // Type 0 is how Kafka wrote offsets until 0.9.
+        // Kafka used record type 0 for offsets until 0.9.
         GroupRecordKey::LegacyOffsetCommit(key) => {
             let LegacyOffsetCommitKey { group, topic, partition } = key;
             let (group, topic) = (own(&group), own(&topic));
@@ -280,7 +251,7 @@ fn decode_record(key: &Bytes, value: Option<&Bytes>) -> Option<Record> {
 
 #[cfg(test)]
 impl GroupValue {
-    /// The value without its timestamp.
+    /// Returns the value with its timestamp cleared.
     pub(crate) fn without_timestamp(mut self) -> Self {
         self.0.current_state_timestamp = -1;
         self

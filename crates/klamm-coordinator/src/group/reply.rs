@@ -1,4 +1,4 @@
-//! The coordinator's answers, in the shapes that each version wants.
+//! Builds and sends group coordinator responses, adapted to each API version.
 
 use klamm_node::{Ctx, GroupEvent, ReplyTo};
 use klamm_sorted::SortedMap;
@@ -14,7 +14,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::classic::group::ClassicGroup;
 use super::classic::member::Parked;
 
-/// Answers a JoinGroup.
+/// Sends a JoinGroup response.
 pub(crate) fn join(ctx: &mut Ctx<'_>, parked: Parked, mut response: JoinGroupResponse) {
     // The protocol name became nullable in version 7.
     response.protocol_name = match response.protocol_name {
@@ -25,28 +25,29 @@ pub(crate) fn join(ctx: &mut Ctx<'_>, parked: Parked, mut response: JoinGroupRes
     ctx.reply(parked.to, ResponseKind::JoinGroup(response));
 }
 
-/// Answers a JoinGroup with an error.
+/// Sends a JoinGroup error response.
 pub(crate) fn join_error(ctx: &mut Ctx<'_>, parked: Parked, member: StrBytes, error: ErrorCode) {
     let response = JoinGroupResponse::default().with_member_id(member).with_error_code(error.code());
     join(ctx, parked, response);
 }
 
-/// Answers a SyncGroup.
+/// Sends a SyncGroup response.
 pub(crate) fn sync(ctx: &mut Ctx<'_>, parked: Parked, response: SyncGroupResponse) {
     ctx.reply(parked.to, ResponseKind::SyncGroup(response));
 }
 
-/// Answers a SyncGroup with an error.
+/// Sends a SyncGroup error response.
 pub(crate) fn sync_error(ctx: &mut Ctx<'_>, parked: Parked, error: ErrorCode) {
     sync(ctx, parked, SyncGroupResponse::default().with_error_code(error.code()));
 }
 
-/// Answers a Heartbeat.
+/// Sends a Heartbeat response.
 pub(crate) fn heartbeat(ctx: &mut Ctx<'_>, to: ReplyTo, error: ErrorCode) {
     ctx.reply(to, ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(error.code())));
 }
 
-/// Answers a LeaveGroup. Before version 3 it was about one member, and said so at the top.
+/// Sends a LeaveGroup response. Before version 3 it covers a single member, whose error is at the
+/// top level.
 pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: Parked, mut response: LeaveGroupResponse) {
     if parked.version < 3 {
         if response.error_code == 0 {
@@ -57,7 +58,7 @@ pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: Parked, mut response: LeaveGroupR
     ctx.reply(parked.to, ResponseKind::LeaveGroup(response));
 }
 
-/// Leaves a waiting request without an answer, where Kafka does: its client waits until its own
+/// Drops a parked request without a response, as Kafka does. The client waits until its request
 /// timeout.
 pub(crate) fn forget(
     ctx: &mut Ctx<'_>,
@@ -72,7 +73,7 @@ pub(crate) fn forget(
     }
 }
 
-/// The current generation, as a member is told of it.
+/// Builds a member's JoinGroup response for the current generation.
 pub(crate) fn generation(group: &ClassicGroup, member: &StrBytes, with_members: bool) -> JoinGroupResponse {
     let members = if with_members { members(group) } else { Vec::new() };
     JoinGroupResponse::default()
@@ -84,7 +85,7 @@ pub(crate) fn generation(group: &ClassicGroup, member: &StrBytes, with_members: 
         .with_leader(group.leader().cloned().unwrap_or_default())
 }
 
-/// The members as the leader is told of them.
+/// Builds the member list for the leader's JoinGroup response.
 pub(crate) fn members(group: &ClassicGroup) -> Vec<JoinGroupResponseMember> {
     group
         .members()
@@ -97,8 +98,8 @@ pub(crate) fn members(group: &ClassicGroup) -> Vec<JoinGroupResponseMember> {
         .collect()
 }
 
-/// Makes a group's part of an OffsetFetch answer an error. Version 1 has no place for it but the
-/// partitions.
+/// Sets `error` on a group's entry in an OffsetFetch response. Version 1 has only partition-level
+/// errors.
 pub(crate) fn fail_fetch(group: &mut OffsetFetchResponseGroup, version: i16, error: ErrorCode) {
     if version >= 2 {
         group.error_code = error.code();
@@ -113,7 +114,8 @@ pub(crate) fn fail_fetch(group: &mut OffsetFetchResponseGroup, version: i16, err
     }
 }
 
-/// Joins the coordinator's topics to the refused ones; a topic that is in both keeps one entry.
+/// Merges the coordinator's results with the rejected topics. A topic that is in both gets one
+/// entry.
 pub(crate) fn commit(
     mut refused: Vec<OffsetCommitResponseTopic>,
     topics: Vec<OffsetCommitResponseTopic>,

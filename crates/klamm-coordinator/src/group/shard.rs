@@ -1,8 +1,8 @@
-//! What one partition of `__consumer_offsets` keeps: its groups and their offsets, as its records
-//! tell them (Kafka's `GroupCoordinatorShard`).
+//! The groups and offsets of one partition of `__consumer_offsets`, built from its records (Kafka's
+//! `GroupCoordinatorShard`).
 //!
-//! What a shard does for a request is in the files beside this one. Each operation works with an
-//! [`Env`](super::env::Env), through which it reaches the log and the broker.
+//! The request handlers of a shard are in the sibling modules. Each takes an
+//! [`Env`](super::env::Env), which gives it access to the log and the broker.
 
 use klamm_wire::StrBytes;
 
@@ -13,19 +13,19 @@ use super::offsets::pending::PendingOffsets;
 use super::offsets::store::Offsets;
 use super::records::Record;
 
-/// One partition's groups.
+/// The groups and offsets of one partition.
 #[derive(Debug, Clone)]
 pub(crate) struct Shard {
-    /// The partition's number, which its deadlines bear.
+    /// The partition index, which is part of every timer key.
     pub(super) partition: i32,
     pub(super) groups: Groups,
     pub(super) offsets: Offsets,
-    /// What open transactions committed.
+    /// The offsets committed in open transactions.
     pub(super) pending: PendingOffsets,
 }
 
 impl Shard {
-    /// A shard that has read nothing.
+    /// Creates an empty shard.
     pub(crate) fn new(config: &GroupConfig, partition: i32) -> Self {
         Self {
             partition,
@@ -35,15 +35,15 @@ impl Shard {
         }
     }
 
-    /// A group that is not known has committed an offset: its members manage their partitions
-    /// themselves.
+    /// Creates a simple classic group if an offset is committed for an unknown group, as consumers
+    /// with manual assignment do.
     pub(crate) fn know_group(&mut self, group: &StrBytes, at_ms: i64) {
         if !self.groups.contains(group) {
             self.groups.insert(Group::Classic(Box::new(ClassicGroup::new(group.clone(), at_ms))));
         }
     }
 
-    /// Applies a record of the log.
+    /// Applies a record to the shard's state.
     pub(crate) fn replay(&mut self, offset: i64, record: Record) {
         match record {
             Record::Offset { group, topic, partition, value } => {

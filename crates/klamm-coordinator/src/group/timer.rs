@@ -1,86 +1,34 @@
-//! The coordinator's deadlines.
+//! The group coordinator's timers.
 
 use klamm_wire::StrBytes;
 
-/// A deadline of the group coordinator.
+/// A timer key of the group coordinator.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GroupTimer {
-    /// More of the partition's log is to be loaded.
-    Load {
-        /// The partition.
-        partition: i32,
-    },
-    /// An append has not been committed in time.
-    WriteTimeout {
-        /// The partition.
-        partition: i32,
-    },
-    /// Offsets that expired are to be forgotten.
-    ExpireOffsets {
-        /// The partition.
-        partition: i32,
-    },
-    /// A group's members have had their time to join.
-    Join {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-    },
-    /// A group's members have had their time to sync.
-    Sync {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-    },
-    /// The first target of a streams group has waited for more members.
-    InitialRebalance {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-    },
-    /// A member has been silent for its session timeout.
-    Session {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-        /// The member.
-        member: StrBytes,
-    },
-    /// A member of a consumer group has had its time to give partitions up.
-    Rebalance {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-        /// The member.
-        member: StrBytes,
-    },
-    /// A classic member of a consumer group has had its time to join again.
-    MemberJoin {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-        /// The member.
-        member: StrBytes,
-    },
-    /// A classic member of a consumer group has had its time to sync.
-    MemberSync {
-        /// The partition.
-        partition: i32,
-        /// The group.
-        group: StrBytes,
-        /// The member.
-        member: StrBytes,
-    },
+    /// Loads the next chunk of the partition's log.
+    Load { partition: i32 },
+    /// An append was not committed within the write timeout.
+    WriteTimeout { partition: i32 },
+    /// Deletes expired offsets.
+    ExpireOffsets { partition: i32 },
+    /// The timeout of a classic group's join phase.
+    Join { partition: i32, group: StrBytes },
+    /// The timeout of a classic group's sync phase.
+    Sync { partition: i32, group: StrBytes },
+    /// The initial rebalance delay of a streams group.
+    InitialRebalance { partition: i32, group: StrBytes },
+    /// A member's session timeout.
+    Session { partition: i32, group: StrBytes, member: StrBytes },
+    /// The deadline for a member to revoke its partitions or tasks.
+    Rebalance { partition: i32, group: StrBytes, member: StrBytes },
+    /// The deadline for a classic member of a consumer group to rejoin.
+    MemberJoin { partition: i32, group: StrBytes, member: StrBytes },
+    /// The deadline for a classic member of a consumer group to send its SyncGroup.
+    MemberSync { partition: i32, group: StrBytes, member: StrBytes },
 }
 
 impl GroupTimer {
-    /// The partition of `__consumer_offsets` that the deadline belongs to.
+    /// Returns the partition of `__consumer_offsets` that the timer belongs to.
     pub(crate) const fn partition(&self) -> i32 {
         match self {
             Self::Load { partition }

@@ -1,4 +1,4 @@
-//! Groups as somebody who looks in from outside sees them.
+//! Read-only views of groups, for inspecting a cluster.
 
 use std::collections::BTreeMap;
 
@@ -11,30 +11,31 @@ use super::groups::Group;
 use super::offsets::store::View;
 use super::shard::Shard;
 
-/// A group, as its coordinator has it.
+/// The state of a group at its coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupView {
-    /// The epoch in which the broker leads the group's partition of `__consumer_offsets`.
+    /// The leader epoch of the group's partition of `__consumer_offsets`.
     pub coordinator_epoch: i32,
-    /// Kafka's name of its type: `classic`, `consumer`, `share` or `streams`.
+    /// Kafka's name for the group type: `classic`, `consumer`, `share` or `streams`.
     pub kind: &'static str,
-    /// Kafka's name of its state; `Empty` where there are only offsets.
+    /// Kafka's name for the group state; `Empty` if the group only has offsets.
     pub state: &'static str,
-    /// Its generation, or its epoch.
+    /// The generation or group epoch.
     pub generation: i32,
-    /// The protocol (assignor) that was chosen.
+    /// The selected protocol (assignor).
     pub protocol: Option<StrBytes>,
-    /// Its members' ids, in order, and their `client.id`s.
+    /// The `client.id` of each member, by member id.
     pub members: BTreeMap<StrBytes, StrBytes>,
-    /// The partitions of each member that has some, by its id. Members of `streams` groups have
-    /// tasks instead.
+    /// The assigned partitions by member id. Members without partitions are omitted, as are members
+    /// of `streams` groups, which have tasks instead.
     pub assigned: BTreeMap<StrBytes, Vec<TopicPartition>>,
-    /// The positions that were committed, and that no failover takes back.
+    /// The committed offsets that are replicated, and so survive a failover.
     pub offsets: BTreeMap<TopicPartition, i64>,
 }
 
 impl GroupCoordinator {
-    /// Every group that has state here, by its id. `name` knows the topics' names.
+    /// Returns a view of every group on this broker, by group id. `name` resolves topic ids to
+    /// names.
     pub fn views(&self, name: impl Fn(Uuid) -> Option<StrBytes>) -> BTreeMap<StrBytes, GroupView> {
         self.shards.iter().flat_map(|led| led.state.views(led.log.epoch(), &name)).collect()
     }
@@ -96,7 +97,7 @@ fn assigned(
     group: &Group,
     name: impl Fn(Uuid) -> Option<StrBytes>,
 ) -> BTreeMap<StrBytes, Vec<TopicPartition>> {
-    // Those of topics that are gone have no name any more.
+    // Deleted topics have no name, so their partitions are omitted.
     let named = |topic: Uuid, partitions: &mut dyn Iterator<Item = i32>| -> Vec<TopicPartition> {
         let topic = name(topic);
         partitions.filter_map(|partition| Some(TopicPartition::new(topic.clone()?, partition))).collect()

@@ -1,8 +1,8 @@
-//! Writing records, and waiting until they are committed.
+//! Appends records and defers work until they are committed.
 //!
-//! A write is applied to memory once it is in the local log. What depends on its being committed
-//! waits as a [`Done`]. So does an operation that writes nothing, but answers from state that is
-//! not committed yet.
+//! A write is applied to the in-memory state once it is in the local log. Anything that depends on
+//! the commit is queued as a [`DeferredEvent`]. So is the response of an operation that writes
+//! nothing but reads uncommitted state.
 
 use std::time::Duration;
 
@@ -14,32 +14,32 @@ use super::records::{Record, encode};
 use super::shard::Shard;
 use crate::runtime::coordinator_error;
 
-/// What became of the records that an operation had, if it had any.
+/// The outcome of appending an operation's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[must_use]
 pub(crate) enum Wrote {
     /// There was nothing to write.
     Nothing,
-    /// They are in the log.
+    /// The records are in the log.
     Appended,
-    /// They are not, and what depended on them has been told.
+    /// The append failed, and the deferred event has been completed with the error.
     Failed(ErrorCode),
 }
 
-/// Why a write did not succeed.
+/// The reason that a write failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Failure {
-    /// What clients are told.
+    /// The error to return to clients.
     pub(crate) error: ErrorCode,
-    /// Whether the records are in the log all the same: then they may still be committed, and the
-    /// state must agree with them.
+    /// Whether the records are in the log despite the failure. If so they may still be committed,
+    /// so the state must keep reflecting them.
     pub(crate) in_log: bool,
 }
 
 impl Shard {
-    /// Appends records as one batch and applies them, then does `done` once they are committed (at
-    /// once if they could not even be appended). With `replay` false the caller has changed the
-    /// state itself.
+    /// Appends records as one batch and replays them. Runs `deferred` once they are committed, or
+    /// immediately if the append fails. Pass `replay = false` if the caller updates the state
+    /// itself.
     pub(crate) fn write(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -67,7 +67,7 @@ impl Shard {
         }
     }
 
-    /// Does `done` once everything written so far is committed.
+    /// Runs `deferred` once all previous writes are committed.
     pub(crate) fn after_writes(&mut self, env: &mut Env<'_, '_>, done: Done) {
         if env.log.is_committed() {
             self.finish(env, done, Ok(()));
@@ -76,7 +76,7 @@ impl Shard {
         }
     }
 
-    /// As [`Self::after_writes`], when something was just written.
+    /// Like [`Self::after_writes`], for use right after an append.
     pub(crate) fn wait(&mut self, env: &mut Env<'_, '_>, done: Done) {
         let is_first = env.log.waiting() == 0;
         env.log.wait(env.ctx.now + Duration::from_millis(env.config.commit_timeout_ms), done);
@@ -88,7 +88,7 @@ impl Shard {
         }
     }
 
-    /// The high watermark is at `offset`: what waited for it is done.
+    /// Completes the deferred events that were waiting for the high watermark to reach `offset`.
     pub(crate) fn on_high_watermark(&mut self, env: &mut Env<'_, '_>, offset: i64) {
         if !env.log.commit(offset) {
             return;
@@ -103,8 +103,8 @@ impl Shard {
         env.log.watch(env.host);
     }
 
-    /// Gives up what was not committed in time. Its records may still be, later: the state stays as
-    /// it is.
+    /// Fails the deferred events whose write timeout has expired. The state is not reverted,
+    /// because their records may still be committed.
     pub(crate) fn on_write_timeout(&mut self, env: &mut Env<'_, '_>) {
         while let Some(done) = env.log.next_late(env.ctx.now) {
             let error = coordinator_error(ErrorCode::RequestTimedOut);

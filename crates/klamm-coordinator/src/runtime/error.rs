@@ -1,9 +1,9 @@
-//! What clients of a coordinator are told when its log fails.
+//! Maps log errors to coordinator errors.
 
 use klamm_wire::ErrorCode;
 
-/// The error that a client of the group or share coordinator is told, for an error of the log
-/// beneath it (Kafka's `CoordinatorOperationExceptionHelper`).
+/// Maps an error from the log to the error that a client of the group or share coordinator receives
+/// (Kafka's `CoordinatorOperationExceptionHelper`).
 pub const fn coordinator_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::NetworkException => ErrorCode::CoordinatorLoadInProgress,

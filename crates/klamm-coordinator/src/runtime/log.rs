@@ -1,4 +1,4 @@
-//! The log of one partition of a coordinator's topic: how far it is read, written and committed.
+//! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
 use klamm_log::AppendAs;
 use klamm_node::{Ctx, Timestamp, TopicPartition};
@@ -8,41 +8,41 @@ use super::topic::StateTopic;
 use super::waiting::Waiting;
 use crate::host::{Host, InternalAppend};
 
-/// A partition's log, as the coordinator that leads it knows it. `W` is what waits for a commit.
+/// A coordinator's handle to a partition's log. `W` is the type of deferred events.
 #[derive(Debug, Clone)]
 pub(crate) struct StateLog<W> {
     topic: &'static StateTopic,
     partition: i32,
-    /// The epoch in which this broker leads the partition.
+    /// The leader epoch.
     epoch: i32,
     stage: Stage,
-    /// The log end after the last append of this coordinator.
+    /// The log end offset after this coordinator's last append.
     written: i64,
-    /// The high watermark, as far as the coordinator was told.
+    /// The last high watermark reported to the coordinator.
     committed: i64,
     waiting: Waiting<W>,
 }
 
-/// Where a coordinator stands with a partition.
+/// The load state of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// It reads the log; the offset is where to go on.
+    /// The log is being loaded, and the next read starts at this offset.
     Loading(i64),
-    /// It has read the whole log, and serves.
+    /// The log is fully loaded, and the partition serves requests.
     Serving,
 }
 
-/// A piece of a log that is being loaded.
+/// A chunk of a log that is being loaded.
 #[derive(Debug)]
 pub(crate) struct Piece {
-    /// Its batches, to be replayed in order.
+    /// The batches to replay, in order.
     pub(crate) batches: Vec<RecordBatch>,
-    /// The high watermark: what lies below it is committed.
+    /// The high watermark at the time of the read.
     pub(crate) high_watermark: i64,
 }
 
 impl<W> StateLog<W> {
-    /// A log that has to be read from its start.
+    /// Creates a handle that loads the log from its start offset.
     pub(super) fn new(host: &dyn Host, topic: &'static StateTopic, partition: i32, epoch: i32) -> Self {
         let start = host.log_start(&topic.partition(partition)).unwrap_or(0);
         Self {
@@ -56,32 +56,33 @@ impl<W> StateLog<W> {
         }
     }
 
-    /// The partition's full name.
+    /// Returns the topic and partition.
     pub(crate) fn name(&self) -> TopicPartition {
         self.topic.partition(self.partition)
     }
 
-    /// The epoch in which this broker leads the partition.
+    /// Returns the leader epoch.
     pub(crate) const fn epoch(&self) -> i32 {
         self.epoch
     }
 
-    /// The broker leads on in another epoch.
+    /// Updates the leader epoch when this broker remains the leader.
     pub(super) fn lead_on(&mut self, epoch: i32) {
         self.epoch = self.epoch.max(epoch);
     }
 
-    /// Whether the log was read to its end.
+    /// Whether the log is fully loaded.
     pub(crate) fn is_serving(&self) -> bool {
         self.stage == Stage::Serving
     }
 
-    /// The high watermark, as far as the coordinator was told.
+    /// Returns the last high watermark reported to the coordinator.
     pub(crate) const fn committed(&self) -> i64 {
         self.committed
     }
 
-    /// Reads the next piece. `None` at the end of the log: the partition serves from then on.
+    /// Reads the next chunk. Returns `None` at the end of the log, after which the partition serves
+    /// requests.
     pub(super) fn read_on(
         &mut self,
         host: &mut dyn Host,
@@ -105,8 +106,9 @@ impl<W> StateLog<W> {
     /// Appends a batch.
     ///
     /// # Errors
-    /// The log's own. What a client is told of it, [`coordinator_error`](super::coordinator_error)
-    /// says.
+    ///
+    /// Returns the log's error. [`coordinator_error`](super::coordinator_error) maps it for
+    /// clients.
     pub(crate) fn append(
         &mut self,
         host: &mut dyn Host,
@@ -117,10 +119,11 @@ impl<W> StateLog<W> {
         Ok(self.appended(append))
     }
 
-    /// As [`Self::append`], of a batch that belongs to a transaction.
+    /// Like [`Self::append`], for a batch that belongs to a transaction.
     ///
     /// # Errors
-    /// As [`Self::append`].
+    ///
+    /// See [`Self::append`].
     pub(crate) fn append_as(
         &mut self,
         host: &mut dyn Host,
@@ -133,51 +136,52 @@ impl<W> StateLog<W> {
     }
 
     fn appended(&mut self, append: InternalAppend) -> InternalAppend {
-        debug_assert!(self.is_serving(), "{} was written before it was read", self.name());
+        debug_assert!(self.is_serving(), "append to {} before it was fully loaded", self.name());
         self.written = append.next_offset;
         append
     }
 
-    /// Whether everything that was written is committed.
+    /// Whether all writes are committed.
     pub(crate) const fn is_committed(&self) -> bool {
         self.committed >= self.written
     }
 
-    /// Has `what` wait until everything that was written so far is committed, or until `deadline`.
-    /// [`Self::watch`] sees to the deadline.
+    /// Defers `event` until all previous writes are committed, or until `deadline`. Call
+    /// [`Self::update_write_timer`] to enforce the deadline.
     pub(crate) fn wait(&mut self, deadline: Timestamp, what: W) {
         self.waiting.push(self.written, deadline, what);
     }
 
-    /// The high watermark is at `offset`. False when that is known already.
+    /// Advances the high watermark to `offset`. Returns `false` if it did not move.
     pub(crate) fn commit(&mut self, offset: i64) -> bool {
         let has_moved = offset > self.committed;
         self.committed = self.committed.max(offset);
         has_moved
     }
 
-    /// Takes out the next that waited for what is committed.
+    /// Pops the next deferred event whose writes are committed.
     pub(crate) fn next_committed(&mut self) -> Option<W> {
         self.waiting.next_committed(self.committed)
     }
 
-    /// Takes out the next whose time is up. Its records may still be committed later.
+    /// Pops the next deferred event whose deadline has passed. Its records may still be committed
+    /// later.
     pub(crate) fn next_late(&mut self, now: Timestamp) -> Option<W> {
         self.waiting.next_late(now)
     }
 
-    /// Takes out the next, committed or not: of a partition that is led elsewhere.
+    /// Pops the next deferred event, committed or not, after a loss of leadership.
     pub(crate) fn next_abandoned(&mut self) -> Option<W> {
         self.waiting.next()
     }
 
-    /// How many wait.
+    /// Returns the number of deferred events.
     pub(crate) fn waiting(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Sets the deadline at which the first of those who wait is given up; ends it when nobody
-    /// waits.
+    /// Sets the write timer to the earliest deadline of the deferred events, or cancels it if there
+    /// are none.
     pub(crate) fn watch(&self, host: &mut dyn Host) {
         let timer = (self.topic.write_timeout)(self.partition);
         match self.waiting.first_deadline() {

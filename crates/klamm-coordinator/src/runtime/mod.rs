@@ -1,11 +1,9 @@
-//! What every coordinator does with the partitions of its topic, whatever their records mean
-//! (Kafka's `CoordinatorRuntime`): load them, append to them, wait for the high watermark, unload
-//! them.
+//! The partition handling common to all coordinators (Kafka's `CoordinatorRuntime`): loading,
+//! appending, waiting for the high watermark and unloading.
 //!
-//! This room owns where each partition stands: the epoch in which it is led, how far its log is
-//! read, written and committed, and what waits for the high watermark. It calls no coordinator
-//! back. It hands out what is due, and the coordinator does what follows. It may not know what a
-//! record says.
+//! For each partition, this module tracks the leader epoch, the loaded, written and committed
+//! offsets, and the deferred events. It never calls back into a coordinator: the coordinator pops
+//! the events that are due and handles them. It must not depend on the contents of records.
 
 mod error;
 mod log;

@@ -8,59 +8,59 @@ use super::log::{Piece, StateLog};
 use super::topic::StateTopic;
 use crate::host::Host;
 
-/// The partitions that this broker leads, by number. `S` is what the records of one add up to, `W`
-/// what waits for a commit.
+/// The partitions that this broker leads, by index. `S` is the state built from a partition's
+/// records, and `W` is the type of deferred events.
 #[derive(Debug, Clone)]
 pub(crate) struct Partitions<S, W> {
     topic: &'static StateTopic,
     led: SortedMap<i32, Led<S, W>>,
-    /// How many partitions the topic has; the configured number until it exists.
+    /// The topic's partition count, or the configured count until the topic exists.
     count: i32,
 }
 
 /// A partition that this broker leads.
 #[derive(Debug, Clone)]
 pub(crate) struct Led<S, W> {
-    /// Its log.
     pub(crate) log: StateLog<W>,
-    /// What the records in the log add up to.
+    /// The state built by replaying the log.
     pub(crate) state: S,
 }
 
-/// How far a partition was loaded.
+/// The progress of loading a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Loaded {
-    /// There is more to read, for which a deadline is set: other work comes between the pieces.
+    /// There is more to read. A timer continues the load, so that other work can run between
+    /// chunks.
     InPart,
-    /// To its end: the partition serves from now on.
+    /// The log is fully loaded, and the partition serves requests.
     Whole,
-    /// The log cannot be read. As long as that is so, this broker is no coordinator.
+    /// The log cannot be read, so this broker cannot be its coordinator.
     Unreadable,
 }
 
 impl<S, W> Partitions<S, W> {
-    /// No partition yet, of a topic that is configured to have `count`.
+    /// Creates a runtime with no partitions, for a topic that is configured to have `count`.
     pub(crate) const fn new(topic: &'static StateTopic, count: i32) -> Self {
         Self { topic, led: SortedMap::new(), count }
     }
 
-    /// How many partitions the topic has.
+    /// Returns the topic's partition count.
     pub(crate) const fn count(&self) -> i32 {
         self.count
     }
 
-    /// Learns how many partitions the topic has, if it exists.
+    /// Updates the partition count from the metadata, if the topic exists.
     pub(crate) fn learn_count(&mut self, host: &dyn Host) {
         if let Some(topic) = host.topic(self.topic.name) {
             self.count = topic.partitions;
         }
     }
 
-    /// This broker leads a partition, or leads it on in another epoch. True when it is to be loaded
+    /// Handles an election or a leader epoch bump. Returns `true` if the partition must be loaded
     /// now.
     ///
-    /// Who leads on keeps its state, for nobody else wrote to the log in between. A coordinator
-    /// that is to read its log again in each epoch calls [`Self::resigned`] first.
+    /// A broker that remains the leader keeps its state, because no other broker wrote to the log
+    /// in between. A coordinator that reloads in every epoch calls [`Self::on_resignation`] first.
     pub(crate) fn elected(
         &mut self,
         host: &mut dyn Host,
@@ -79,7 +79,7 @@ impl<S, W> Partitions<S, W> {
         !host.is_held_before_loading(ctx, &name)
     }
 
-    /// Loads a partition, a piece at a time: `replay` is handed each piece in order. `None` when
+    /// Continues loading a partition, passing each chunk to `replay` in order. Returns `None` if
     /// there is nothing to load.
     pub(crate) fn load(
         &mut self,
@@ -90,8 +90,8 @@ impl<S, W> Partitions<S, W> {
         mut replay: impl FnMut(&mut S, Piece),
     ) -> Option<Loaded> {
         let Led { log, state } = self.led.get_mut(&partition).filter(|led| !led.log.is_serving())?;
-        // An empty or short log, the usual one, is read to its end at once: the second read finds
-        // nothing.
+        // Read twice, so that a short log (the common case) loads in one call: the second read
+        // finds its end.
         for _ in 0..2 {
             match log.read_on(host, ctx, max_bytes) {
                 Ok(Some(piece)) => replay(state, piece),
@@ -103,8 +103,8 @@ impl<S, W> Partitions<S, W> {
         Some(Loaded::InPart)
     }
 
-    /// This broker leads a partition no more. Its deadlines end, and it is handed back with what
-    /// waits.
+    /// Removes a partition that this broker no longer leads, cancels its timers, and returns it
+    /// with its deferred events.
     pub(crate) fn resigned(&mut self, host: &mut dyn Host, partition: i32) -> Option<Led<S, W>> {
         let led = self.led.remove(&partition)?;
         for timer in [self.topic.load, self.topic.write_timeout] {
@@ -113,43 +113,44 @@ impl<S, W> Partitions<S, W> {
         Some(led)
     }
 
-    /// A partition that serves.
+    /// Returns a fully loaded partition.
     ///
     /// # Errors
-    /// `NOT_COORDINATOR` when this broker does not lead it, `COORDINATOR_LOAD_IN_PROGRESS` while it
-    /// loads.
+    ///
+    /// Returns `NOT_COORDINATOR` if this broker does not lead the partition, and
+    /// `COORDINATOR_LOAD_IN_PROGRESS` while it is loading.
     pub(crate) fn serving(&self, partition: i32) -> Result<&Led<S, W>, ErrorCode> {
         let led = self.led.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
         if led.log.is_serving() { Ok(led) } else { Err(ErrorCode::CoordinatorLoadInProgress) }
     }
 
-    /// As [`Self::serving`], to change it.
+    /// The mutable version of [`Self::serving`].
     pub(crate) fn serving_mut(&mut self, partition: i32) -> Result<&mut Led<S, W>, ErrorCode> {
         let led = self.led.get_mut(&partition).ok_or(ErrorCode::NotCoordinator)?;
         if led.log.is_serving() { Ok(led) } else { Err(ErrorCode::CoordinatorLoadInProgress) }
     }
 
-    /// Every partition that this broker leads, in order, those that load too.
+    /// Returns all partitions that this broker leads in index order, including those still loading.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Led<S, W>> {
         self.led.values()
     }
 
-    /// The numbers of the partitions that this broker leads, in order.
+    /// Returns the indexes of the partitions that this broker leads, in order.
     pub(crate) fn numbers(&self) -> impl Iterator<Item = i32> {
         self.led.keys().copied()
     }
 
-    /// Every partition that serves, in order.
+    /// Returns all fully loaded partitions in index order.
     pub(crate) fn all_serving(&self) -> impl Iterator<Item = &Led<S, W>> {
         self.iter().filter(|led| led.log.is_serving())
     }
 
-    /// As [`Self::all_serving`], to change them.
+    /// The mutable version of [`Self::all_serving`].
     pub(crate) fn all_serving_mut(&mut self) -> impl Iterator<Item = &mut Led<S, W>> {
         self.led.values_mut().filter(|led| led.log.is_serving())
     }
 
-    /// Whether this broker leads none.
+    /// Whether this broker leads no partition of the topic.
     pub(crate) fn is_empty(&self) -> bool {
         self.led.is_empty()
     }

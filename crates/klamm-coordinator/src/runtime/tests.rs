@@ -1,4 +1,5 @@
-//! The runtime alone, with a coordinator that remembers where batches begin and nothing else.
+//! Tests of the runtime alone, with a stub coordinator that only records the base offsets of
+//! batches.
 
 use std::time::Duration;
 
@@ -19,22 +20,23 @@ static TOPIC: StateTopic = StateTopic {
 const LOAD: CoordinatorTimer = CoordinatorTimer::Group(GroupTimer::Load { partition: 0 });
 const WRITE_TIMEOUT: CoordinatorTimer = CoordinatorTimer::Group(GroupTimer::WriteTimeout { partition: 0 });
 
-/// A coordinator of nothing: its state is the offsets at which batches begin, and names wait for
-/// commits.
+/// A stub coordinator. Its state is the base offsets of the batches, and its deferred events are
+/// strings.
 struct Bare {
     driver: Driver,
     partitions: Partitions<Vec<i64>, &'static str>,
 }
 
 impl Bare {
-    /// One whose log has so many batches, of one record each.
+    /// Creates a stub whose log has `batches` batches of one record each.
     fn new(batches: i64) -> Self {
         let log = (0..batches).map(|offset| batch().stamped(offset, 0)).collect();
         let broker = FakeBroker::with_log(broker_config(KafkaVersion::NEWEST, &[]), log);
         Self { driver: Driver::new(broker), partitions: Partitions::new(&TOPIC, 1) }
     }
 
-    /// One that has loaded its empty log, and whose appends are not committed at once.
+    /// Creates a stub that has loaded an empty log, and whose appends are not committed
+    /// immediately.
     fn serving() -> Self {
         let mut bare = Self::new(0);
         assert!(bare.elect(1));
@@ -60,7 +62,7 @@ impl Bare {
         self.partitions.serving_mut(0).unwrap()
     }
 
-    /// Writes a record, for whose commit `who` waits so many seconds.
+    /// Appends a record and defers `event` with a timeout of `seconds`.
     fn write(&mut self, who: &'static str, seconds: u64) {
         let log = &mut self.partitions.serving_mut(0).unwrap().log;
         self.driver.step(|broker, ctx| {
@@ -74,7 +76,7 @@ impl Bare {
         std::iter::from_fn(|| self.led().log.next_committed()).collect()
     }
 
-    /// When what waits is given up next, in seconds of the clock.
+    /// Returns the write timer's deadline, in seconds on the test clock.
     fn given_up_at(&self) -> Option<i64> {
         self.driver.broker.timers.deadline(&WRITE_TIMEOUT).map(|at| at.as_millis() / 1000)
     }
@@ -91,19 +93,19 @@ fn a_log_is_loaded_piece_by_piece() {
     let mut bare = Bare::new(5);
     bare.driver.broker.batches_per_read = 1;
     assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
-    assert_eq!(bare.load(), None, "it is not led");
+    assert_eq!(bare.load(), None, "this broker is not the leader");
     assert!(bare.elect(1));
     for loaded in [2, 4] {
         assert_eq!(bare.load(), Some(Loaded::InPart));
         assert_eq!(bare.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
         assert_eq!(bare.partitions.iter().next().unwrap().state.len(), loaded);
         let now = bare.driver.now();
-        assert_eq!(bare.driver.next_due(now, 0), Some(LOAD), "the rest comes after other work");
+        assert_eq!(bare.driver.next_due(now, 0), Some(LOAD), "a timer continues the load");
     }
     assert_eq!(bare.load(), Some(Loaded::Whole));
     assert_eq!(bare.led().state, [0, 1, 2, 3, 4]);
     assert!(bare.driver.broker.timers.is_empty());
-    assert_eq!(bare.load(), None, "it is loaded");
+    assert_eq!(bare.load(), None, "the log is already loaded");
 }
 
 #[test]
@@ -113,7 +115,7 @@ fn what_was_not_committed_when_it_was_loaded_is_not_taken_for_committed() {
     bare.elect(1);
     assert_eq!(bare.load(), Some(Loaded::Whole));
     assert!(!bare.led().log.is_committed());
-    assert!(!bare.led().log.commit(2), "that is known");
+    assert!(!bare.led().log.commit(2), "the high watermark did not move");
     assert!(bare.led().log.commit(3));
     assert!(bare.led().log.is_committed());
 }
@@ -142,7 +144,7 @@ fn who_leads_on_keeps_its_state() {
     bare.elect(3);
     bare.load();
     assert!(!bare.elect(5), "there is nothing to load");
-    assert!(!bare.elect(4), "an older election comes late");
+    assert!(!bare.elect(4), "a stale election is ignored");
     assert_eq!((bare.led().log.epoch(), bare.led().state.len()), (5, 1));
 }
 
@@ -157,7 +159,7 @@ fn what_is_committed_is_handed_out_in_the_order_of_its_offsets() {
     assert_eq!(bare.committed(), ["first", "second"]);
     assert!(!bare.led().log.is_committed());
     bare.led().log.commit(1);
-    assert_eq!(bare.committed(), [""; 0], "an older high watermark takes nothing back and commits nothing");
+    assert_eq!(bare.committed(), [""; 0], "a lower high watermark has no effect");
     bare.led().log.commit(3);
     assert_eq!(bare.committed(), ["third"]);
     assert!(bare.led().log.is_committed());

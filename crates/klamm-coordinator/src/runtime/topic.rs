@@ -1,23 +1,22 @@
-//! The internal topic in which a coordinator keeps its state.
+//! The internal topic in which a coordinator stores its state.
 
 use klamm_node::TopicPartition;
 use klamm_wire::StrBytes;
 
 use crate::host::CoordinatorTimer;
 
-/// A coordinator's topic, with the deadlines that the runtime sets for each of its partitions.
+/// A coordinator's topic, with the timer keys that the runtime uses for each partition.
 #[derive(Debug)]
 pub(crate) struct StateTopic {
-    /// Its name.
     pub(crate) name: &'static str,
-    /// The deadline for reading more of a partition's log.
+    /// Returns the timer key for loading the next chunk of a partition.
     pub(crate) load: fn(i32) -> CoordinatorTimer,
-    /// The deadline at which appends to a partition that are not committed are given up.
+    /// Returns the timer key for a partition's write timeout.
     pub(crate) write_timeout: fn(i32) -> CoordinatorTimer,
 }
 
 impl StateTopic {
-    /// One of its partitions.
+    /// Returns the given partition of the topic.
     pub(crate) fn partition(&self, partition: i32) -> TopicPartition {
         TopicPartition::new(StrBytes::from_static_str(self.name), partition)
     }

@@ -1,10 +1,10 @@
-//! What waits for records to be committed.
+//! The queue of events that wait for records to be committed (Kafka's `DeferredEventQueue`).
 
 use std::collections::VecDeque;
 
 use klamm_node::Timestamp;
 
-/// What waits for the high watermark, in the order of the offsets that it waits for.
+/// Events that wait for the high watermark, in offset order.
 #[derive(Debug, Clone)]
 pub(super) struct Waiting<W> {
     entries: VecDeque<Entry<W>>,
@@ -12,47 +12,48 @@ pub(super) struct Waiting<W> {
 
 #[derive(Debug, Clone)]
 struct Entry<W> {
-    /// The high watermark that it waits for.
+    /// The high watermark that completes the event.
     offset: i64,
-    /// When it is given up.
+    /// The time at which the event expires.
     deadline: Timestamp,
     what: W,
 }
 
 impl<W> Waiting<W> {
-    /// Nothing waits.
     pub(super) const fn new() -> Self {
         Self { entries: VecDeque::new() }
     }
 
-    /// Has `what` wait until the high watermark reaches `offset`, or until `deadline`.
+    /// Defers `event` until the high watermark reaches `offset`, or until `deadline`.
     pub(super) fn push(&mut self, offset: i64, deadline: Timestamp, what: W) {
-        debug_assert!(self.entries.back().is_none_or(|last| last.offset <= offset), "offsets only grow");
+        debug_assert!(
+            self.entries.back().is_none_or(|last| last.offset <= offset),
+            "offsets must not decrease"
+        );
         self.entries.push_back(Entry { offset, deadline, what });
     }
 
-    /// Takes out the first that waited for no more than `high_watermark`.
+    /// Pops the first event if its offset is at most `high_watermark`.
     pub(super) fn next_committed(&mut self, high_watermark: i64) -> Option<W> {
         self.entries.pop_front_if(|entry| entry.offset <= high_watermark).map(|entry| entry.what)
     }
 
-    /// Takes out the first whose deadline has come. Those before it may have more time.
+    /// Pops the first event whose deadline has passed. Earlier events may have later deadlines.
     pub(super) fn next_late(&mut self, now: Timestamp) -> Option<W> {
         let late = self.entries.iter().position(|entry| entry.deadline <= now)?;
         self.entries.remove(late).map(|entry| entry.what)
     }
 
-    /// Takes out the first, whatever it waits for.
+    /// Pops the first event unconditionally.
     pub(super) fn next(&mut self) -> Option<W> {
         self.entries.pop_front().map(|entry| entry.what)
     }
 
-    /// The first deadline.
+    /// Returns the earliest deadline.
     pub(super) fn first_deadline(&self) -> Option<Timestamp> {
         self.entries.iter().map(|entry| entry.deadline).min()
     }
 
-    /// How many wait.
     pub(super) fn len(&self) -> usize {
         self.entries.len()
     }

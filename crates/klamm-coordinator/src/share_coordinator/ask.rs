@@ -1,6 +1,5 @@
-//! What the share coordinator is asked of one share-partition, and what it answers. The five APIs
-//! have requests and responses of the same shape: topics, partitions, and for each partition one
-//! question.
+//! The share coordinator's per-partition requests and results. All five APIs have the same
+//! structure: topics, partitions, and one operation per partition.
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
@@ -9,33 +8,33 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::state::StateBatch;
 
-/// A question about one share-partition.
+/// A request for one share-partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Ask {
     /// InitializeShareGroupState.
     Initialize {
         /// The new state epoch.
         state_epoch: i32,
-        /// Where the share-partition starts, or -1.
+        /// The start offset, or -1.
         start_offset: i64,
     },
     /// ReadShareGroupState.
     Read {
-        /// The epoch of the leader that asks.
+        /// The epoch of the requesting leader.
         leader_epoch: i32,
     },
     /// WriteShareGroupState.
     Write {
-        /// The state epoch that the leader knows.
+        /// The state epoch known to the leader.
         state_epoch: i32,
-        /// The epoch of the leader that writes.
+        /// The epoch of the requesting leader.
         leader_epoch: i32,
         /// The new start offset.
         start_offset: i64,
-        /// How many records from there on are done with; -1 where the leader does not tell
-        /// (KIP-1226).
+        /// The number of records at or after the start offset whose delivery is complete; -1 if the
+        /// leader does not report it (KIP-1226).
         delivery_complete_count: i32,
-        /// Records' new states.
+        /// The new record states.
         batches: Vec<StateBatch>,
     },
     /// DeleteShareGroupState.
@@ -44,29 +43,22 @@ pub enum Ask {
     Summary,
 }
 
-/// The answer for one share-partition.
+/// The result for one share-partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// The partition.
     pub partition: i32,
-    /// What was wrong, or nothing.
     pub error: ErrorCode,
-    /// What to say of it.
     pub message: Option<StrBytes>,
-    /// The state epoch.
     pub state_epoch: i32,
-    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The start offset.
     pub start_offset: i64,
-    /// How many records from there on are done with; -1 when that is not known.
+    /// The number of records at or after the start offset whose delivery is complete; -1 if
+    /// unknown.
     pub delivery_complete_count: i32,
-    /// The records' states.
     pub batches: Vec<StateBatch>,
 }
 
 impl Answer {
-    /// Nothing was wrong.
     pub const fn ok(partition: i32) -> Self {
         Self {
             partition,
@@ -80,19 +72,18 @@ impl Answer {
         }
     }
 
-    /// Something was.
     pub fn error(partition: i32, error: ErrorCode, message: &'static str) -> Self {
         let message = Some(StrBytes::from_static_str(message));
         Self { error, message, ..Self::ok(partition) }
     }
 }
 
-/// A topic's answers.
+/// The results for one topic.
 pub type TopicAnswers = (Uuid, Vec<Answer>);
-/// Puts the answers for all share-partitions of a request into a response.
+/// A function that builds the response from the results for all share-partitions.
 pub type Respond = fn(Vec<TopicAnswers>) -> ResponseKind;
 
-/// A request some of whose share-partitions have no answer yet.
+/// A response that is still waiting for some of its results.
 #[derive(Debug, Clone)]
 struct Gather {
     to: ReplyTo,
@@ -102,11 +93,11 @@ struct Gather {
     missing: usize,
 }
 
-/// Names a [`Gather`].
+/// The id of a [`PartialResponse`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct GatherId(u64);
 
-/// Requests that wait for the answers of several share-partitions.
+/// The responses that are still waiting for some of their results.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Gathers {
     next: u64,
@@ -114,7 +105,7 @@ pub(crate) struct Gathers {
 }
 
 impl Gathers {
-    /// Begins an answer with a number of partitions for each topic.
+    /// Starts a response, given the number of partitions for each topic.
     pub(crate) fn begin(&mut self, to: ReplyTo, respond: Respond, topics: Vec<(Uuid, usize)>) -> GatherId {
         let id = GatherId(self.next);
         self.next += 1;
@@ -123,7 +114,7 @@ impl Gathers {
         id
     }
 
-    /// Notes an answer; the last one sends the response.
+    /// Sets one result, and sends the response if it was the last.
     pub(crate) fn answer(&mut self, ctx: &mut Ctx<'_>, id: GatherId, slot: usize, answer: Answer) {
         let Some(gather) = self.open.get_mut(&id) else { return };
         let Some(place) = gather.answers.get_mut(slot) else { return };

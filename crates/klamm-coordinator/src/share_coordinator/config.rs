@@ -1,11 +1,11 @@
-//! What the share coordinator is configured with (`ShareCoordinatorConfig`).
+//! Share coordinator configuration (`ShareCoordinatorConfig`).
 
 use klamm_node::config::{Key, share};
 use klamm_wire::record::compress::Compression;
 
 use klamm_node::config::BrokerConfig;
 
-/// The coordinator's configuration. None of it changes while the broker runs.
+/// The share coordinator's settings. None of them can change at run time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ShareCoordinatorConfig {
     /// `share.coordinator.state.topic.num.partitions`
@@ -25,7 +25,7 @@ pub(crate) struct ShareCoordinatorConfig {
 }
 
 impl ShareCoordinatorConfig {
-    /// Reads the broker's configuration.
+    /// Reads the settings from the broker configuration.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let unsigned = |key: Key<i32>| u64::try_from(config.get(key)).unwrap_or(0);
         Self {

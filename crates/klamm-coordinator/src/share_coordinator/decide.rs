@@ -1,5 +1,5 @@
-//! What becomes of a question about one share-partition: a refusal, or an answer and the record
-//! that it needs. Nothing is changed here.
+//! Validates a request for one share-partition, and computes its result and the record to write.
+//! Does not modify any state.
 
 use klamm_node::Ctx;
 use klamm_wire::ErrorCode;
@@ -12,7 +12,7 @@ use super::shard::{Entry, Shard};
 use super::state::{ShareState, StateBatch, UNINITIALIZED_START_OFFSET, combine};
 use crate::host::Host;
 
-/// Why a share-partition's state cannot be asked for or changed.
+/// The error code and message for a rejected request.
 pub(super) type Refusal = (ErrorCode, &'static str);
 
 const NEGATIVE_PARTITION: &str = "The partition id cannot be a negative number.";
@@ -20,16 +20,17 @@ const NEGATIVE_LEADER_EPOCH: &str = "The leader epoch cannot be a negative numbe
 const NEGATIVE_STATE_EPOCH: &str = "The state epoch cannot be a negative number.";
 const READ_UNINITIALIZED: &str = "Read operation on uninitialized share partition not allowed.";
 const WRITE_UNINITIALIZED: &str = "Write operation on uninitialized share partition not allowed.";
-const WRONG_BATCH: &str = "A state batch ends before it begins.";
+const WRONG_BATCH: &str = "A state batch has an invalid offset range.";
 const UNKNOWN_PARTITION: Refusal = (ErrorCode::UnknownTopicOrPartition, crate::UNKNOWN_PARTITION);
 const FENCED_LEADER: Refusal =
     (ErrorCode::FencedLeaderEpoch, "The leader epoch in the request is older than the epoch on the broker.");
-const FENCED_STATE: Refusal =
-    (ErrorCode::FencedStateEpoch, ErrorCode::FencedStateEpoch.message().expect("Kafka has words for it"));
+const FENCED_STATE: Refusal = (
+    ErrorCode::FencedStateEpoch,
+    ErrorCode::FencedStateEpoch.message().expect("the error code has a default message"),
+);
 
 impl Shard {
-    /// Whether a question is in order: its numbers, the epochs that fence it, and that there is
-    /// such a partition.
+    /// Validates a request: its fields, its leader and state epochs, and that the partition exists.
     pub(super) fn check(&self, host: &dyn Host, key: &SharePartitionKey, ask: &Ask) -> Result<(), Refusal> {
         let invalid = |message| Err((ErrorCode::InvalidRequest, message));
         if key.partition < 0 {
@@ -69,7 +70,7 @@ impl Shard {
                     return Err(FENCED_STATE);
                 }
                 if batches.iter().any(|batch| batch.first > batch.last || batch.last == i64::MAX) {
-                    // Kafka runs into an exception that nobody expects.
+                    // Kafka fails here with an unexpected exception.
                     return Err((ErrorCode::UnknownServerError, WRONG_BATCH));
                 }
             }
@@ -82,7 +83,7 @@ impl Shard {
         Ok(())
     }
 
-    /// What to write for a question that is in order, and what to answer.
+    /// Returns the change to write, if any, and the result for a valid request.
     pub(super) fn decide(
         &self,
         ctx: &Ctx<'_>,
@@ -154,7 +155,7 @@ impl Shard {
 }
 
 impl Entry {
-    /// The record of a change: an update, or a snapshot when there were enough updates.
+    /// Builds the next change: an update, or a snapshot after `updates_per_snapshot` updates.
     fn next(
         &self,
         ctx: &Ctx<'_>,

@@ -1,29 +1,27 @@
-//! What a share group's state is kept by: group, topic and partition (`SharePartitionKey`).
+//! The key of share-partition state: group, topic and partition (`SharePartitionKey`).
 
 use klamm_log::checkpoint::{decode_uuid, encode_uuid};
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::partition_for;
 
-/// A partition as one share group sees it.
+/// A topic partition as consumed by one share group.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SharePartitionKey {
-    /// The group.
     pub group: StrBytes,
-    /// The topic.
     pub topic_id: Uuid,
-    /// The partition.
     pub partition: i32,
 }
 
 impl SharePartitionKey {
-    /// A key with a copy of the group's name: one out of a request would hold the request's memory.
+    /// Creates a key with a copy of the group id, because a slice would keep the request's buffer
+    /// alive.
     pub fn new(group: &str, topic_id: Uuid, partition: i32) -> Self {
         Self { group: StrBytes::from_string(group.to_owned()), topic_id, partition }
     }
 
-    /// Reads what [`SharePartitionKey::coordinator_key`] writes, from the right: a group's name may
-    /// hold colons.
+    /// Parses the format of [`SharePartitionKey::coordinator_key`]. Splits from the right, because
+    /// a group id may contain colons.
     pub fn parse(key: &str) -> Option<Self> {
         let mut parts = key.rsplitn(3, ':');
         let (partition, topic_id, group) = (parts.next()?, parts.next()?, parts.next()?);
@@ -33,12 +31,13 @@ impl SharePartitionKey {
         Some(Self::new(group, decode_uuid(topic_id)?, partition.parse().ok()?))
     }
 
-    /// The key that FindCoordinator is asked with (`asCoordinatorKey`).
+    /// Returns the key for FindCoordinator requests (`asCoordinatorKey`).
     pub fn coordinator_key(&self) -> String {
         format!("{}:{}:{}", self.group, encode_uuid(self.topic_id), self.partition)
     }
 
-    /// Which of so many partitions of `__share_group_state` keeps the state.
+    /// Returns the partition of `__share_group_state` that stores this key, given the topic's
+    /// partition count.
     pub fn coordinator_partition(&self, partitions: i32) -> i32 {
         partition_for(&self.coordinator_key(), partitions)
     }

@@ -1,9 +1,9 @@
-//! The share coordinator (`ShareCoordinatorService`): keeps the state of share-partitions in
-//! `__share_group_state`, for the brokers that lead the partitions and for the group coordinator.
+//! The share coordinator (`ShareCoordinatorService`). It stores share-partition state in
+//! `__share_group_state` for the partition leaders and the group coordinator.
 //!
-//! Each partition of the topic that this broker leads has a shard (`shard.rs`). A write is applied
-//! once it is in the local log, and answered once it is committed. The leader's epoch and the
-//! group's state epoch fence those who lag behind.
+//! It has one shard (`shard.rs`) for each partition of that topic that this broker leads. A write
+//! is applied once it is in the local log, and acknowledged once it is committed. The leader epoch
+//! and the state epoch fence stale requests.
 
 pub mod ask;
 mod config;
@@ -40,10 +40,10 @@ static TOPIC: StateTopic = StateTopic {
     write_timeout: |partition| ShareCoordinatorTimer::WriteTimeout(partition).into(),
 };
 
-/// A request's questions, by topic and partition.
+/// The per-partition requests in one API request, by topic id and partition.
 pub type Asks = Vec<(Uuid, Vec<(i32, Ask)>)>;
 
-/// The states of share-partitions that this broker keeps.
+/// The coordinator of share-partition state.
 #[derive(Debug, Clone)]
 pub struct ShareCoordinator {
     config: ShareCoordinatorConfig,
@@ -52,14 +52,14 @@ pub struct ShareCoordinator {
 }
 
 impl ShareCoordinator {
-    /// A coordinator that has loaded nothing.
+    /// Creates a coordinator with no partitions loaded.
     pub fn new(config: &BrokerConfig) -> Self {
         let config = ShareCoordinatorConfig::new(config);
         let shards = Partitions::new(&TOPIC, config.partitions);
         Self { config, shards, gathers: Gathers::default() }
     }
 
-    /// Takes note of an election, a resignation, a commit or a deletion.
+    /// Handles an election, a resignation, a high watermark update or a topic deletion.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: &CoordinatorEvent) {
         self.shards.learn_count(host);
         match event {
@@ -86,7 +86,7 @@ impl ShareCoordinator {
         }
     }
 
-    /// A deadline has come.
+    /// Handles an expired timer.
     pub fn on_timer(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, timer: ShareCoordinatorTimer) {
         match timer {
             ShareCoordinatorTimer::Load(partition) => self.load(host, ctx, partition),
@@ -106,8 +106,8 @@ impl ShareCoordinator {
         }
     }
 
-    /// Answers a request; nothing is asked where the request names no group, no topic, or a topic
-    /// without partitions.
+    /// Handles a share group state request. The response is empty if the request has no group id,
+    /// no topics, or a topic without partitions.
     pub fn ask(
         &mut self,
         host: &mut dyn Host,
@@ -177,7 +177,8 @@ impl ShareCoordinator {
         }
     }
 
-    /// The partition is led elsewhere: whoever waits is sent there.
+    /// Unloads a partition after a leadership change, failing all pending requests with
+    /// `NOT_COORDINATOR`.
     fn resigned(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         let Some(Led { mut log, .. }) = self.shards.resigned(host, partition) else { return };
         while let Some(pending) = log.next_abandoned() {
@@ -185,13 +186,13 @@ impl ShareCoordinator {
         }
     }
 
-    /// Sets a deadline of a task that goes on for as long as there is a shard.
+    /// Schedules the next run of a periodic task.
     fn schedule(&self, host: &mut dyn Host, ctx: &Ctx<'_>, timer: ShareCoordinatorTimer) {
         host.set_timer(timer.into(), ctx.now + self.interval(timer));
     }
 
-    /// The interval of a periodic task that has nothing to do until somebody uses a share group.
-    /// `None` when the task might have something to do, and for other timers.
+    /// Returns the interval of a periodic task that has no work until a share group is used.
+    /// Returns `None` if the task may have work, or for any other timer.
     pub fn idle_interval(&self, timer: &ShareCoordinatorTimer) -> Option<Duration> {
         let has_nothing = |led: &Led<Shard, Pending>| {
             led.log.is_serving() && led.log.waiting() == 0 && led.state.is_empty()
@@ -212,7 +213,7 @@ impl ShareCoordinator {
         })
     }
 
-    /// Deletes what newer snapshots have made redundant.
+    /// Deletes the records that newer snapshots have made redundant.
     fn prune(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         for Led { log, state } in self.shards.all_serving_mut() {
             if let Some(offset) = state.redundant_below() {
@@ -221,7 +222,7 @@ impl ShareCoordinator {
         }
     }
 
-    /// The shard of a partition that serves, and what it works with.
+    /// Returns the shard of a fully loaded partition, with its `Env`.
     fn serving<'e, 'c>(
         &'e mut self,
         host: &'e mut dyn Host,

@@ -1,5 +1,5 @@
-//! The records of `__share_group_state` (`ShareCoordinatorRecordHelpers`, `…Serde`). Kafka's own
-//! tools can read them.
+//! The records of `__share_group_state` (`ShareCoordinatorRecordHelpers`, `…Serde`). Kafka's tools
+//! can read them.
 
 use bytes::Bytes;
 use klamm_wire::internal::share::{
@@ -15,30 +15,27 @@ use super::state::{ShareState, StateBatch};
 use crate::record::decode_batch;
 use crate::share_coordinator::key::SharePartitionKey;
 
-/// The version of both values.
+/// The version of the snapshot and update values.
 const VERSION: i16 = 0;
 
-/// What is written of a share-partition.
+/// A change to a share-partition's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// All of its state.
+    /// The complete state.
     Snapshot(ShareState),
-    /// What changed; its state epoch and its times are not part of it.
+    /// An incremental update, without the state epoch or timestamps.
     Update(ShareState),
-    /// It is gone.
+    /// The state is deleted.
     Tombstone,
 }
 
-/// One record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Record {
-    /// The share-partition.
     pub(crate) key: SharePartitionKey,
-    /// What is written of it.
     pub(crate) change: Change,
 }
 
-/// One batch of these records, at offset 0.
+/// Encodes records as one batch at offset 0.
 pub(crate) fn encode(
     records: &[Record],
     wall_ms: i64,
@@ -99,8 +96,8 @@ fn encode_record(Record { key, change }: &Record) -> Result<(Bytes, Option<Bytes
     })
 }
 
-/// The records of a batch with their offsets. What cannot be read is left out, as Kafka does when
-/// it loads.
+/// Decodes the records of a batch, with their offsets. Malformed records are skipped, as when Kafka
+/// loads a log.
 pub(crate) fn decode(batch: &RecordBatch) -> Vec<(i64, Record)> {
     decode_batch(batch, decode_record)
 }

@@ -1,5 +1,5 @@
-//! A shard at work: it answers questions once what they write is committed, and writes what is due
-//! from time to time.
+//! The request handling and periodic tasks of a shard. A result is sent once the writes that it
+//! depends on are committed.
 
 use std::time::Duration;
 
@@ -15,37 +15,35 @@ use super::state::ShareState;
 use crate::host::Host;
 use crate::runtime::{StateLog, coordinator_error};
 
-/// What an operation works with.
+/// The resources that a shard operation can use.
 pub(crate) struct Env<'e, 'c> {
-    /// The broker.
     pub(crate) host: &'e mut dyn Host,
-    /// The step.
+    /// The context of the current step.
     pub(crate) ctx: &'e mut Ctx<'c>,
-    /// The configuration.
     pub(crate) config: &'e ShareCoordinatorConfig,
-    /// Responses that are put together from several share-partitions.
+    /// Responses that span several share-partitions.
     pub(crate) gathers: &'e mut Gathers,
-    /// The log that the shard's records are in.
+    /// The shard's log.
     pub(crate) log: &'e mut StateLog<Pending>,
 }
 
-/// An answer that waits for the high watermark.
+/// A result that is waiting for the high watermark.
 #[derive(Debug, Clone)]
 pub(crate) struct Pending {
     slot: Slot,
     answer: Answer,
 }
 
-/// Where an answer goes: a response, and the place in it.
+/// The destination of a result: a response and an index in it.
 pub(crate) type Slot = (GatherId, usize);
 
 impl Pending {
-    /// Sends the answer.
+    /// Adds the result to its response.
     fn answer(self, ctx: &mut Ctx<'_>, gathers: &mut Gathers) {
         gathers.answer(ctx, self.slot.0, self.slot.1, self.answer);
     }
 
-    /// Sends an error instead of the answer: what it depends on was not committed.
+    /// Replaces the result with an error, because the writes that it depends on were not committed.
     pub(super) fn fail(self, ctx: &mut Ctx<'_>, gathers: &mut Gathers, error: ErrorCode) {
         let answer = Answer::error(self.answer.partition, error, "The share-group state was not committed.");
         Self { answer, ..self }.answer(ctx, gathers);
@@ -53,7 +51,7 @@ impl Pending {
 }
 
 impl Shard {
-    /// Answers a question about one share-partition, once what it writes is committed.
+    /// Handles a request for one share-partition. The result is sent once its writes are committed.
     pub(crate) fn ask(&mut self, env: &mut Env<'_, '_>, key: SharePartitionKey, ask: Ask, slot: Slot) {
         let partition = key.partition;
         let outcome = self.check(env.host, &key, &ask).map(|()| self.decide(env.ctx, env.config, &key, ask));
@@ -71,7 +69,7 @@ impl Shard {
         }
     }
 
-    /// Appends records as one batch, and applies them.
+    /// Appends records as one batch and replays them.
     fn append(&mut self, env: &mut Env<'_, '_>, records: Vec<Record>) -> Result<(), ErrorCode> {
         let appended = encode(&records, env.ctx.wall.millis(), env.config.compression)
             .and_then(|batch| env.log.append(env.host, env.ctx, batch))
@@ -82,7 +80,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Forgets what it kept of topics that are gone (`maybeCleanupShareState`).
+    /// Deletes the state of deleted topics (`maybeCleanupShareState`).
     pub(crate) fn topics_deleted(&mut self, env: &mut Env<'_, '_>, deleted: &[Uuid]) {
         let gone = self.entries.keys().filter(|key| deleted.contains(&key.topic_id));
         let records: Vec<_> =
@@ -90,8 +88,8 @@ impl Shard {
         self.append_all(env, records);
     }
 
-    /// Writes a new snapshot of what nobody changed for a while, so that older records can go
-    /// (`snapshotColdPartitions`).
+    /// Writes new snapshots of share-partitions that have not changed recently, so that older
+    /// records can be pruned (`snapshotColdPartitions`).
     pub(crate) fn snapshot_cold(&mut self, env: &mut Env<'_, '_>) {
         let now = env.ctx.wall.millis();
         let is_hot = |entry: &Entry| entry.state.create_timestamp == entry.state.write_timestamp;
@@ -110,7 +108,8 @@ impl Shard {
         self.append_all(env, records);
     }
 
-    /// Nobody waits for these: what cannot be written now is left for the next time.
+    /// Appends records without waiting for their commit. After a failure, the rest are left for the
+    /// next run.
     fn append_all(&mut self, env: &mut Env<'_, '_>, records: Vec<Record>) {
         for chunk in records.chunks(1000) {
             if self.append(env, chunk.to_vec()).is_err() {
@@ -120,7 +119,7 @@ impl Shard {
     }
 }
 
-/// Answers once everything written so far is committed.
+/// Sends a result once all previous writes are committed.
 fn after_writes(env: &mut Env<'_, '_>, slot: Slot, answer: Answer) {
     let pending = Pending { slot, answer };
     if env.log.is_committed() {
@@ -138,7 +137,7 @@ fn wait(env: &mut Env<'_, '_>, pending: Pending) {
     }
 }
 
-/// The high watermark is at `offset`: what waited for it is answered.
+/// Sends the results that were waiting for the high watermark to reach `offset`.
 pub(super) fn on_high_watermark(env: &mut Env<'_, '_>, offset: i64) {
     env.log.commit(offset);
     if env.log.waiting() == 0 {
@@ -150,7 +149,8 @@ pub(super) fn on_high_watermark(env: &mut Env<'_, '_>, offset: i64) {
     env.log.watch(env.host);
 }
 
-/// Gives up what was not committed in time. It may still be, later: the state stays as it is.
+/// Fails the results whose write timeout has expired. The state is not reverted, because their
+/// records may still be committed.
 pub(super) fn on_write_timeout(env: &mut Env<'_, '_>) {
     while let Some(pending) = env.log.next_late(env.ctx.now) {
         pending.fail(env.ctx, env.gathers, coordinator_error(ErrorCode::RequestTimedOut));

@@ -1,8 +1,8 @@
-//! What one partition of `__share_group_state` keeps: the state of share-partitions, as its records
-//! tell it (`ShareCoordinatorShard`).
+//! The share-partition state of one partition of `__share_group_state`, built from its records
+//! (`ShareCoordinatorShard`).
 //!
-//! A shard changes by replaying records alone, when they are read from the log and when they were
-//! just appended to it. It does not know the log, nor who waits for it.
+//! The state changes only by replaying records, both while loading and after an append. This module
+//! has no access to the log or to pending requests.
 
 use klamm_sorted::SortedMap;
 
@@ -15,12 +15,12 @@ use super::state::{ShareState, UNINITIALIZED_START_OFFSET, combine};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shard {
     pub(super) entries: SortedMap<SharePartitionKey, Entry>,
-    /// The offset of the last tombstone: what lies before it is redundant when there is nothing
-    /// else.
+    /// The offset of the last tombstone. If there are no entries, all earlier records are
+    /// redundant.
     tombstone_at: Option<i64>,
 }
 
-/// One share-partition's state, and what fences those who would change it.
+/// The state of one share-partition, and the epochs that fence changes to it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Entry {
     pub(super) state: ShareState,
@@ -28,19 +28,19 @@ pub(super) struct Entry {
     pub(super) leader_epoch: i32,
     /// The highest state epoch seen in a snapshot.
     pub(super) state_epoch: Option<i32>,
-    /// Updates since they were last counted from the start.
+    /// The number of updates since the counter was last reset by a snapshot.
     pub(super) updates: i32,
-    /// Where the last snapshot is.
+    /// The offset of the last snapshot.
     snapshot_at: i64,
 }
 
 impl Shard {
-    /// Whether it keeps nothing: there is nothing to do for it from time to time.
+    /// Whether the shard has no state, so that periodic tasks have no work.
     pub(super) fn is_empty(&self) -> bool {
         self.entries.is_empty() && self.tombstone_at.is_none()
     }
 
-    /// Applies a record of the log.
+    /// Applies a record to the shard's state.
     pub(super) fn replay(
         &mut self,
         config: &ShareCoordinatorConfig,
@@ -83,7 +83,7 @@ impl Shard {
         }
     }
 
-    /// The offset below which every record is redundant (`ShareCoordinatorOffsetsManager`).
+    /// Returns the offset below which all records are redundant (`ShareCoordinatorOffsetsManager`).
     pub(crate) fn redundant_below(&self) -> Option<i64> {
         let oldest = self.entries.values().map(|entry| entry.snapshot_at).min();
         oldest.or(self.tombstone_at).filter(|offset| *offset > 0)

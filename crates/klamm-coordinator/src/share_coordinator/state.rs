@@ -1,52 +1,54 @@
-//! What the share coordinator keeps of one share-partition (`ShareGroupOffset`), and how states of
-//! records are put together (`PersisterStateBatchCombiner`).
+//! The persisted state of a share-partition (`ShareGroupOffset`), and the merging of state batches
+//! (`PersisterStateBatchCombiner`).
 
 use klamm_sorted::SortedMap;
 
-/// The start offset of a share-partition whose first reader decides where it starts.
+/// The start offset of a share-partition that is not set until its first fetch.
 pub const UNINITIALIZED_START_OFFSET: i64 = -1;
 
-/// The state of some records in a row.
+/// The delivery state of a range of consecutive records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StateBatch {
     /// The first record's offset.
     pub first: i64,
     /// The last record's offset.
     pub last: i64,
-    /// By Kafka's numbers: 0 available, 2 acknowledged, 3 on its way to a dead-letter queue, 4
+    /// Kafka's state code: 0 available, 2 acknowledged, 3 being sent to a dead-letter queue, 4
     /// archived.
     pub state: i8,
-    /// How often they were delivered.
+    /// The delivery count.
     pub count: i16,
 }
 
 /// A share-partition's state.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct ShareState {
-    /// How many snapshots were written before the last.
+    /// The number of snapshots written before the latest one.
     pub(crate) snapshot_epoch: i32,
-    /// Grows whenever the group's coordinator initialises the partition again.
+    /// Bumped whenever the group coordinator reinitializes the share-partition.
     pub(crate) state_epoch: i32,
-    /// The epoch of the partition's leader that wrote last.
+    /// The epoch of the partition leader that last wrote the state.
     pub(crate) leader_epoch: i32,
-    /// The first record that is not done with, or [`UNINITIALIZED_START_OFFSET`].
+    /// The offset of the first record whose delivery is not complete, or
+    /// [`UNINITIALIZED_START_OFFSET`].
     pub(crate) start_offset: i64,
-    /// How many records from the start on are done with; -1 when that is not known.
+    /// The number of records at or after the start offset whose delivery is complete; -1 if
+    /// unknown.
     pub(crate) delivery_complete_count: i32,
-    /// When the state was made, in milliseconds.
+    /// The creation time, in milliseconds.
     pub(crate) create_timestamp: i64,
-    /// When it was last written whole, in milliseconds.
+    /// The time of the last snapshot, in milliseconds.
     pub(crate) write_timestamp: i64,
-    /// The records' states, in order and without overlap; what no batch names is available.
+    /// The record states, sorted and non-overlapping. Records outside every batch are available.
     pub(crate) batches: Vec<StateBatch>,
 }
 
-/// Delivery count, then state: the highest counts.
+/// The delivery count and state of a batch. The highest rank wins.
 type Rank = (i16, i8);
 
-/// Combines new batches with earlier ones, and drops what lies before `start_offset`. Where two
-/// batches overlap, the higher delivery count wins, then the higher state. Neighbours with the same
-/// state and count become one batch.
+/// Merges new batches into existing ones and drops offsets below `start_offset`. Where batches
+/// overlap, the higher delivery count wins, then the higher state. Adjacent batches with the same
+/// state and count are coalesced.
 pub fn combine(so_far: &[StateBatch], new: &[StateBatch], start_offset: i64) -> Vec<StateBatch> {
     let kept = so_far.iter().chain(new).filter(|batch| start_offset == -1 || batch.last >= start_offset);
     let kept: Vec<StateBatch> =
@@ -54,7 +56,7 @@ pub fn combine(so_far: &[StateBatch], new: &[StateBatch], start_offset: i64) -> 
     if kept.len() < 2 {
         return kept;
     }
-    // At each offset, which (count, state) begin (+1) and end (-1) there.
+    // For each offset, the ranks that start (+1) or end (-1) there.
     let mut edges: SortedMap<i64, Vec<(Rank, i32)>> = SortedMap::new();
     for batch in &kept {
         let rank = (batch.count, batch.state);
@@ -121,7 +123,7 @@ mod tests {
     }
 
     proptest! {
-        /// Against a table with a row for each offset.
+        /// Compares against a per-offset reference model.
         #[test]
         fn each_offset_has_the_strongest_state_that_was_written(
             so_far in prop::collection::vec(some_batch(), 0..6),

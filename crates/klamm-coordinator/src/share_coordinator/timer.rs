@@ -1,14 +1,14 @@
-//! The share coordinator's deadlines.
+//! The share coordinator's timers.
 
-/// A deadline of the share coordinator. Numbers are partitions of `__share_group_state`.
+/// A timer key of the share coordinator. The numbers are partitions of `__share_group_state`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ShareCoordinatorTimer {
-    /// More of the log is to be loaded.
+    /// Loads the next chunk of the log.
     Load(i32),
-    /// An append has not been committed in time.
+    /// An append was not committed within the write timeout.
     WriteTimeout(i32),
-    /// Redundant records are to be deleted.
+    /// Deletes redundant records.
     Prune,
-    /// Share-partitions that nobody uses are to be written again.
+    /// Writes new snapshots of idle share-partitions.
     ColdSnapshots,
 }

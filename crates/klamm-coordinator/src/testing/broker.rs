@@ -1,4 +1,4 @@
-//! A broker for tests of coordinators: one log in memory, a table of timers, and some topics.
+//! A fake broker for coordinator tests, with one in-memory log, a timer table and topic metadata.
 
 use klamm_log::AppendAs;
 use klamm_node::config::BrokerConfig;
@@ -12,55 +12,53 @@ use crate::group::{Answers, Asks, OffsetsAsked, ShareAsked};
 use crate::host::{CoordinatorEvent, CoordinatorTimer, Host, InternalAppend, Leader, LogPiece, Topic};
 use crate::marker::{MarkerOutcome, MarkersId};
 
-/// A broker that is nothing but one log and what a coordinator asks of it. The log is that of
-/// partition 0 of whichever internal topic a test is about.
+/// A `Host` with a single log, which stands for partition 0 of the internal topic under test.
 #[derive(Debug)]
 pub(crate) struct FakeBroker {
     pub(crate) log: Vec<RecordBatch>,
     pub(crate) log_end: i64,
     pub(crate) high_watermark: i64,
-    /// Whether appends are committed at once.
+    /// Whether appends are committed immediately.
     pub(crate) commits: bool,
-    /// Whether as many replicas are in sync as must be.
+    /// Whether the ISR meets `min.insync.replicas`.
     pub(crate) has_enough_replicas: bool,
-    /// What reads fail with.
+    /// The error that reads return, if any.
     pub(crate) read_error: Option<ErrorCode>,
-    /// Whether a breakpoint holds a coordinator that was elected.
+    /// Whether a breakpoint pauses a newly elected coordinator.
     pub(crate) holds_loading: bool,
-    /// What the next appends fail with.
+    /// The error that appends return, if any.
     pub(crate) append_error: Option<ErrorCode>,
-    /// How many batches a read returns at most.
+    /// The maximum number of batches per read.
     pub(crate) batches_per_read: usize,
     pub(crate) timers: TimerTable<CoordinatorTimer>,
-    /// The topics there are, with how many partitions.
+    /// The existing topics, by name.
     pub(crate) topics: SortedMap<String, Topic>,
-    /// How often the topics changed.
+    /// The number of topic changes so far.
     pub(crate) metadata_offset: i64,
     pub(crate) topics_created_at: i64,
-    /// What is set on groups: by group and key.
+    /// Group configuration overrides, by group id and key.
     pub(crate) group_configs: SortedMap<(String, String), StrBytes>,
-    /// What became of markers.
+    /// The results of marker writes.
     pub(crate) markers: Vec<MarkerOutcome>,
-    /// The configuration.
     pub(crate) config: BrokerConfig,
-    /// Markers that were sent, and to whom.
+    /// The WriteTxnMarkers requests sent, with their destinations.
     pub(crate) sent: Vec<(NodeId, WriteTxnMarkersRequest)>,
-    /// The producer id that was handed out last.
+    /// The last allocated producer id.
     pub(crate) last_producer_id: i64,
-    /// Whether there are producer ids at hand.
+    /// Whether producer ids are available.
     pub(crate) has_producer_ids: bool,
-    /// Who leads a partition, where it is not this broker.
+    /// The leaders of partitions that this broker does not lead.
     pub(crate) leaders: SortedMap<TopicPartition, Leader>,
-    /// What the coordinator wants to be told.
+    /// The events that the coordinator has queued.
     pub(crate) told: Vec<CoordinatorEvent>,
-    /// Topics that an application needs.
+    /// The internal topics requested for streams groups.
     pub(crate) wanted_topics: Vec<CreatableTopic>,
-    /// Those of them that are not made, and why.
+    /// The topics whose creation fails, with the error message.
     pub(crate) refused_topics: SortedMap<StrBytes, String>,
 }
 
 impl FakeBroker {
-    /// A broker with an empty log.
+    /// Creates a broker with an empty log.
     pub(crate) fn new(config: BrokerConfig) -> Self {
         Self {
             log: Vec::new(),
@@ -89,13 +87,13 @@ impl FakeBroker {
         }
     }
 
-    /// A broker whose log is there already, all of it committed.
+    /// Creates a broker with an existing, fully committed log.
     pub(crate) fn with_log(config: BrokerConfig, log: Vec<RecordBatch>) -> Self {
         let log_end = log.last().map_or(0, |batch| batch.header.next_offset());
         Self { log, log_end, high_watermark: log_end, ..Self::new(config) }
     }
 
-    /// Makes a topic, or gives it another number of partitions.
+    /// Creates a topic or changes its partition count.
     pub(crate) fn set_topic(&mut self, name: &str, partitions: i32) {
         self.metadata_offset += 1;
         if !self.topics.contains_key(name) {
@@ -104,14 +102,13 @@ impl FakeBroker {
         self.topics.insert(name.to_owned(), Topic { id: topic_id(name), partitions });
     }
 
-    /// Deletes a topic.
     pub(crate) fn remove_topic(&mut self, name: &str) {
         self.metadata_offset += 1;
         self.topics.remove(name);
     }
 }
 
-/// The id of a topic: its name's first 16 bytes.
+/// Derives a topic id from the first 16 bytes of the name.
 pub(crate) fn topic_id(name: &str) -> Uuid {
     let mut bytes = [1; 16];
     for (byte, letter) in bytes.iter_mut().zip(name.bytes()) {
@@ -182,7 +179,7 @@ impl Host for FakeBroker {
     }
 
     fn ask_for_ends(&mut self, _: &mut Ctx<'_>, _: SortedSet<TopicPartition>, _: OffsetsAsked, _: Answers) {
-        panic!("there are no leaders to ask here");
+        panic!("FakeBroker cannot fetch end offsets");
     }
 
     fn append(
@@ -245,7 +242,7 @@ impl Host for FakeBroker {
     }
 
     fn ask_share_coordinator(&mut self, _: &mut Ctx<'_>, _: Asks, _: ShareAsked) {
-        panic!("there is no share coordinator here");
+        panic!("FakeBroker has no share coordinator");
     }
 
     fn log_start(&self, _: &TopicPartition) -> Option<i64> {

@@ -1,4 +1,4 @@
-//! The clock, the clients and the trace around a coordinator.
+//! The clock, clients and trace for a coordinator under test.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use klamm_wire::messages::ResponseKind;
 use super::{FakeBroker, s};
 use crate::host::CoordinatorTimer;
 
-/// A request that was sent; its answer is asked for by this name.
+/// The id of a sent request, used to look up its response.
 pub(crate) type Token = u64;
 
-/// Everything around one coordinator. A harness adds the coordinator, and words to talk to it.
+/// The test environment of one coordinator. A harness adds the coordinator and request helpers.
 #[derive(Debug)]
 pub(crate) struct Driver {
     pub(crate) broker: FakeBroker,
@@ -30,7 +30,7 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    /// A clock that has run for a second, and nobody who asked anything.
+    /// Creates a driver with the clock at one second and no requests sent.
     pub(crate) fn new(broker: FakeBroker) -> Self {
         Self {
             broker,
@@ -44,12 +44,12 @@ impl Driver {
         }
     }
 
-    /// What the clock shows.
+    /// Returns the current time.
     pub(crate) const fn now(&self) -> Timestamp {
         self.now
     }
 
-    /// One step, in a context of its own. Its answers are kept; it may have no other effect.
+    /// Runs one step in a new `Ctx` and stores its responses. Panics on any other effect.
     pub(crate) fn step<T>(&mut self, step: impl FnOnce(&mut FakeBroker, &mut Ctx<'_>) -> T) -> T {
         let mut effects = Vec::new();
         let mut next_call = 0;
@@ -64,23 +64,24 @@ impl Driver {
             next_call: &mut next_call,
         };
         let result = step(&mut self.broker, &mut ctx);
-        let new = usize::try_from(self.trace.recorded() - recorded).expect("a step does little");
+        let new = usize::try_from(self.trace.recorded() - recorded)
+            .expect("the event count of a step fits in usize");
         let new = self.trace.events().rev().take(new);
         self.forgotten += new.filter(|event| event.kind.kind() == EventKind::RequestForgotten).count() as u64;
         for effect in effects {
             let Effect::Reply { to: ReplyTo::Client { ordinal, .. }, response: Response::Other(response) } =
                 effect
             else {
-                panic!("an effect other than an answer: {effect:?}");
+                panic!("expected a response, got another effect: {effect:?}");
             };
             self.answered += 1;
-            assert!(self.answers.insert(ordinal, *response).is_none(), "request {ordinal} answered twice");
+            assert!(self.answers.insert(ordinal, *response).is_none(), "request {ordinal} got two responses");
         }
         result
     }
 
-    /// The next timer that is due within so many milliseconds of `start`, and the clock is moved to
-    /// it. `None` when there is none: then all of that time has passed.
+    /// Advances the clock to the next timer that is due within `millis` of `start`, and returns it.
+    /// If there is none, advances to the end of that period and returns `None`.
     pub(crate) fn next_due(&mut self, start: Timestamp, millis: u64) -> Option<CoordinatorTimer> {
         let end = start + Duration::from_millis(millis);
         match self.broker.timers.next().filter(|at| *at <= end) {
@@ -95,7 +96,7 @@ impl Driver {
         }
     }
 
-    /// The context of a new request.
+    /// Returns the context for a new request.
     pub(crate) fn rc(&mut self, version: i16) -> RequestContext {
         self.sent += 1;
         RequestContext {
@@ -111,7 +112,7 @@ impl Driver {
         }
     }
 
-    /// The request that was sent last.
+    /// Returns the token of the last request sent.
     pub(crate) const fn last(&self) -> Token {
         self.sent
     }
@@ -124,12 +125,12 @@ impl Driver {
         self.answered
     }
 
-    /// How many requests will never be answered.
+    /// Returns the number of requests that were dropped without a response.
     pub(crate) const fn requests_forgotten(&self) -> u64 {
         self.forgotten
     }
 
-    /// A request's answer, if there is one.
+    /// Returns a request's response, if it has one.
     pub(crate) fn answer(&self, token: Token) -> Option<&ResponseKind> {
         self.answers.get(&token)
     }
@@ -138,7 +139,7 @@ impl Driver {
         self.answers.contains_key(&token)
     }
 
-    /// What the trace tells, in order.
+    /// Returns the trace events as strings, in order.
     pub(crate) fn told(&self) -> Vec<String> {
         self.trace.events().map(|event| event.kind.to_string()).collect()
     }

@@ -1,5 +1,5 @@
-//! What drives a coordinator in a test: a broker that is one log in memory, a clock that the test
-//! moves, and the answers that clients got.
+//! Test support for coordinators: a fake broker with one in-memory log, a manual clock, and the
+//! recorded responses.
 
 mod broker;
 mod driver;
@@ -10,18 +10,18 @@ use klamm_wire::{ErrorCode, KafkaVersion, StrBytes};
 pub(crate) use broker::{FakeBroker, topic_id};
 pub(crate) use driver::{Driver, Token};
 
-/// A short text.
+/// Converts a `&str` to `StrBytes`.
 pub(crate) fn s(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// An error by its number.
+/// Looks up an error by its code.
 pub(crate) fn error(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).unwrap_or_else(|| panic!("no error {code}"))
+    ErrorCode::from_code(code).unwrap_or_else(|| panic!("unknown error code {code}"))
 }
 
-/// A broker's configuration, with these keys set.
+/// Builds a broker configuration with the given overrides.
 pub(crate) fn broker_config(release: KafkaVersion, keys: &[(&str, &str)]) -> BrokerConfig {
     let properties = keys.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    BrokerConfig::of_release(release, properties).expect("the keys are known")
+    BrokerConfig::of_release(release, properties).expect("the configuration keys are valid")
 }

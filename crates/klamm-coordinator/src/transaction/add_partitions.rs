@@ -1,4 +1,4 @@
-//! Partitions join a transaction, or a broker asks whether they have
+//! Adds partitions to a transaction, or verifies for a broker that they were added
 //! (`handleAddPartitionsToTransaction`, `handleVerifyPartitionsInTransaction`).
 
 use klamm_node::{Ctx, ReplyTo, TopicPartition};
@@ -16,8 +16,8 @@ use super::state::TransactionState;
 use crate::host::Host;
 
 impl TransactionCoordinator {
-    /// Begins an answer to an AddPartitionsToTxn about some transactions; a request about none is
-    /// answered at once.
+    /// Starts an AddPartitionsToTxn response for the given number of transactions. If there are
+    /// none, it is sent immediately.
     pub fn begin_batch(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -28,12 +28,12 @@ impl TransactionCoordinator {
         self.batches.begin(ctx, to, version, transactions)
     }
 
-    /// A part of an answer is known.
+    /// Adds one transaction's result to a response.
     pub fn add_result(&mut self, ctx: &mut Ctx<'_>, id: BatchId, result: AddPartitionsToTxnResult) {
         self.batches.add(ctx, id, result);
     }
 
-    /// Adds partitions to a transaction, which begins with the first.
+    /// Adds partitions to a transaction. The first partition starts the transaction.
     pub fn add_partitions(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, add: AddPartitions) {
         match self.prepare_add(ctx, &add) {
             Ok(Some((epoch, transit))) => {
@@ -52,7 +52,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// `None` when the partitions are in the transaction already.
+    /// Prepares the transition. Returns `None` if the partitions are already in the transaction.
     fn prepare_add(
         &mut self,
         ctx: &Ctx<'_>,
@@ -63,8 +63,8 @@ impl TransactionCoordinator {
         }
         let (epoch, metadata) = self.transaction(&add.transactional_id)?;
         let metadata = metadata.ok_or(ErrorCode::InvalidProducerIdMapping)?;
-        // First of all, for a producer may have its new id already while the end of its last
-        // transaction is pending.
+        // Check this first: the producer may already have its new id while the completion of its
+        // last transaction is pending.
         if metadata.pending.is_some() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
@@ -82,7 +82,7 @@ impl TransactionCoordinator {
         if is_open && add.partitions().all(|partition| now.partitions.contains(&partition)) {
             return Ok(None);
         }
-        // What is kept must not hold on to the memory of the request.
+        // Copy the topic names, so that they do not keep the request's buffer alive.
         let partitions: SortedSet<TopicPartition> = add
             .topics
             .iter()
@@ -95,7 +95,7 @@ impl TransactionCoordinator {
         Ok(Some((epoch, transit)))
     }
 
-    /// Tells whether partitions are in a transaction, without changing it.
+    /// Verifies that partitions are in a transaction, without changing it.
     pub fn verify_partitions(&mut self, ctx: &mut Ctx<'_>, add: &AddPartitions) {
         let AddReply::Partitions(batch) = add.reply else { return };
         let result = match self.verify(add) {
@@ -128,7 +128,7 @@ impl TransactionCoordinator {
         Ok(&now.partitions)
     }
 
-    /// Answers a request that adds partitions. Clients before version 2 do not know
+    /// Sends the result of adding partitions. Clients before version 2 do not support
     /// `PRODUCER_FENCED`.
     pub(super) fn answer_add(
         &mut self,

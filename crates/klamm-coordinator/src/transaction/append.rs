@@ -1,4 +1,4 @@
-//! Writing changes to `__transaction_state`, and what follows once they are committed
+//! Appends state transitions to `__transaction_state`, and completes them once they are committed
 //! (`appendTransactionToLog`).
 
 use std::time::Duration;
@@ -13,8 +13,8 @@ use super::{TOPIC, TransactionCoordinator, records, server_version, state::Trans
 use crate::host::Host;
 use crate::runtime::StateLog;
 
-/// The error that a client of the coordinator is told, for an error of the log beneath it
-/// (`appendTransactionToLog`, which has a table of its own in Kafka too).
+/// Maps an error from the log to the error that a client receives. As in Kafka,
+/// `appendTransactionToLog` has its own mapping.
 const fn coordinator_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition
@@ -28,8 +28,8 @@ const fn coordinator_error(error: ErrorCode) -> ErrorCode {
 }
 
 impl TransactionCoordinator {
-    /// Appends a prepared change. It takes effect once it is committed, and `after` follows. When
-    /// the coordinator's epoch is not `epoch` any more, the result is `NOT_COORDINATOR`.
+    /// Appends a prepared transition. Once it is committed, it takes effect and `action` runs.
+    /// Fails with `NOT_COORDINATOR` if the coordinator epoch is no longer `epoch`.
     pub(super) fn append(
         &mut self,
         host: &mut dyn Host,
@@ -54,8 +54,8 @@ impl TransactionCoordinator {
         self.write(host, ctx, partition, batch, timeout, change);
     }
 
-    /// Appends the records of a change, and keeps it until they are committed, which they are at
-    /// once where there is no other replica. False when they could not be appended.
+    /// Appends the records of a change and defers it until they are committed, which is immediate
+    /// if there are no other replicas. Returns `false` if the append fails.
     pub(super) fn write(
         &mut self,
         host: &mut dyn Host,
@@ -89,8 +89,8 @@ impl TransactionCoordinator {
         Some(&mut self.shards.serving_mut(partition).ok()?.log)
     }
 
-    /// The high watermark is at `offset`, and the changes below it take effect. When too few
-    /// replicas are in sync, they fail instead (`Partition.checkEnoughReplicasReachOffset`).
+    /// Completes the changes below the high watermark `offset`. They fail instead if the ISR is too
+    /// small (`Partition.checkEnoughReplicasReachOffset`).
     pub(super) fn on_high_watermark(
         &mut self,
         host: &mut dyn Host,
@@ -116,8 +116,8 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Gives up what was not committed in time. It may still be, later, and only the next
-    /// coordinator will know.
+    /// Fails the changes whose write timeout has expired. They may still be committed later, but
+    /// only the next coordinator will see them.
     pub(super) fn on_write_timeout(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         while let Some(change) = self.log(partition).and_then(|log| log.next_late(ctx.now)) {
             let error = coordinator_error(ErrorCode::RequestTimedOut);
@@ -159,8 +159,8 @@ impl TransactionCoordinator {
         self.finish(host, ctx, after, result);
     }
 
-    /// A change is not in the log, or not known to be committed: it is pending no longer, unless it
-    /// is tried again.
+    /// Handles a change that was not appended or is not known to be committed. Clears the pending
+    /// state, unless the write will be retried.
     fn failed(
         &mut self,
         host: &mut dyn Host,
@@ -183,7 +183,7 @@ impl TransactionCoordinator {
         self.finish(host, ctx, after, Err(error));
     }
 
-    /// Does what a change was for.
+    /// Runs the completion action of a change.
     pub(super) fn finish(
         &mut self,
         host: &mut dyn Host,

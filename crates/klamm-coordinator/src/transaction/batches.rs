@@ -1,4 +1,4 @@
-//! Answers to AddPartitionsToTxn that are put together: since version 4 a request names several
+//! Aggregates AddPartitionsToTxn responses. Since version 4 a request can name several
 //! transactions.
 
 use klamm_node::{Ctx, ReplyTo};
@@ -6,11 +6,11 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult;
 use klamm_wire::messages::{AddPartitionsToTxnResponse, ResponseKind};
 
-/// Names an answer that is being put together.
+/// The id of a partial AddPartitionsToTxn response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BatchId(u64);
 
-/// Answers that are not complete.
+/// The responses that are still waiting for some of their results.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Batches {
     next: u64,
@@ -26,7 +26,8 @@ struct Batch {
 }
 
 impl Batches {
-    /// Begins an answer about some transactions; one about none is sent at once.
+    /// Starts a response for the given number of transactions. If there are none, it is sent
+    /// immediately.
     pub(super) fn begin(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -42,7 +43,7 @@ impl Batches {
         id
     }
 
-    /// Adds a part to an answer. The last one sends it.
+    /// Adds one result, and sends the response if it was the last.
     pub(super) fn add(&mut self, ctx: &mut Ctx<'_>, id: BatchId, result: AddPartitionsToTxnResult) {
         if let Some(batch) = self.open.get_mut(&id) {
             batch.missing = batch.missing.saturating_sub(1);
@@ -51,7 +52,7 @@ impl Batches {
         self.finish(ctx, id);
     }
 
-    /// The version of the request that an answer is for.
+    /// Returns the API version of a response.
     pub(super) fn version(&self, id: BatchId) -> i16 {
         self.open.get(&id).map_or(0, |batch| batch.version)
     }

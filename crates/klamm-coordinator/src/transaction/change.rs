@@ -1,4 +1,4 @@
-//! A change of transactional ids that waits to be committed, and what it is for.
+//! State transitions that are waiting to be committed, and their completion actions.
 
 use klamm_node::ReplyTo;
 use klamm_wire::StrBytes;
@@ -6,46 +6,43 @@ use klamm_wire::StrBytes;
 use super::metadata::Transit;
 use super::requests::{AddPartitions, EndReply, EndTransaction};
 
-/// A change that is in the log and waits to be committed.
+/// A change that is in the log but not yet committed.
 #[derive(Debug, Clone)]
 pub(crate) struct Change {
-    /// What becomes of each transactional id: of one, or of all that expire together.
+    /// The transition of each transactional id. There are several only when ids expire together.
     pub(super) transits: Vec<(StrBytes, Transit)>,
-    /// What follows.
     pub(super) after: After,
 }
 
-/// What a change is for.
+/// The action to run once a change is committed or has failed.
 #[derive(Debug, Clone)]
 pub(crate) enum After {
-    /// An InitProducerId's answer.
+    /// Sends an InitProducerId response.
     Init {
-        /// Where it goes.
         to: ReplyTo,
-        /// The request's version.
         version: i16,
-        /// What it says.
+        /// The producer id and epoch.
         producer: (i64, i16),
     },
-    /// The answer to a request that adds partitions.
+    /// Sends the result of adding partitions.
     Add(AddPartitions),
-    /// A decision: its markers, and the answer to who decided.
+    /// Responds to the request that ended the transaction, and sends the markers.
     End {
-        /// What was asked for.
         end: EndTransaction,
-        /// Whether the client learns the producer id and epoch of its next transaction (KIP-890).
+        /// Whether the response carries the producer id and epoch for the next transaction
+        /// (KIP-890).
         bumps_epoch: bool,
         /// Whether the producer is being fenced.
         is_epoch_fence: bool,
     },
-    /// Every partition has its marker; this was the last word.
+    /// The final transition, after every partition has its marker.
     Complete(Completion),
-    /// Ids that expired are to be forgotten.
+    /// The removal of expired transactional ids.
     Expire,
 }
 
 impl After {
-    /// Why the state changed, in a word for the trace.
+    /// Returns the cause of the transition, for the trace.
     pub(super) const fn cause(&self) -> &'static str {
         match self {
             Self::Init { .. } => "producer initialized",
@@ -62,13 +59,12 @@ impl After {
     }
 }
 
-/// A decided transaction, and what it becomes once every partition has its marker.
+/// A prepared transaction, with the transition to apply once every partition has its marker.
 #[derive(Debug, Clone)]
 pub(crate) struct Completion {
-    /// The transactional id.
     pub(super) transactional_id: StrBytes,
-    /// The coordinator's epoch.
+    /// The coordinator epoch.
     pub(super) epoch: i32,
-    /// What it becomes.
+    /// The transition to `CompleteCommit` or `CompleteAbort`.
     pub(super) transit: Transit,
 }

@@ -1,10 +1,9 @@
-//! What the transaction coordinator is configured with (Kafka's `TransactionConfig`).
+//! Transaction coordinator configuration (Kafka's `TransactionConfig`).
 
 use std::time::Duration;
 
 use klamm_node::config::{BrokerConfig, Key, broker, transaction};
 
-/// The coordinator's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionConfig {
     /// `transaction.state.log.num.partitions`
@@ -24,7 +23,7 @@ pub(crate) struct TransactionConfig {
 }
 
 impl TransactionConfig {
-    /// Reads the broker's configuration. None of it changes while the broker runs.
+    /// Reads the settings from the broker configuration. None of them can change at run time.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let millis = |key: Key<i32>| Duration::from_millis(u64::try_from(config.get(key)).unwrap_or(1));
         Self {

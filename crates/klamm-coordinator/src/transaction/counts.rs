@@ -1,52 +1,51 @@
-//! What the metrics of transaction coordinators are made of (`TransactionMarkerChannelManager`,
-//! `TransactionStateManager`).
+//! Transaction coordinator metrics (`TransactionMarkerChannelManager`, `TransactionStateManager`).
 
 use klamm_node::Sensor;
 use klamm_sorted::SortedMap;
 
 use super::TransactionCoordinator;
 
-/// How long partitions of `__transaction_state` take to load, in milliseconds.
+/// The load times of `__transaction_state` partitions, in milliseconds.
 #[derive(Debug, Clone, Default)]
 pub(super) struct LoadTimes {
-    /// Since when those load that do.
+    /// The start time of each load in progress.
     since: SortedMap<i32, i64>,
     took: Sensor,
 }
 
 impl LoadTimes {
-    /// A partition is to be loaded.
+    /// Records the start of a partition's load.
     pub(super) fn begin(&mut self, partition: i32, now_ms: i64) {
         self.since.insert(partition, now_ms);
     }
 
-    /// A partition serves.
+    /// Records the end of a partition's load.
     pub(super) fn end(&mut self, partition: i32, now_ms: i64) {
         if let Some(since) = self.since.remove(&partition) {
             self.took.record(now_ms, (now_ms - since).max(0) as f64);
         }
     }
 
-    /// A partition is led elsewhere.
+    /// Discards a partition's load after a leadership change.
     pub(super) fn forget(&mut self, partition: i32) {
         self.since.remove(&partition);
     }
 }
 
-/// What a transaction coordinator has to do, and how long it took to take over.
+/// A transaction coordinator's queue sizes and load times.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct TransactionCounts {
-    /// Markers that wait for a partition to have a leader.
+    /// The number of markers that are waiting for a partition leader.
     pub markers_without_leader: usize,
-    /// Transactions whose completion could not be written, and is tried again.
+    /// The number of transactions whose completion record must be retried.
     pub completions_to_retry: usize,
-    /// How long partitions took to load: average and greatest, in milliseconds; `None` where none
-    /// was loaded lately.
+    /// The average and maximum partition load time, in milliseconds; `None` if no partition was
+    /// loaded recently.
     pub load_times: Option<(f64, f64)>,
 }
 
 impl TransactionCoordinator {
-    /// The counts at a moment on the broker's wall clock.
+    /// Returns the metrics at wall-clock time `now_ms`.
     pub fn counts(&self, now_ms: i64) -> TransactionCounts {
         let took = &self.load_times.took;
         TransactionCounts {

@@ -1,5 +1,5 @@
-//! A transaction is decided (`endTransaction`): by its producer, because a new producer fences it,
-//! or because it is open for too long.
+//! Commits or aborts a transaction (`endTransaction`): at its producer's request, when a new
+//! producer fences the old one, or on timeout.
 
 use klamm_node::{Ctx, TransactionEvent};
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
@@ -12,13 +12,14 @@ use super::state::{TransactionState, TransactionVersion};
 use super::{TransactionCoordinator, init_producer_id};
 use crate::host::Host;
 
-/// What to do with a request to end a transaction.
+/// The result of validating a request to end a transaction.
 enum Verdict {
-    /// Refuse it.
+    /// Reject the request.
     Refuse(ErrorCode),
-    /// It has been done before: tell the client the same again.
+    /// The request is a retry of one that succeeded: repeat the response.
     Again,
-    /// Decide; `true` when the transaction may never have begun.
+    /// Transition to this state. The flag is `true` if the transaction may have had no partitions
+    /// added.
     Decide(TransactionState, bool),
 }
 
@@ -35,7 +36,7 @@ impl EndTransaction {
         if self.commit { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort }
     }
 
-    /// What `transaction.version` 0 and 1 make of it.
+    /// Validates the request under `transaction.version` 0 and 1.
     fn judge(&self, metadata: &TransactionMetadata) -> Verdict {
         let now = &metadata.current;
         let other_epoch = self.is_from_client() && self.producer_epoch != now.producer_epoch;
@@ -59,14 +60,15 @@ impl EndTransaction {
         }
     }
 
-    /// What `transaction.version` 2 makes of it: each transaction has its own epoch, so that a
-    /// request for the one before is known.
+    /// Validates the request under `transaction.version` 2. Each transaction has its own epoch, so
+    /// a retry for the previous transaction can be recognized.
     fn judge_v2(&self, metadata: &TransactionMetadata) -> Verdict {
         use TransactionState as S;
         let now = &metadata.current;
         let is_fence = is_epoch_fence(metadata);
         let is_current = self.producer_epoch == now.producer_epoch;
-        // The client has the epoch before: the answer that told it the next was lost.
+        // A client with the previous epoch is retrying, because the response with the new epoch was
+        // lost.
         let retries_overflow = !is_fence
             && now.prev_producer_id == self.producer_id
             && self.producer_epoch == i16::MAX - 1
@@ -100,7 +102,7 @@ impl EndTransaction {
                     Verdict::Refuse(ErrorCode::InvalidTxnState)
                 }
             }
-            // The client cannot know whether a transaction has begun, so it may abort where there
+            // The client cannot know whether a transaction has started, so it may abort when there
             // is none.
             S::CompleteCommit | S::CompleteAbort | S::Empty if !self.commit => {
                 Verdict::Decide(S::PrepareAbort, true)
@@ -114,8 +116,8 @@ impl EndTransaction {
     }
 }
 
-/// Whether a change is under way that must end first. A fence does not stand in the way of the
-/// abort that is part of it.
+/// Whether another transition is pending and must complete first. A pending epoch fence does not
+/// block its own abort.
 fn is_pending(metadata: &TransactionMetadata) -> bool {
     metadata.pending.is_some() && !is_epoch_fence(metadata)
 }
@@ -125,8 +127,8 @@ fn is_epoch_fence(metadata: &TransactionMetadata) -> bool {
 }
 
 impl TransactionCoordinator {
-    /// Commits or aborts a transaction, as `version` of the protocol says: whoever asked is
-    /// answered once the decision is committed; the markers are on their way then.
+    /// Commits or aborts a transaction under the given transaction version. Once the decision is
+    /// committed, the response is sent, followed by the markers.
     pub fn end_transaction(
         &mut self,
         host: &mut dyn Host,
@@ -177,7 +179,7 @@ impl TransactionCoordinator {
         if version.bumps_epoch() {
             if metadata.is_epoch_exhausted() {
                 let Some(producer_id) = host.take_producer_id() else {
-                    // Kafka's client comes again, and finds the block that is asked for here.
+                    // Request a block of ids now, so that it is available when the client retries.
                     host.request_producer_ids(ctx);
                     if is_fence {
                         metadata.pending = None;
@@ -203,8 +205,7 @@ impl TransactionCoordinator {
         Ok(Prepared::Decided { epoch, transit, is_epoch_fence: is_fence })
     }
 
-    /// A decision is committed: the answer goes out, and the markers follow. Or it is not, and only
-    /// the answer goes out.
+    /// Sends the response and, if the decision was committed, the markers.
     pub(super) fn ended(
         &mut self,
         host: &mut dyn Host,
@@ -238,7 +239,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Says why a request was refused.
+    /// Traces a rejected request.
     pub(super) fn trace_refused(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -266,23 +267,23 @@ impl TransactionCoordinator {
     }
 }
 
-/// A request to end a transaction, looked at.
+/// The prepared outcome of a request to end a transaction.
 enum Prepared {
-    /// It has been done before: the same answer again.
+    /// A retry: respond again with this producer id and epoch.
     Again((i64, i16)),
-    /// A decision, to be written down.
+    /// A transition to append.
     Decided {
-        /// The coordinator's epoch.
+        /// The coordinator epoch.
         epoch: i32,
-        /// The decision.
         transit: Transit,
         /// Whether the producer is being fenced.
         is_epoch_fence: bool,
     },
 }
 
-/// Answers whoever wanted the end. A client before version 2 does not know `PRODUCER_FENCED`; a new
-/// producer that had to wait for the abort is asked to come again.
+/// Responds to the request that ended a transaction. EndTxn clients before version 2 do not support
+/// `PRODUCER_FENCED`. A new producer that caused an abort gets `CONCURRENT_TRANSACTIONS` and
+/// retries.
 fn answer(ctx: &mut Ctx<'_>, reply: &EndReply, result: Result<(i64, i16), ErrorCode>) {
     match *reply {
         EndReply::TimedOut => {}

@@ -1,5 +1,4 @@
-//! What the coordinator does by itself: it aborts transactions that are open for too long, and
-//! forgets ids that nobody uses.
+//! Periodic tasks that abort timed-out transactions and remove expired transactional ids.
 
 use std::time::Duration;
 
@@ -13,11 +12,11 @@ use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer, records, server_version};
 use crate::host::{CoordinatorTimer, Host};
 
-/// How many bytes of ids one batch of tombstones holds, at most.
+/// The maximum total size of the ids in one batch of tombstones, in bytes.
 const MAX_TOMBSTONE_BYTES: usize = 512 * 1024;
 
 impl TransactionCoordinator {
-    /// Sees to it that both sweeps come, as long as there is something to coordinate.
+    /// Schedules both periodic tasks, as long as this broker leads a partition.
     pub(super) fn schedule_sweeps(&self, host: &mut dyn Host, ctx: &Ctx<'_>) {
         let sweeps = [
             (TransactionTimer::AbortTimedOut, self.config.abort_timed_out_interval),
@@ -31,9 +30,9 @@ impl TransactionCoordinator {
         }
     }
 
-    /// The interval of a sweep, and the wall time in milliseconds from which it might find
-    /// something if nobody begins or ends a transaction (`None` for never). `None` for a timer that
-    /// is no sweep.
+    /// Returns a periodic task's interval, and the earliest wall-clock time in milliseconds at
+    /// which it could have work if no transaction starts or ends (`None` for never). Returns `None`
+    /// for any other timer.
     pub fn sweep(&self, timer: &TransactionTimer) -> Option<(Duration, Option<i64>)> {
         let ids = || self.shards.iter().flat_map(|led| led.state.values());
         let id_expiration_ms = self.config.id_expiration_ms;
@@ -55,7 +54,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Aborts every transaction that is open for longer than its producer said.
+    /// Aborts every transaction that has exceeded its transaction timeout.
     pub(super) fn abort_timed_out(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         let now_ms = ctx.wall.millis();
         let mut timed_out: Vec<(StrBytes, Transit)> = Vec::new();
@@ -82,7 +81,7 @@ impl TransactionCoordinator {
         self.schedule_sweeps(host, ctx);
     }
 
-    /// Forgets every id without a transaction that has not changed for
+    /// Removes every id that has no open transaction and has not changed for
     /// `transactional.id.expiration.ms`.
     pub(super) fn remove_expired(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         let newest_ms = ctx.wall.millis().saturating_sub(self.config.id_expiration_ms);
@@ -95,7 +94,8 @@ impl TransactionCoordinator {
         self.schedule_sweeps(host, ctx);
     }
 
-    /// As many expired ids of a partition as fit into a batch; `None` when there are none (left).
+    /// Prepares the removal of as many of a partition's expired ids as fit in a batch. Returns
+    /// `None` if there are none left.
     fn next_expired(&mut self, partition: i32, newest_ms: i64) -> Option<Vec<(StrBytes, Transit)>> {
         let led = self.shards.serving_mut(partition).ok()?;
         let mut expired = Vec::new();
@@ -116,7 +116,7 @@ impl TransactionCoordinator {
         (!expired.is_empty()).then_some(expired)
     }
 
-    /// False when they could not be written: they are for the next sweep.
+    /// Returns `false` if the append fails, in which case the next run retries.
     fn write_tombstones(
         &mut self,
         host: &mut dyn Host,
@@ -131,8 +131,8 @@ impl TransactionCoordinator {
     }
 }
 
-/// An id whose timeout is the longest possible belongs to somebody else's two-phase commit, and is
-/// left alone.
+/// Whether a transaction has timed out. A timeout of `i32::MAX` marks an externally coordinated
+/// two-phase commit, which never times out.
 fn has_timed_out(metadata: &TransactionMetadata, now_ms: i64) -> bool {
     let current = &metadata.current;
     metadata.pending.is_none()
@@ -141,7 +141,7 @@ fn has_timed_out(metadata: &TransactionMetadata, now_ms: i64) -> bool {
         && current.start_ms.saturating_add(current.timeout_ms.into()) < now_ms
 }
 
-/// The first time after `now` that is a whole number of intervals after `start`.
+/// Returns the first time after `now` that is a whole number of intervals after `start`.
 fn next_after(start: Timestamp, interval: Duration, now: Timestamp) -> Timestamp {
     let interval_ns = interval.as_nanos().max(1);
     let passed = now.since(start).as_nanos() / interval_ns + 1;

@@ -1,4 +1,4 @@
-//! A producer with a transactional id begins, or begins again (`handleInitProducerId`).
+//! InitProducerId for transactional producers (`handleInitProducerId`).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::ErrorCode;
@@ -13,14 +13,14 @@ use crate::copies::own;
 use crate::host::{CoordinatorEvent, Host};
 use crate::runtime::Led;
 
-/// How many may wait for producer ids; more are asked to try again.
+/// The maximum number of requests that wait for producer ids. Further ones get a retriable error.
 const MAX_WAITING: usize = 1000;
 
-/// Why no change was prepared.
+/// The reason that no transition was prepared.
 enum NotPrepared {
-    /// The request is refused.
+    /// The request is rejected.
     Refused(ErrorCode),
-    /// A new producer id is needed, and there is none at hand.
+    /// A new producer id is needed, but none is available.
     NoProducerId,
 }
 
@@ -31,8 +31,8 @@ impl From<ErrorCode> for NotPrepared {
 }
 
 impl TransactionCoordinator {
-    /// Gives a transactional id's producer its next epoch. An open transaction of the producer
-    /// before is aborted first; the client is asked to come again (`CONCURRENT_TRANSACTIONS`).
+    /// Bumps the producer epoch of a transactional id. If the previous producer has an open
+    /// transaction, it is aborted first, and the client gets `CONCURRENT_TRANSACTIONS` and retries.
     pub fn init_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if init.timeout_ms <= 0 || init.timeout_ms > self.config.max_timeout_ms {
             return answer(ctx, init.to, init.version, Err(ErrorCode::InvalidTransactionTimeout));
@@ -113,7 +113,7 @@ impl TransactionCoordinator {
         Ok((epoch, transit))
     }
 
-    /// Asks for a block of producer ids. The request is tried again when the block is here.
+    /// Requests a block of producer ids, and queues the request until the block arrives.
     fn wait_for_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if self.waiting_for_ids.len() >= MAX_WAITING {
             return answer(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
@@ -124,7 +124,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Producer ids are here, or will not come now.
+    /// Retries the queued requests if producer ids arrived, and fails them otherwise.
     pub(super) fn on_producer_ids(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, arrived: bool) {
         for init in std::mem::take(&mut self.waiting_for_ids) {
             if arrived {
@@ -136,9 +136,9 @@ impl TransactionCoordinator {
     }
 }
 
-/// Whether a producer that recovers is the current one. It is when it has the current producer id,
-/// or when nobody has had an epoch yet. It also is when it has the producer id before, in the last
-/// epoch of that id: then the answer with the new id was lost.
+/// Whether a recovering producer is the current one. It is if it has the current producer id, or if
+/// no epoch has been assigned yet. It also is if it has the previous producer id with an exhausted
+/// epoch, which means that the response with the new id was lost.
 fn is_its_producer(metadata: &TransactionMetadata, (producer_id, epoch): (i64, i16)) -> bool {
     let current = &metadata.current;
     current.producer_epoch == NO_PRODUCER_EPOCH
@@ -146,8 +146,7 @@ fn is_its_producer(metadata: &TransactionMetadata, (producer_id, epoch): (i64, i
         || (producer_id == current.prev_producer_id && is_epoch_exhausted(epoch))
 }
 
-/// Answers an InitProducerId with a producer id and epoch, or an error. Clients before version 4 do
-/// not know `PRODUCER_FENCED`.
+/// Sends an InitProducerId response. Clients before version 4 do not support `PRODUCER_FENCED`.
 pub(super) fn answer(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), ErrorCode>) {
     let (error, (producer_id, epoch)) = match result {
         Ok(producer) => (ErrorCode::None, producer),

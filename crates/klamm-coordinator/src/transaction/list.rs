@@ -1,4 +1,4 @@
-//! What a coordinator tells of its transactions (`handleListTransactions`,
+//! ListTransactions and DescribeTransactions (`handleListTransactions`,
 //! `handleDescribeTransactions`).
 
 use klamm_node::Ctx;
@@ -15,8 +15,8 @@ use super::state::TransactionState;
 use crate::pattern::compile;
 
 impl TransactionCoordinator {
-    /// The transactions that pass every filter of the request. Filters that are empty, or a
-    /// negative duration, let all pass. `INVALID_REGULAR_EXPRESSION` for a pattern that is none.
+    /// Lists the transactions that match all filters of the request. An empty filter or a negative
+    /// duration matches everything. An invalid pattern returns `INVALID_REGULAR_EXPRESSION`.
     pub fn list(&self, ctx: &Ctx<'_>, request: &ListTransactionsRequest) -> ListTransactionsResponse {
         let response = ListTransactionsResponse::default();
         let pattern = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty());
@@ -57,7 +57,7 @@ impl TransactionCoordinator {
         response.with_unknown_state_filters(unknown).with_transaction_states(listed)
     }
 
-    /// What is known of a transactional id.
+    /// Describes a transactional id.
     pub fn describe(
         &mut self,
         transactional_id: &TransactionalId,

@@ -1,10 +1,9 @@
-//! Markers: each partition of a decided transaction is told of the decision, through its leader,
-//! until every one has it (`TransactionMarkerChannelManager`,
-//! `TransactionMarkerRequestCompletionHandler`).
+//! Sends transaction markers to the partition leaders until every partition has one
+//! (`TransactionMarkerChannelManager`, `TransactionMarkerRequestCompletionHandler`).
 //!
-//! A broker is asked one WriteTxnMarkers at a time, with everything that has come together for it.
-//! What fails is tried again after [`RETRY_BACKOFF`], at the leader of then; Kafka waits as long
-//! before it connects again, and not at all after an error.
+//! Each broker has at most one WriteTxnMarkers request in flight, which carries all markers queued
+//! for it. A failed marker is sent to the current leader after [`RETRY_BACKOFF`]. Kafka waits
+//! equally long before it reconnects, but does not wait after an error response.
 
 use std::time::Duration;
 
@@ -19,11 +18,11 @@ use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer};
 use crate::host::{Host, Leader};
 
-/// How long what failed waits before it is tried again (the sender's `reconnect.backoff.ms`).
+/// The backoff before a retry (the sender's `reconnect.backoff.ms`).
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
 impl TransactionCoordinator {
-    /// Prepares what a decided transaction becomes.
+    /// Prepares the final transition of a prepared transaction.
     pub(super) fn prepare_completion(
         &mut self,
         ctx: &Ctx<'_>,
@@ -35,14 +34,14 @@ impl TransactionCoordinator {
         Ok(Completion { transactional_id: transactional_id.clone(), epoch, transit })
     }
 
-    /// As [`Self::send_markers`], for a decision that was found in the log.
+    /// Like [`Self::send_markers`], for a prepared transaction found while loading the log.
     pub(super) fn send_markers_of(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, id: &StrBytes) {
         if let Ok(completion) = self.prepare_completion(ctx, id) {
             self.send_markers(host, ctx, completion);
         }
     }
 
-    /// Has a decided transaction's markers sent; when there are none (any more) it is complete.
+    /// Queues the markers of a prepared transaction, and completes it if no partition needs one.
     pub(super) fn send_markers(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, completion: Completion) {
         let partition = self.partition_for(&completion.transactional_id);
         let Ok((epoch, Some(metadata))) = self.transaction(&completion.transactional_id) else { return };
@@ -63,7 +62,7 @@ impl TransactionCoordinator {
         self.complete_if_marked(host, ctx, &id);
     }
 
-    /// Sorts markers by the leaders of their partitions. A partition that is gone needs none.
+    /// Queues markers by partition leader. A deleted partition needs no marker.
     fn queue(&mut self, host: &dyn Host, marker: Marker) {
         let mut by_leader: SortedMap<Option<NodeId>, Vec<TopicPartition>> = SortedMap::new();
         for partition in &marker.partitions {
@@ -86,7 +85,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A partition has its marker, or needs none.
+    /// Removes a partition from its transaction, because it has its marker or needs none.
     fn mark(&mut self, marker: &Marker, partition: &TopicPartition) {
         if let Ok((epoch, Some(metadata))) = self.transaction(&marker.transactional_id)
             && epoch == marker.coordinator_epoch
@@ -96,10 +95,10 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Whether this coordinator still has to see to these markers: the transaction is decided, and
-    /// the coordinator's epoch is the same. That holds even when another partition refused its
-    /// marker for good. The transaction will never be complete then, but its other partitions still
-    /// get their markers.
+    /// Whether this coordinator is still responsible for these markers: the transaction is prepared
+    /// and the coordinator epoch is unchanged. This is true even if another partition's marker
+    /// failed with a fatal error. The transaction then never completes, but its other partitions
+    /// still get their markers.
     fn is_mine(&mut self, marker: &Marker) -> bool {
         matches!(
             self.transaction(&marker.transactional_id),
@@ -108,7 +107,7 @@ impl TransactionCoordinator {
         )
     }
 
-    /// Sends what is queued to every broker that is not being asked already.
+    /// Sends the queued markers to every broker that has no request in flight.
     pub fn flush_markers(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         let metadata_at = host.applied_metadata_offset();
         if !self.markers.leaderless.is_empty() && metadata_at != self.markers.looked_at {
@@ -148,7 +147,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A broker answered, or did not.
+    /// Handles a WriteTxnMarkers response or a send failure.
     pub fn on_markers_answered(
         &mut self,
         host: &mut dyn Host,
@@ -233,8 +232,8 @@ impl TransactionCoordinator {
         self.append(host, ctx, &id, epoch, transit, After::Complete(completion));
     }
 
-    /// The last change of a transaction is committed, or failed. When it failed it is written
-    /// again, unless another coordinator has taken over.
+    /// Handles the result of writing a transaction's final record. A failed write is retried,
+    /// unless another coordinator has taken over.
     pub(super) fn completed(
         &mut self,
         host: &mut dyn Host,
@@ -255,7 +254,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Tries again what failed.
+    /// Retries the failed completion records and markers.
     pub(super) fn retry(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>) {
         for completion in std::mem::take(&mut self.markers.write_retries) {
             self.write_completion(host, ctx, completion);
@@ -270,13 +269,13 @@ impl TransactionCoordinator {
     }
 }
 
-/// What became of a marker.
+/// The outcome of a marker for one partition.
 enum Fate {
-    /// It is written, or there is nothing to write it to.
+    /// The marker is written, or is not needed.
     Marked,
-    /// It may be written later, or elsewhere.
+    /// The marker must be retried, possibly on another broker.
     Again,
-    /// Another coordinator or producer has overtaken it.
+    /// A newer coordinator or producer has fenced the marker.
     GivenUp,
 }
 
@@ -292,13 +291,14 @@ const fn fate(error: ErrorCode) -> Fate {
         | ErrorCode::NotEnoughReplicasAfterAppend
         | ErrorCode::RequestTimedOut
         | ErrorCode::KafkaStorageError
-        // No answer.
+        // No response.
         | ErrorCode::NetworkException => Fate::Again,
         _ => Fate::GivenUp,
     }
 }
 
-/// What an answer says of each partition, by producer; nothing at all when there is none.
+/// Returns each partition's error in a response, by producer id. The result is empty if there was
+/// no response.
 fn errors_by_producer(
     result: &Result<Response, SendError>,
 ) -> SortedMap<i64, SortedMap<TopicPartition, ErrorCode>> {

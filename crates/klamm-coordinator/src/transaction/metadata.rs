@@ -1,8 +1,8 @@
-//! What is known of one transactional id, and how it changes (Kafka's `TransactionMetadata` and
-//! `TxnTransitMetadata`).
+//! The metadata of one transactional id and its state transitions (Kafka's `TransactionMetadata`
+//! and `TxnTransitMetadata`).
 //!
-//! A change is prepared, written to the log, and completed once it is committed there. Until then
-//! the state that it leads to is *pending*, and nothing else may change.
+//! A transition is prepared, appended to the log, and completed once it is committed. Until then
+//! its target state is *pending*, and no other transition may start.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedSet;
@@ -10,59 +10,56 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::state::{TransactionState, TransactionVersion};
 
-/// No producer id.
+/// The sentinel for a missing producer id.
 pub const NO_PRODUCER_ID: i64 = -1;
-/// No producer epoch.
+/// The sentinel for a missing producer epoch.
 pub const NO_PRODUCER_EPOCH: i16 = -1;
 
-/// Whether no transaction may begin in an epoch. The highest epoch is reserved for the coordinator,
-/// so that it can always fence a producer.
+/// Whether an epoch is too high to start a transaction. The highest epoch is reserved, so that the
+/// coordinator can always fence a producer.
 pub(crate) const fn is_epoch_exhausted(epoch: i16) -> bool {
     epoch >= i16::MAX - 1
 }
 
-/// What the log says of a transactional id: as it is, or as it is about to be.
+/// A snapshot of a transactional id's metadata, either current or the target of a transition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Transit {
-    /// The state.
     pub(crate) state: TransactionState,
-    /// The producer.
     pub(crate) producer_id: i64,
-    /// The producer before this change.
+    /// The producer id before this transition.
     pub(crate) prev_producer_id: i64,
-    /// The next producer id, when the epochs of this one are used up. It takes over once the
-    /// transaction that is being ended is complete.
+    /// The next producer id, if the epochs of the current one are exhausted. It takes effect when
+    /// the current transaction completes.
     pub(crate) next_producer_id: i64,
-    /// The producer's epoch.
     pub(crate) producer_epoch: i16,
-    /// The epoch before, which a client that missed an answer still has. Not in the log.
+    /// The previous epoch, which a client that missed a response still has. Not persisted.
     pub(crate) last_producer_epoch: i16,
-    /// How long a transaction may be open, in milliseconds.
+    /// The transaction timeout, in milliseconds.
     pub(crate) timeout_ms: i32,
     /// The partitions of the transaction that have no marker yet.
     pub(crate) partitions: SortedSet<TopicPartition>,
-    /// When the transaction began, by the wall clock; -1 for none.
+    /// The wall-clock start time of the transaction; -1 for none.
     pub(crate) start_ms: i64,
-    /// When the last change was made, by the wall clock.
+    /// The wall-clock time of the last transition.
     pub(crate) last_update_ms: i64,
-    /// What the client that made the last change works at.
+    /// The transaction version of the client that caused the last transition.
     pub(crate) client_version: TransactionVersion,
 }
 
-/// A transactional id.
+/// The state of a transactional id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionMetadata {
-    /// What is committed.
+    /// The committed metadata.
     pub(crate) current: Transit,
-    /// Where a change under way leads.
+    /// The target state of the transition in progress, if any.
     pub(crate) pending: Option<TransactionState>,
-    /// An attempt to fence the producer failed. It bumped the epoch here, but perhaps not in the
-    /// log. The next attempt does not bump it again.
+    /// Whether an attempt to fence the producer failed. That attempt bumped the epoch in memory but
+    /// perhaps not in the log, so the next attempt must not bump it again.
     pub(crate) has_failed_epoch_fence: bool,
 }
 
 impl TransactionMetadata {
-    /// An id that nobody has used.
+    /// Creates the metadata for a new transactional id.
     pub(crate) const fn new(producer_id: i64, timeout_ms: i32, now_ms: i64) -> Self {
         Self::loaded(Transit {
             state: TransactionState::Empty,
@@ -79,18 +76,18 @@ impl TransactionMetadata {
         })
     }
 
-    /// An id as the log has it.
+    /// Creates the metadata from a record in the log.
     pub(crate) const fn loaded(current: Transit) -> Self {
         Self { current, pending: None, has_failed_epoch_fence: false }
     }
 
-    /// Whether the producer's epochs are used up.
+    /// Whether the producer id's epochs are exhausted.
     pub(crate) const fn is_epoch_exhausted(&self) -> bool {
         is_epoch_exhausted(self.current.producer_epoch)
     }
 
-    /// Prepares to fence the producer of an open transaction: its epoch is bumped and the
-    /// transaction aborted.
+    /// Prepares to fence the producer of an open transaction, by bumping its epoch and aborting the
+    /// transaction.
     pub(crate) fn prepare_fence(&mut self) -> Result<Transit, ErrorCode> {
         let mut next = self.next(TransactionState::PrepareEpochFence);
         if !self.has_failed_epoch_fence {
@@ -99,11 +96,12 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares the next epoch for a producer that asked for it (InitProducerId). `expected_epoch`
-    /// is the one that it says it has.
+    /// Prepares an epoch bump for InitProducerId. `expected_epoch` is the epoch that the producer
+    /// sent.
     ///
     /// # Errors
-    /// `PRODUCER_FENCED` when that is neither the epoch now nor the one before.
+    ///
+    /// Returns `PRODUCER_FENCED` if that is neither the current nor the previous epoch.
     pub(crate) fn prepare_increment_epoch(
         &mut self,
         timeout_ms: i32,
@@ -122,8 +120,8 @@ impl TransactionMetadata {
             {
                 (bumped, current.producer_epoch)
             }
-            // The answer to the bump was lost: it is told again. Another producer would have set
-            // the last epoch to -1.
+            // This is a retry after a lost response, so return the same epoch. Another producer
+            // would have set the last epoch to -1.
             Some(expected) if expected == current.last_producer_epoch => {
                 (current.producer_epoch, current.last_producer_epoch)
             }
@@ -133,7 +131,7 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares a new producer id, because the epochs of the old one are used up.
+    /// Prepares a rotation to a new producer id, because the old one's epochs are exhausted.
     pub(crate) fn prepare_producer_id_rotation(
         &mut self,
         producer_id: i64,
@@ -152,7 +150,7 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares to add partitions to the transaction, which begins with the first.
+    /// Prepares to add partitions to the transaction. The first partition starts it.
     pub(crate) fn prepare_add_partitions(
         &mut self,
         added: SortedSet<TopicPartition>,
@@ -169,8 +167,9 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares the decision on a transaction. `next_producer_id` follows when the epochs are used
-    /// up. `no_partition_added` says that the client aborts what may never have begun.
+    /// Prepares to commit or abort the transaction. `next_producer_id` takes over if the epochs are
+    /// exhausted. `no_partition_added` means that the client is aborting a transaction that may
+    /// never have started.
     pub(crate) fn prepare_abort_or_commit(
         &mut self,
         state: TransactionState,
@@ -181,8 +180,8 @@ impl TransactionMetadata {
     ) -> Result<Transit, ErrorCode> {
         let mut next = self.next(state);
         if client_version.bumps_epoch() {
-            // At the highest epoch of all only an abort goes through: that is how such an id
-            // recovers.
+            // At the maximum epoch only an abort is allowed, which lets the transactional id
+            // recover.
             if next.producer_epoch < i16::MAX {
                 next.producer_epoch += 1;
             } else if state != TransactionState::PrepareAbort {
@@ -199,8 +198,7 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares the end of a transaction whose outcome is decided, for when every partition has its
-    /// marker.
+    /// Prepares the final transition, which applies once every partition has its marker.
     pub(crate) fn prepare_complete(&mut self, now_ms: i64) -> Result<Transit, ErrorCode> {
         self.has_failed_epoch_fence = false;
         let state = match self.current.state {
@@ -218,18 +216,19 @@ impl TransactionMetadata {
         self.prepare(next)
     }
 
-    /// Prepares to forget an id that expired.
+    /// Prepares the removal of an expired transactional id.
     pub(crate) fn prepare_dead(&mut self) -> Result<Transit, ErrorCode> {
         let mut next = self.next(TransactionState::Dead);
         next.partitions = SortedSet::new();
         self.prepare(next)
     }
 
-    /// A prepared change is committed in the log: it becomes what is.
+    /// Applies a prepared transition once it is committed.
     ///
     /// # Errors
-    /// `UNKNOWN_SERVER_ERROR` when it does not follow from what is, as Kafka's
-    /// `IllegalStateException` ends; nothing changes then.
+    ///
+    /// Returns `UNKNOWN_SERVER_ERROR` and changes nothing if the transition is not valid from the
+    /// current state. Kafka throws `IllegalStateException` here.
     pub(crate) fn complete(&mut self, transit: Transit) -> Result<(), ErrorCode> {
         use TransactionState as S;
         let now = &self.current;
@@ -300,8 +299,8 @@ impl TransactionMetadata {
     }
 }
 
-/// Whether a change keeps the producer and epoch, or changes them as the end of a transaction does
-/// since KIP-890.
+/// Whether a transition keeps the producer id and epoch, or changes them as ending a transaction
+/// does since KIP-890.
 fn is_valid_epoch(now: &Transit, next: &Transit) -> bool {
     use TransactionState as S;
     if next.client_version.bumps_epoch() {
@@ -319,32 +318,31 @@ fn is_valid_epoch(now: &Transit, next: &Transit) -> bool {
     next.producer_epoch == now.producer_epoch && next.producer_id == now.producer_id
 }
 
-/// Whether a change begins the next epoch, or the first one of another producer.
+/// Whether a transition bumps the epoch, or starts a new producer id at epoch 0.
 const fn is_epoch_bump(now: &Transit, next: &Transit) -> bool {
     next.producer_epoch == now.producer_epoch.wrapping_add(1)
         || (next.producer_epoch == 0 && next.producer_id != now.producer_id)
 }
 
-/// What somebody outside may see of a transactional id.
+/// A read-only view of a transactional id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransactionView {
-    /// Its state, by Kafka's name.
+    /// Kafka's name for the transaction state.
     pub state: &'static str,
-    /// The state that a change under way leads to.
+    /// The target state of the transition in progress, if any.
     pub pending: Option<&'static str>,
-    /// The producer.
     pub producer_id: i64,
-    /// The producer's epoch.
     pub producer_epoch: i16,
     /// The partitions of the transaction that have no marker yet.
     pub partitions: SortedSet<TopicPartition>,
-    /// The epoch of the coordinator: the leader epoch of the partition of `__transaction_state`.
+    /// The coordinator epoch, which is the leader epoch of the partition of `__transaction_state`.
     pub coordinator_epoch: i32,
-    /// When the transaction began, by the coordinator's wall clock in milliseconds; -1 for none.
+    /// The start time of the transaction on the coordinator's wall clock, in milliseconds; -1 for
+    /// none.
     pub start_ms: i64,
-    /// How long it may be open, in milliseconds.
+    /// The transaction timeout, in milliseconds.
     pub timeout_ms: i32,
 }
 
-/// The transactional ids of a coordinator, by name.
+/// The transactional ids of a coordinator, with their views.
 pub type TransactionViews = klamm_sorted::SortedMap<StrBytes, TransactionView>;

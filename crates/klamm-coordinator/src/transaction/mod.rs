@@ -1,11 +1,12 @@
-//! The transaction coordinator (Kafka's `TransactionCoordinator` and `TransactionStateManager`):
-//! who may begin, end or abort a transaction, and that every partition in it gets its marker.
+//! The transaction coordinator (Kafka's `TransactionCoordinator` and `TransactionStateManager`). It
+//! validates requests to start, commit or abort a transaction, and ensures that every partition in
+//! the transaction gets a marker.
 //!
-//! This room owns the transactional ids of those partitions of `__transaction_state` that this
-//! broker leads. The leader epoch of such a partition is the coordinator's own. A change of an id
-//! is prepared (`metadata.rs`) and appended (`append.rs`). It takes effect once it is committed.
-//! Then follows what it was for (`change.rs`). The room may not know how a partition of a
-//! transaction is stored, only who leads it. Rules are Kafka 4.4's.
+//! It owns the transactional ids in the partitions of `__transaction_state` that this broker leads.
+//! The leader epoch of such a partition is the coordinator epoch. A state transition is prepared
+//! (`metadata.rs`), appended (`append.rs`), and takes effect once it is committed. Its completion
+//! action then runs (`change.rs`). This module knows the leaders of a transaction's partitions, but
+//! must not depend on how they are stored. Behavior follows Kafka 4.4.
 
 mod add_partitions;
 mod append;
@@ -60,22 +61,22 @@ static TOPIC: StateTopic = StateTopic {
 /// The transactional ids of one partition of `__transaction_state`.
 type Transactions = SortedMap<StrBytes, TransactionMetadata>;
 
-/// Transactional ids, and the transactions that are open or being ended.
+/// The coordinator of transactional ids and their transactions.
 #[derive(Debug, Clone)]
 pub struct TransactionCoordinator {
     config: TransactionConfig,
     shards: Partitions<Transactions, Change>,
     markers: Markers,
     batches: Batches,
-    /// Requests that wait for the controller to hand out producer ids.
+    /// Requests that are waiting for the controller to allocate producer ids.
     waiting_for_ids: VecDeque<InitProducerId>,
     load_times: LoadTimes,
-    /// When the broker started. Sweeps come at whole intervals after it.
+    /// The broker's start time. Periodic tasks run at whole intervals after it.
     booted: Timestamp,
 }
 
 impl TransactionCoordinator {
-    /// A coordinator that has loaded nothing.
+    /// Creates a coordinator with no partitions loaded.
     pub fn new(config: &BrokerConfig, now: Timestamp) -> Self {
         let config = TransactionConfig::new(config);
         Self {
@@ -89,7 +90,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Takes note of an election, a resignation, a commit, or of new producer ids.
+    /// Handles an election, a resignation, a high watermark update or the arrival of producer ids.
     pub fn on_event(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, event: &CoordinatorEvent) {
         self.shards.learn_count(host);
         let is_ours = |topic: &StrBytes| topic.as_str() == TRANSACTION_STATE_TOPIC;
@@ -112,7 +113,7 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A deadline has come.
+    /// Handles an expired timer.
     pub fn on_timer(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, timer: TransactionTimer) {
         match timer {
             TransactionTimer::Load { partition } => self.load(host, ctx, partition),
@@ -123,28 +124,29 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A client went away: what it waits for needs no answer.
+    /// Drops the requests of a closed connection that are waiting for producer ids.
     pub fn drop_connection(&mut self, gone: ConnectionId) {
         self.waiting_for_ids
             .retain(|init| !matches!(init.to, ReplyTo::Client { connection, .. } if connection == gone));
     }
 
-    /// Every transactional id that this broker coordinates.
+    /// Returns a view of every transactional id that this broker coordinates.
     pub fn views(&self) -> TransactionViews {
         let ids = self.shards.all_serving().flat_map(|led| led.state.iter().map(move |id| (led, id)));
         ids.map(|(led, (id, metadata))| (id.clone(), view(led.log.epoch(), metadata))).collect()
     }
 
-    /// The partition of `__transaction_state` that keeps a transactional id.
+    /// Returns the partition of `__transaction_state` that stores a transactional id.
     fn partition_for(&self, transactional_id: &str) -> i32 {
         crate::partition_for(transactional_id, self.shards.count())
     }
 
-    /// What is known of a transactional id, and in which epoch of the coordinator
+    /// Returns the coordinator epoch and the metadata of a transactional id
     /// (`getTransactionState`).
     ///
     /// # Errors
-    /// `NOT_COORDINATOR`, `COORDINATOR_LOAD_IN_PROGRESS`.
+    ///
+    /// Returns `NOT_COORDINATOR` or `COORDINATOR_LOAD_IN_PROGRESS`.
     fn transaction(
         &mut self,
         transactional_id: &StrBytes,
@@ -153,13 +155,13 @@ impl TransactionCoordinator {
         Ok((log.epoch(), state.get_mut(transactional_id)))
     }
 
-    /// The partition of a transactional id, if it serves.
+    /// Returns the partition that owns a transactional id, if it is fully loaded.
     fn serving(&mut self, transactional_id: &str) -> Result<&mut Led<Transactions, Change>, ErrorCode> {
         self.shards.serving_mut(self.partition_for(transactional_id))
     }
 
-    /// This broker leads a partition of `__transaction_state`, or leads it on in a new epoch. In
-    /// each epoch everything is read again from the log (`loadTransactionsForTxnTopicPartition`).
+    /// Handles an election or leader epoch bump for a partition of `__transaction_state`. The log
+    /// is reloaded in every epoch (`loadTransactionsForTxnTopicPartition`).
     fn elected(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32, epoch: i32) {
         self.resigned(host, ctx, partition);
         self.load_times.begin(partition, ctx.wall.millis());
@@ -170,7 +172,8 @@ impl TransactionCoordinator {
         }
     }
 
-    /// The partition is led elsewhere: whoever waits is sent there.
+    /// Unloads a partition after a leadership change, failing all pending requests with
+    /// `NOT_COORDINATOR`.
     fn resigned(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         let Some(Led { mut log, .. }) = self.shards.resigned(host, partition) else { return };
         self.markers.forget_partition(partition);
@@ -196,8 +199,8 @@ impl TransactionCoordinator {
         }
     }
 
-    /// A partition serves from now on. What the coordinator before had decided and not completed
-    /// goes on: its markers are sent (again).
+    /// Resumes the transactions that the previous coordinator prepared but did not complete, by
+    /// sending their markers again.
     fn loaded(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         let Ok(Led { log, state }) = self.shards.serving(partition) else { return };
         self.load_times.end(partition, ctx.wall.millis());
@@ -216,7 +219,7 @@ impl TransactionCoordinator {
     }
 }
 
-/// The level of `transaction.version` that the cluster has.
+/// Returns the cluster's `transaction.version` feature level.
 pub(crate) fn server_version(host: &dyn Host) -> TransactionVersion {
     TransactionVersion::from_level(host.transaction_version())
 }

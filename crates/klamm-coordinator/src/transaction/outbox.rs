@@ -1,4 +1,4 @@
-//! Markers on their way to the leaders of their partitions.
+//! Queues of transaction markers for the partition leaders.
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_sorted::SortedMap;
@@ -9,7 +9,7 @@ use klamm_wire::messages::{ProducerId, TopicName};
 use super::change::Completion;
 use super::state::TransactionVersion;
 
-/// Markers of one transaction.
+/// The markers of one transaction for a set of partitions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Marker {
     /// The partition of `__transaction_state` that the transaction belongs to.
@@ -19,33 +19,34 @@ pub(crate) struct Marker {
     pub(super) producer_id: i64,
     pub(super) producer_epoch: i16,
     pub(super) commit: bool,
-    /// The level at which the transaction's client works.
+    /// The transaction version of the client.
     pub(super) version: TransactionVersion,
-    /// Where they go.
+    /// The destination partitions.
     pub(super) partitions: Vec<TopicPartition>,
 }
 
-/// Markers on their way.
+/// All markers that have not been acknowledged yet.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Markers {
-    /// Decided transactions that wait for their markers.
+    /// Prepared transactions that are waiting for their markers to be written.
     pub(super) completions: SortedMap<StrBytes, Completion>,
-    /// Markers to send, by the leader of their partitions.
+    /// Markers to send, by partition leader.
     pub(super) queues: SortedMap<NodeId, Vec<Marker>>,
-    /// Markers of partitions without a leader, and the metadata that said so.
+    /// Markers for partitions without a leader, as of the metadata offset in
+    /// `checked_metadata_offset`.
     pub(super) leaderless: Vec<Marker>,
     pub(super) looked_at: i64,
-    /// Markers that were sent, by whom they were sent to.
+    /// Markers that are waiting for a response, by destination broker.
     pub(super) in_flight: SortedMap<NodeId, Vec<Marker>>,
-    /// Markers to send again after a while.
+    /// Markers to resend after the backoff.
     pub(super) retries: Vec<Marker>,
-    /// Last words to write again after a while.
+    /// Completion records to rewrite after the backoff.
     pub(super) write_retries: Vec<Completion>,
 }
 
 impl Markers {
-    /// This broker coordinates a partition of `__transaction_state` no more. What is in flight is
-    /// not waited for.
+    /// Drops the markers of a `__transaction_state` partition that this broker no longer leads,
+    /// including those in flight.
     pub(super) fn forget_partition(&mut self, partition: i32) {
         let queues = self.queues.values_mut().chain([&mut self.leaderless, &mut self.retries]);
         let mut forgotten: Vec<StrBytes> = Vec::new();
@@ -60,7 +61,7 @@ impl Markers {
 }
 
 impl Marker {
-    /// As a WriteTxnMarkers request has it.
+    /// Converts the markers to an entry of a WriteTxnMarkers request.
     pub(super) fn to_request(&self) -> WritableTxnMarker {
         let mut topics: SortedMap<&StrBytes, Vec<i32>> = SortedMap::new();
         for partition in &self.partitions {

@@ -1,5 +1,5 @@
-//! How a transactional id lies in `__transaction_state` (Kafka's `TransactionLog`). Kafka's own
-//! tools can read it: `kafka-dump-log --transaction-log-decoder`.
+//! The record format of `__transaction_state` (Kafka's `TransactionLog`). Kafka's tools can read
+//! it: `kafka-dump-log --transaction-log-decoder`.
 
 use bytes::Bytes;
 use klamm_node::TopicPartition;
@@ -16,8 +16,8 @@ use super::state::{TransactionState, TransactionVersion};
 use crate::copies::own;
 use crate::record::decode_batch;
 
-/// One batch with the new state of a transactional id, in the record version that the cluster's
-/// `transaction.version` asks for.
+/// Encodes the new state of a transactional id as one batch, in the record version for the
+/// cluster's `transaction.version`.
 pub(crate) fn encode(
     transactional_id: &StrBytes,
     transit: &Transit,
@@ -32,7 +32,7 @@ pub(crate) fn encode(
     batch.build().map_err(|_| ErrorCode::UnknownServerError)
 }
 
-/// One batch of tombstones.
+/// Encodes tombstones as one batch.
 pub(crate) fn encode_tombstones(
     transactional_ids: &[StrBytes],
     wall_ms: i64,
@@ -74,9 +74,9 @@ fn value(transit: &Transit) -> TransactionLogValue {
     }
 }
 
-/// The transactional ids in a batch and what it says of them, in memory of their own; `None` for a
-/// tombstone. What is not known (another type, a newer version, a marker) is left out, as Kafka
-/// does when it loads.
+/// Decodes a batch into owned transactional ids and their metadata, which is `None` for a
+/// tombstone. Unknown record types, newer versions and markers are skipped, as when Kafka loads a
+/// log.
 pub(crate) fn decode(batch: &RecordBatch) -> Vec<(StrBytes, Option<Transit>)> {
     let records = decode_batch(batch, |key, value| {
         let Ok(TransactionRecordKey::TransactionLog(key)) = TransactionRecordKey::decode(key) else {

@@ -1,4 +1,4 @@
-//! What producers ask of the coordinator, or the coordinator of itself.
+//! Requests to the transaction coordinator, from producers or from the coordinator itself.
 
 use klamm_node::{ReplyTo, TopicPartition};
 use klamm_wire::messages::add_partitions_to_txn_response::{
@@ -10,61 +10,48 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::batches::BatchId;
 use super::state::TransactionVersion;
 
-/// A request for the next epoch of a transactional id's producer.
+/// An InitProducerId request with a transactional id.
 #[derive(Debug, Clone)]
 pub struct InitProducerId {
-    /// Where the answer goes.
     pub to: ReplyTo,
-    /// The request's version.
     pub version: i16,
-    /// The transactional id.
     pub transactional_id: StrBytes,
-    /// How long its transactions may be open, in milliseconds.
+    /// The transaction timeout, in milliseconds.
     pub timeout_ms: i32,
-    /// The producer id and epoch that the client says it has.
+    /// The producer id and epoch that the client currently has, if any.
     pub expected: Option<(i64, i16)>,
 }
 
-/// Partitions that a producer adds to its transaction.
+/// A request to add partitions to a transaction.
 #[derive(Debug, Clone)]
 pub struct AddPartitions {
-    /// The transactional id.
     pub transactional_id: StrBytes,
-    /// The producer.
     pub producer_id: i64,
-    /// Its epoch.
     pub producer_epoch: i16,
-    /// The partitions, topic by topic, as they were asked for.
+    /// The partitions by topic, in request order.
     pub topics: Vec<(StrBytes, Vec<i32>)>,
-    /// What the client works at.
+    /// The client's transaction version.
     pub client_version: TransactionVersion,
-    /// Where the answer goes.
     pub reply: AddReply,
 }
 
-/// The answer to a request that adds partitions.
+/// The destination for the result of adding partitions.
 #[derive(Debug, Clone, Copy)]
 pub enum AddReply {
-    /// A part of the answer to an AddPartitionsToTxn.
+    /// An entry in an AddPartitionsToTxn response.
     Partitions(BatchId),
-    /// The answer to an AddOffsetsToTxn.
-    Offsets {
-        /// Where it goes.
-        to: ReplyTo,
-        /// The request's version.
-        version: i16,
-    },
+    /// An AddOffsetsToTxn response.
+    Offsets { to: ReplyTo, version: i16 },
 }
 
 impl AddPartitions {
-    /// The partitions.
     pub fn partitions(&self) -> impl Iterator<Item = TopicPartition> + '_ {
         self.topics
             .iter()
             .flat_map(|(topic, ids)| ids.iter().map(|id| TopicPartition::new(topic.clone(), *id)))
     }
 
-    /// What the answer says of each partition.
+    /// Builds the result, with the error that `error_of` returns for each partition.
     pub fn result(&self, error_of: impl Fn(&TopicPartition) -> ErrorCode) -> AddPartitionsToTxnResult {
         let topics = self.topics.iter().map(|(topic, ids)| {
             let partitions = ids.iter().map(|id| {
@@ -83,38 +70,33 @@ impl AddPartitions {
     }
 }
 
-/// What shall become of a transaction.
+/// A request to commit or abort a transaction.
 #[derive(Debug, Clone)]
 pub struct EndTransaction {
-    /// The transactional id.
     pub transactional_id: StrBytes,
-    /// The producer.
     pub producer_id: i64,
-    /// Its epoch.
     pub producer_epoch: i16,
-    /// Commit it, or abort it.
+    /// `true` to commit, `false` to abort.
     pub commit: bool,
-    /// Who wants it so, and where the answer goes.
+    /// The origin of the request, which receives the response.
     pub reply: EndReply,
 }
 
-/// Who wants a transaction to end.
+/// The origin of a request to end a transaction.
 #[derive(Debug, Clone)]
 pub enum EndReply {
-    /// Its producer.
+    /// The transaction's producer.
     Client {
-        /// Where the answer goes.
         to: ReplyTo,
-        /// The version of the EndTxn.
+        /// The EndTxn request version.
         version: i16,
     },
-    /// A new producer of the same id.
+    /// A new producer with the same transactional id.
     Init {
-        /// Where the answer goes.
         to: ReplyTo,
-        /// The version of the InitProducerId.
+        /// The InitProducerId request version.
         version: i16,
     },
-    /// The coordinator itself: its time is up.
+    /// The coordinator, because the transaction timed out.
     TimedOut,
 }

@@ -1,28 +1,29 @@
-//! The states of a transaction, and which may follow which (Kafka's `TransactionState`).
+//! The states of a transaction and their valid transitions (Kafka's `TransactionState`).
 
-/// Where a transactional id stands.
+/// The state of a transactional id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum TransactionState {
-    /// It has a producer, and no transaction.
+    /// The id has a producer but no transaction.
     Empty,
     /// A transaction is open.
     Ongoing,
-    /// The commit is decided; not every partition has its marker.
+    /// The commit is decided, but not every partition has its marker.
     PrepareCommit,
-    /// The abort is decided; not every partition has its marker.
+    /// The abort is decided, but not every partition has its marker.
     PrepareAbort,
-    /// Every partition knows of the commit.
+    /// Every partition has its commit marker.
     CompleteCommit,
-    /// Every partition knows of the abort.
+    /// Every partition has its abort marker.
     CompleteAbort,
-    /// The id expired and is about to be forgotten. Only ever pending.
+    /// The id has expired and is about to be removed. Only used as a pending state.
     Dead,
-    /// The producer is being fenced: what comes next is [`Self::PrepareAbort`]. Only ever pending.
+    /// The producer is being fenced, and the next state is [`Self::PrepareAbort`]. Only used as a
+    /// pending state.
     PrepareEpochFence,
 }
 
 impl TransactionState {
-    /// Every state, in the order of their numbers.
+    /// All states, ordered by id.
     pub(crate) const ALL: &'static [Self] = &[
         Self::Empty,
         Self::Ongoing,
@@ -34,17 +35,17 @@ impl TransactionState {
         Self::PrepareEpochFence,
     ];
 
-    /// Its number in `__transaction_state`.
+    /// Returns the id stored in `__transaction_state`.
     pub(crate) const fn id(self) -> i8 {
         self as i8
     }
 
-    /// The state with a number.
+    /// Looks up a state by id.
     pub(crate) fn from_id(id: i8) -> Option<Self> {
         Self::ALL.iter().copied().find(|state| state.id() == id)
     }
 
-    /// Its name, as Kafka's tools show it.
+    /// Returns the name that Kafka's tools show.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -58,12 +59,12 @@ impl TransactionState {
         }
     }
 
-    /// The state with a name.
+    /// Looks up a state by name.
     pub(crate) fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|state| state.name() == name)
     }
 
-    /// Whether it may come after `previous` (`VALID_PREVIOUS_STATES`).
+    /// Whether the transition from `previous` to this state is valid (`VALID_PREVIOUS_STATES`).
     pub(crate) const fn may_follow(self, previous: Self) -> bool {
         match self {
             Self::Empty | Self::Dead => {
@@ -86,31 +87,31 @@ impl TransactionState {
         }
     }
 
-    /// Whether an id in this state is forgotten after `transactional.id.expiration.ms`.
+    /// Whether an id in this state expires after `transactional.id.expiration.ms`.
     pub(crate) const fn may_expire(self) -> bool {
         matches!(self, Self::Empty | Self::CompleteCommit | Self::CompleteAbort)
     }
 
-    /// Whether the outcome is decided and markers are under way.
+    /// Whether the outcome is decided and the markers are being written.
     pub(crate) const fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
 }
 
-/// The level of `transaction.version` that a client or the cluster works at (Kafka's
-/// `TransactionVersion`, KIP-890).
+/// The `transaction.version` level of a client or of the cluster (Kafka's `TransactionVersion`,
+/// KIP-890).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TransactionVersion {
-    /// As it was before KIP-890.
+    /// The behavior before KIP-890.
     V0,
-    /// Records of `__transaction_state` in the flexible format.
+    /// Records in `__transaction_state` use the flexible format.
     V1,
-    /// Each transaction has an epoch of its own, and partitions are added by producing to them.
+    /// Each transaction has its own epoch, and producing to a partition adds it to the transaction.
     V2,
 }
 
 impl TransactionVersion {
-    /// The version of a feature level; levels that are not known count as the nearest that is.
+    /// Converts a feature level. An unknown level maps to the nearest known one.
     pub const fn from_level(level: i16) -> Self {
         match level {
             ..=0 => Self::V0,
@@ -119,12 +120,12 @@ impl TransactionVersion {
         }
     }
 
-    /// The feature level.
+    /// Returns the feature level.
     pub const fn level(self) -> i16 {
         self as i16
     }
 
-    /// The version of the records in `__transaction_state`.
+    /// Returns the record version for `__transaction_state`.
     pub const fn log_value_version(self) -> i16 {
         match self {
             Self::V0 => 0,
@@ -132,7 +133,7 @@ impl TransactionVersion {
         }
     }
 
-    /// Whether the end of a transaction bumps the producer's epoch.
+    /// Whether ending a transaction bumps the producer epoch.
     pub const fn bumps_epoch(self) -> bool {
         matches!(self, Self::V2)
     }

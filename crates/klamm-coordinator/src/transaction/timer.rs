@@ -1,22 +1,22 @@
-//! The coordinator's deadlines.
+//! The transaction coordinator's timers.
 
-/// A deadline of the transaction coordinator.
+/// A timer key of the transaction coordinator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TransactionTimer {
-    /// More of a partition's log is to be loaded.
+    /// Loads the next chunk of a partition's log.
     Load {
         /// The partition of `__transaction_state`.
         partition: i32,
     },
-    /// An append has not been committed in time.
+    /// An append was not committed within the write timeout.
     WriteTimeout {
         /// The partition of `__transaction_state`.
         partition: i32,
     },
-    /// Transactions that are open for too long are to be aborted.
+    /// Aborts timed-out transactions.
     AbortTimedOut,
-    /// Ids that nobody uses any more are to be forgotten.
+    /// Removes expired transactional ids.
     RemoveExpired,
-    /// What could not be sent or written may be tried again.
+    /// Retries failed markers and completion records.
     Retry,
 }

@@ -1,14 +1,14 @@
-//! What the leader of a classic group gives its members.
+//! Parses the assignments that the leader of a classic group computes.
 
 use bytes::{Buf as _, Bytes};
 use klamm_node::TopicPartition;
 use klamm_wire::StrBytes;
 
-/// The partitions of a classic consumer's assignment (`ConsumerProtocolAssignment`, the same in
-/// every version). Bytes that are no assignment have none.
+/// Returns the partitions in a classic consumer's assignment (`ConsumerProtocolAssignment`, whose
+/// layout is the same in every version). Returns an empty list if the bytes are not an assignment.
 pub fn assigned_partitions(assignment: &Bytes) -> Vec<TopicPartition> {
     let mut partitions = Vec::new();
-    // What follows a part that makes no sense is not looked at.
+    // Stop at the first malformed field and keep the partitions parsed so far.
     let _ = read(assignment.clone(), &mut partitions);
     partitions
 }
@@ -35,7 +35,11 @@ mod tests {
             Bytes::from_static(b"\0\x03\0\0\0\x01\0\x01t\0\0\0\x02\0\0\0\0\0\0\0\x02\xff\xff\xff\xff");
         let t = |partition| TopicPartition::new(StrBytes::from_static_str("t"), partition);
         assert_eq!(assigned_partitions(&bytes), [t(0), t(2)]);
-        assert_eq!(assigned_partitions(&bytes.slice(..17)), [t(0)], "as far as it makes sense");
+        assert_eq!(
+            assigned_partitions(&bytes.slice(..17)),
+            [t(0)],
+            "partitions before the truncation are kept"
+        );
         assert!(assigned_partitions(&Bytes::from_static(b"anything else")).is_empty());
         assert!(assigned_partitions(&Bytes::new()).is_empty());
     }

@@ -1,5 +1,5 @@
-//! A classic group's members and state (Kafka's `ClassicGroup`). Knows nothing of logs, timers or
-//! time.
+//! The members and state of a classic group (Kafka's `ClassicGroup`). Has no access to logs, timers
+//! or the clock.
 
 use std::hash::BuildHasherDefault;
 
@@ -12,28 +12,28 @@ use rustc_hash::FxHasher;
 use super::member::{Member, Parked, Protocol};
 use super::state::ClassicState;
 
-/// The protocol type of consumers, whose subscriptions the coordinator can read.
+/// The protocol type of consumers. The coordinator can parse their subscriptions.
 pub(crate) const CONSUMER_PROTOCOL: &str = "consumer";
 
-/// How much longer the first rebalance of a group waits for more members.
+/// The remaining time that a group's initial rebalance waits for more members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct InitialDelay {
-    /// The wait that is running, in milliseconds.
+    /// The current delay, in milliseconds.
     pub(crate) delay_ms: i32,
-    /// What the rebalance timeout leaves after it, in milliseconds.
+    /// The part of the rebalance timeout left after the current delay, in milliseconds.
     pub(crate) remaining_ms: i32,
 }
 
-/// Members in the order they joined.
+/// Members in join order.
 type Members = IndexMap<StrBytes, Member, BuildHasherDefault<FxHasher>>;
 
-/// A classic group.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ClassicGroup {
     id: StrBytes,
     state: ClassicState,
     previous_state: ClassicState,
-    /// Wall time of the last change of state, in milliseconds; `None` when the record did not say.
+    /// Wall-clock time of the last state transition, in milliseconds; `None` if the record had no
+    /// timestamp.
     state_timestamp: Option<i64>,
     protocol_type: Option<StrBytes>,
     protocol_name: Option<StrBytes>,
@@ -42,22 +42,22 @@ pub(crate) struct ClassicGroup {
     members: Members,
     /// Member ids by group instance id.
     static_members: SortedMap<StrBytes, StrBytes>,
-    /// Ids that were given out and have not joined yet (KIP-394).
+    /// Member ids that were assigned but have not yet been used to join (KIP-394).
     pending_join: SortedSet<StrBytes>,
     awaiting_join: usize,
-    /// How many members offer each protocol.
+    /// The number of members that support each protocol.
     supported: SortedMap<StrBytes, usize>,
     pending_sync: SortedSet<StrBytes>,
-    /// Topics that the members subscribe to; `None` when the coordinator cannot know.
+    /// The subscribed topics; `None` if the coordinator cannot determine them.
     subscribed_topics: Option<SortedSet<StrBytes>>,
-    /// Whether a member came while the first rebalance waited.
+    /// Whether a member joined during the initial rebalance delay.
     pub(crate) new_member_added: bool,
-    /// The running wait of the first rebalance.
+    /// The initial rebalance delay in progress, if any.
     pub(crate) initial_delay: Option<InitialDelay>,
 }
 
 impl ClassicGroup {
-    /// An empty group that no record knows yet.
+    /// Creates an empty group that has not been persisted yet.
     pub(crate) fn new(id: StrBytes, wall_ms: i64) -> Self {
         Self {
             id,
@@ -80,7 +80,8 @@ impl ClassicGroup {
         }
     }
 
-    /// A group as its record describes it: stable when it has members, empty otherwise.
+    /// Restores a group from its record. The state is `Stable` if it has members, otherwise
+    /// `Empty`.
     pub(crate) fn restored(
         id: StrBytes,
         protocol_type: Option<StrBytes>,
@@ -104,117 +105,109 @@ impl ClassicGroup {
         group
     }
 
-    /// The group's id.
     pub(crate) const fn id(&self) -> &StrBytes {
         &self.id
     }
 
-    /// Its state.
     pub(crate) const fn state(&self) -> ClassicState {
         self.state
     }
 
-    /// The state before.
     pub(crate) const fn previous_state(&self) -> ClassicState {
         self.previous_state
     }
 
-    /// Whether it only holds offsets: no record but theirs is about it.
+    /// Whether the group only stores offsets, and so has no records other than offset commits.
     pub(crate) fn is_simple(&self) -> bool {
         self.protocol_type.is_none() && self.is(ClassicState::Empty) && self.pending_join.is_empty()
     }
 
-    /// Whether it is in a state.
     pub(crate) fn is(&self, state: ClassicState) -> bool {
         self.state == state
     }
 
-    /// When its state last changed, in wall milliseconds.
+    /// Returns the wall-clock time of the last state transition, in milliseconds.
     pub(crate) const fn state_timestamp(&self) -> Option<i64> {
         self.state_timestamp
     }
 
-    /// Its generation.
     pub(crate) const fn generation(&self) -> i32 {
         self.generation
     }
 
-    /// `consumer`, `connect` …; `None` for a group that only stores offsets.
+    /// Returns the protocol type, such as `consumer` or `connect`; `None` for a group that only
+    /// stores offsets.
     pub(crate) const fn protocol_type(&self) -> Option<&StrBytes> {
         self.protocol_type.as_ref()
     }
 
-    /// The assignor that this generation uses.
+    /// Returns the protocol (assignor) selected for this generation.
     pub(crate) const fn protocol_name(&self) -> Option<&StrBytes> {
         self.protocol_name.as_ref()
     }
 
-    /// The leader's member id.
+    /// Returns the leader's member id.
     pub(crate) const fn leader(&self) -> Option<&StrBytes> {
         self.leader.as_ref()
     }
 
-    /// Whether a member leads the group.
     pub(crate) fn is_leader(&self, member: &StrBytes) -> bool {
         self.leader.as_ref() == Some(member)
     }
 
-    /// Members in the order they joined.
+    /// Returns the members in join order.
     pub(crate) fn members(&self) -> impl ExactSizeIterator<Item = &Member> {
         self.members.values()
     }
 
-    /// Members in the order they joined.
+    /// Returns the members in join order.
     pub(crate) fn members_mut(&mut self) -> impl Iterator<Item = &mut Member> {
         self.members.values_mut()
     }
 
-    /// A member.
     pub(crate) fn member(&self, id: &StrBytes) -> Option<&Member> {
         self.members.get(id)
     }
 
-    /// A member.
     pub(crate) fn member_mut(&mut self, id: &StrBytes) -> Option<&mut Member> {
         self.members.get_mut(id)
     }
 
-    /// Whether there is such a member.
     pub(crate) fn has_member(&self, id: &StrBytes) -> bool {
         self.members.contains_key(id)
     }
 
-    /// A member's or pending member's id, as the group itself holds it.
+    /// Returns the group's own copy of the id of a member or pending member.
     pub(crate) fn known_id(&self, id: &StrBytes) -> Option<&StrBytes> {
         self.members.get_key_value(id).map(|(id, _)| id).or_else(|| self.pending_join.get(id))
     }
 
-    /// How many members wait for the answer to their JoinGroup.
+    /// Returns the number of members that are waiting for a JoinGroup response.
     pub(crate) const fn awaiting_join(&self) -> usize {
         self.awaiting_join
     }
 
-    /// Whether the id was given out and has not joined yet.
+    /// Whether the member id was assigned but has not yet been used to join.
     pub(crate) fn is_pending_member(&self, id: &StrBytes) -> bool {
         self.pending_join.contains(id)
     }
 
-    /// Ids that were given out and have not joined yet.
+    /// Returns the member ids that were assigned but have not yet been used to join.
     pub(crate) fn pending_members(&self) -> impl Iterator<Item = &StrBytes> {
         self.pending_join.iter()
     }
 
-    /// Notes an id that was given out.
+    /// Registers a newly assigned member id.
     pub(crate) fn add_pending_member(&mut self, id: StrBytes) {
         self.pending_join.insert(id);
     }
 
-    /// The member of a group instance id.
+    /// Returns the member id for a group instance id.
     pub(crate) fn static_member(&self, instance_id: &StrBytes) -> Option<&StrBytes> {
         self.static_members.get(instance_id)
     }
 
-    /// Adds a member. The first one leads until a rebalance says otherwise.
+    /// Adds a member. The first member is the leader until a rebalance elects another.
     fn add(&mut self, member: Member) {
         if let Some(instance) = &member.instance_id {
             self.static_members.insert(instance.clone(), member.id.clone());
@@ -231,7 +224,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Adds the member of a JoinGroup request; the first one decides the group's protocol type.
+    /// Adds a member from a JoinGroup request. The first member sets the group's protocol type.
     pub(crate) fn join(&mut self, member: Member, protocol_type: StrBytes) {
         let first = self.members.is_empty();
         self.add(member);
@@ -240,7 +233,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Removes a member (or an id that has not joined), and answers for it no more.
+    /// Removes a member or pending member. The caller must handle its parked requests.
     pub(crate) fn remove(&mut self, id: &StrBytes) -> Option<Member> {
         let removed = self.members.shift_remove(id);
         if let Some(member) = &removed {
@@ -254,7 +247,7 @@ impl ClassicGroup {
         removed
     }
 
-    /// Removes every member that `gone` names, at once, and returns them.
+    /// Removes and returns all members that match `should_remove`, in a single pass.
     pub(crate) fn remove_where(&mut self, mut gone: impl FnMut(&Member) -> bool) -> Vec<Member> {
         let mut removed = Vec::new();
         self.members.retain(|_, member| {
@@ -292,8 +285,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Makes a new member id stand for a static member (KIP-345). Returns the requests that the old
-    /// id had waiting: they belong to a member that is fenced now.
+    /// Replaces the member id of a static member (KIP-345). Returns the parked JoinGroup and
+    /// SyncGroup requests of the old id, which is now fenced.
     pub(crate) fn replace_static_member(
         &mut self,
         instance_id: &StrBytes,
@@ -316,8 +309,8 @@ impl ClassicGroup {
         (joining, syncing)
     }
 
-    /// Replaces what a member offers, and the JoinGroup request it waits on. Returns the request it
-    /// waited on before.
+    /// Updates a member's protocols, timeouts and parked JoinGroup request. Returns the previously
+    /// parked request.
     pub(crate) fn update_member(
         &mut self,
         id: &StrBytes,
@@ -338,25 +331,25 @@ impl ClassicGroup {
         old_joining
     }
 
-    /// Takes the JoinGroup request that a member waits on.
+    /// Takes a member's parked JoinGroup request.
     pub(crate) fn take_joining(&mut self, id: &StrBytes) -> Option<Parked> {
         let parked = self.members.get_mut(id)?.joining.take();
         self.awaiting_join -= usize::from(parked.is_some());
         parked
     }
 
-    /// Whether every member waits for the next generation, and nobody is expected.
+    /// Whether every member has rejoined and there are no pending members.
     pub(crate) fn all_joined(&self) -> bool {
         self.members.len() == self.awaiting_join && self.pending_join.is_empty()
     }
 
-    /// The longest rebalance timeout of the members, in milliseconds.
+    /// Returns the largest rebalance timeout among the members, in milliseconds.
     pub(crate) fn rebalance_timeout_ms(&self) -> i32 {
         self.members.values().map(|m| m.rebalance_timeout_ms).max().unwrap_or(0).max(0)
     }
 
-    /// Gives the lead to a member that has joined again, when the leader has not. False when nobody
-    /// has.
+    /// Elects a member that has rejoined as leader, if the current leader has not rejoined. Returns
+    /// `false` if no member has.
     pub(crate) fn elect_joined_leader(&mut self) -> bool {
         let Some(leader) = &self.leader else { return false };
         if self.members.get(leader).is_some_and(|m| m.joining.is_some()) {
@@ -372,33 +365,32 @@ impl ClassicGroup {
         }
     }
 
-    /// Members that the next SyncGroup is awaited from.
+    /// Marks every member as having to send a SyncGroup.
     pub(crate) fn expect_sync_from_all(&mut self) {
         self.pending_sync = self.members.keys().cloned().collect();
     }
 
-    /// Nobody's SyncGroup is awaited any more.
+    /// Stops waiting for SyncGroup requests.
     pub(crate) fn clear_pending_sync(&mut self) {
         self.pending_sync.clear();
     }
 
-    /// A member has sent its SyncGroup. True when that was the last.
+    /// Records a member's SyncGroup. Returns `true` if all members have now sent one.
     pub(crate) fn synced(&mut self, id: &StrBytes) -> bool {
         self.pending_sync.remove(id);
         self.pending_sync.is_empty()
     }
 
-    /// Takes the members whose SyncGroup is still awaited.
+    /// Takes the ids of the members that have not sent a SyncGroup.
     pub(crate) fn take_pending_sync(&mut self) -> SortedSet<StrBytes> {
         std::mem::take(&mut self.pending_sync)
     }
 
-    /// Whether no SyncGroup is awaited.
+    /// Whether all members have sent a SyncGroup.
     pub(crate) fn all_synced(&self) -> bool {
         self.pending_sync.is_empty()
     }
 
-    /// Changes state.
     pub(crate) fn become_state(&mut self, next: ClassicState, wall_ms: i64) {
         debug_assert!(self.state.may_become(next), "{} -> {}", self.state.name(), next.name());
         self.previous_state = self.state;
@@ -406,7 +398,8 @@ impl ClassicGroup {
         self.state_timestamp = Some(wall_ms);
     }
 
-    /// Opens the next generation: `CompletingRebalance` with members, `Empty` without.
+    /// Starts the next generation, in state `CompletingRebalance` if there are members and `Empty`
+    /// otherwise.
     pub(crate) fn next_generation(&mut self, wall_ms: i64) {
         self.generation = self.generation.wrapping_add(1).max(0);
         self.protocol_name = self.select_protocol();
@@ -417,8 +410,8 @@ impl ClassicGroup {
         self.clear_pending_sync();
     }
 
-    /// The protocol that every member supports and most members prefer; the first by name when
-    /// votes are equal.
+    /// Selects the protocol that most members prefer among those that all members support. Ties go
+    /// to the first by name.
     pub(crate) fn select_protocol(&self) -> Option<StrBytes> {
         let everyone = self.members.len();
         let mut votes: SortedMap<&StrBytes, usize> = SortedMap::new();
@@ -432,7 +425,7 @@ impl ClassicGroup {
         votes.into_iter().find(|(_, count)| *count == most).map(|(name, _)| name.clone())
     }
 
-    /// Whether a member with these protocols can live with the others.
+    /// Whether a member with these protocols is compatible with the current members.
     pub(crate) fn supports_protocols(&self, protocol_type: &StrBytes, protocols: &[Protocol]) -> bool {
         if self.is(ClassicState::Empty) {
             return !protocol_type.is_empty() && !protocols.is_empty();
@@ -443,17 +436,18 @@ impl ClassicGroup {
                 .any(|p| self.supported.get(&p.name).copied().unwrap_or(0) == self.members.len())
     }
 
-    /// Whether the group's subscriptions are a consumer's.
+    /// Whether the group's protocol type is `consumer`.
     pub(crate) fn uses_consumer_protocol(&self) -> bool {
         self.protocol_type.as_ref().is_some_and(|t| t.as_str() == CONSUMER_PROTOCOL)
     }
 
-    /// Topics that the members subscribe to; `None` when the coordinator cannot know.
+    /// Returns the subscribed topics, or `None` if the coordinator cannot determine them.
     pub(crate) const fn subscribed_topics(&self) -> Option<&SortedSet<StrBytes>> {
         self.subscribed_topics.as_ref()
     }
 
-    /// Whether the group reads a topic, as far as the coordinator can know.
+    /// Whether the group is subscribed to a topic. A group of consumers with unknown subscriptions
+    /// counts as subscribed.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
         match &self.subscribed_topics {
             Some(topics) => topics.contains(topic),
@@ -476,7 +470,7 @@ impl ClassicGroup {
         Some(topics)
     }
 
-    /// Checks the identity that a request gives.
+    /// Validates the member id and group instance id of a request.
     pub(crate) fn validate_member(
         &self,
         id: &StrBytes,
@@ -492,8 +486,8 @@ impl ClassicGroup {
         if self.has_member(id) { Ok(()) } else { Err(ErrorCode::UnknownMemberId) }
     }
 
-    /// Whether an offset commit is to be taken. Generation -1 without a member comes from a
-    /// consumer that manages its partitions itself, or from the admin client.
+    /// Validates an offset commit. Generation -1 without a member id comes from a consumer with
+    /// manual assignment, or from the admin client.
     pub(crate) fn validate_offset_commit(
         &self,
         member: &StrBytes,
@@ -515,14 +509,14 @@ impl ClassicGroup {
             return Err(ErrorCode::UnknownMemberId);
         }
         if self.is(ClassicState::CompletingRebalance) {
-            // The member knows the new generation but not yet its partitions: it must sync before
-            // it commits.
+            // The member has the new generation but not its assignment: it must sync before
+            // committing.
             return Err(ErrorCode::RebalanceInProgress);
         }
         Ok(())
     }
 
-    /// Whether the group may be deleted.
+    /// Checks that the group can be deleted.
     pub(crate) const fn validate_delete(&self) -> Result<(), ErrorCode> {
         match self.state {
             ClassicState::Dead => Err(ErrorCode::GroupIdNotFound),
@@ -531,7 +525,7 @@ impl ClassicGroup {
         }
     }
 
-    /// Whether single offsets of the group may be deleted.
+    /// Checks that individual offsets of the group can be deleted.
     pub(crate) fn validate_offset_delete(&self) -> Result<(), ErrorCode> {
         match self.state {
             ClassicState::Dead => Err(ErrorCode::GroupIdNotFound),
@@ -542,8 +536,8 @@ impl ClassicGroup {
     }
 }
 
-/// The topics in a consumer's subscription (`ConsumerProtocolSubscription`). Version 0 is a prefix
-/// of every version, so it is read as version 0; `None` when even that fails.
+/// Parses the topics from a `ConsumerProtocolSubscription`, or returns `None` if it is malformed.
+/// It is always read as version 0, which is a prefix of every version.
 fn subscription_topics(mut bytes: Bytes) -> Option<Vec<StrBytes>> {
     let version = bytes.try_get_i16().ok()?;
     if version < 0 {

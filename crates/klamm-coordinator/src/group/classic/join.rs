@@ -1,4 +1,4 @@
-//! JoinGroup (the classic half of Kafka's `GroupMetadataManager.classicGroupJoin*`).
+//! JoinGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupJoin*`).
 
 use klamm_node::{GroupEvent, RequestContext};
 use klamm_sorted::SortedSet;
@@ -19,7 +19,7 @@ use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::{Failure, Wrote};
 
-/// A JoinGroup request in the coordinator's terms.
+/// A JoinGroup request in the coordinator's internal form.
 #[derive(Debug, Clone)]
 pub(crate) struct Join {
     pub(crate) asker: Parked,
@@ -35,12 +35,13 @@ pub(crate) struct Join {
 }
 
 impl Join {
-    /// Reads a request, and copies what may be kept. Version 0 knows one timeout for both.
+    /// Converts a request, copying the fields that may be stored. In version 0 the session timeout
+    /// is also the rebalance timeout.
     pub(crate) fn new(rc: &RequestContext, request: JoinGroupRequest) -> Self {
         let mut names = SortedSet::new();
         let mut protocols: Vec<Protocol> = Vec::with_capacity(request.protocols.len());
         for protocol in request.protocols {
-            // A name that comes twice would be counted twice when protocols are chosen.
+            // Skip duplicate names, which would be counted twice in protocol selection.
             if names.insert(protocol.name.clone()) {
                 protocols
                     .push(Protocol { name: own(&protocol.name), metadata: own_bytes(&protocol.metadata) });
@@ -64,7 +65,7 @@ impl Join {
 }
 
 impl Shard {
-    /// A member wants to join, or to join again.
+    /// Handles a JoinGroup from a new or existing member.
     pub(crate) fn join(&mut self, env: &mut Env<'_, '_>, join: Join) {
         if self.groups.consumer(&join.group).is_some_and(|group| !group.is_empty()) {
             return self.join_consumer_group(env, join);
@@ -103,7 +104,7 @@ impl Shard {
             self.join_again(env, join)
         };
         if is_new_group && wrote == Wrote::Nothing {
-            // The group's first record: from here on it exists for every coordinator.
+            // Persist the new group, so that it survives a coordinator failover.
             if let Some(group) = self.groups.classic(&id) {
                 let value = Some(GroupValue::empty(group));
                 let record = Record::Group { group: id.clone(), value };
@@ -114,9 +115,9 @@ impl Shard {
         self.complete_undelayed_join(env, &id);
     }
 
-    /// A classic member takes over the name of a consumer or streams group without members
-    /// (KIP-848, offline).
-    /// False when that could not be written down; then it has been answered.
+    /// Deletes an empty consumer or streams group so that a classic member can reuse its id
+    /// (KIP-848 offline migration). Returns `false` if that fails, in which case an error response
+    /// has been sent.
     fn make_room_for_classic(&mut self, env: &mut Env<'_, '_>, join: &Join) -> bool {
         let Some(group @ (Group::Consumer(_) | Group::Streams(_))) = self.groups.group(&join.group) else {
             return true;
@@ -133,7 +134,7 @@ impl Shard {
         true
     }
 
-    /// The record of a group that a JoinGroup made could not be written: there is no such group.
+    /// Removes a group that a JoinGroup created, because its first record could not be written.
     pub(crate) fn forget_new_group(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
         let Some(Group::Classic(mut group)) = self.groups.remove(id) else { return };
         env.cancel_timer(self.join_timer(id));
@@ -174,8 +175,8 @@ impl Shard {
         if join.asker.version < 4 {
             return self.add_member(env, join, member);
         }
-        // KIP-394: the client is told its id first, so that a JoinGroup whose answer is lost leaves
-        // no ghost behind.
+        // KIP-394: return the member id first, so that a lost JoinGroup response does not leave an
+        // orphaned member in the group.
         group.add_pending_member(member.clone());
         self.restart_session(env, &join.group, &member, join.session_timeout_ms);
         reply::join_error(env.ctx, join.asker, member, ErrorCode::MemberIdRequired);
@@ -191,7 +192,7 @@ impl Shard {
         }
         if group.is_pending_member(&member_id) {
             if join.instance_id.is_some() {
-                // Only dynamic members are given an id to come back with.
+                // Only dynamic members are assigned an id to rejoin with.
                 reply::join_error(env.ctx, join.asker, member_id, ErrorCode::UnknownMemberId);
                 return Wrote::Nothing;
             }
@@ -206,7 +207,7 @@ impl Shard {
         match group.state() {
             ClassicState::PreparingRebalance => self.update_member(env, join, "member joined again"),
             ClassicState::CompletingRebalance if unchanged => {
-                // The answer to its first JoinGroup may have been lost.
+                // The response to its first JoinGroup may have been lost.
                 reply::join(env.ctx, join.asker, reply::generation(group, &member_id, is_leader));
                 Wrote::Nothing
             }
@@ -215,8 +216,7 @@ impl Shard {
                 Wrote::Nothing
             }
             ClassicState::Stable if is_leader => {
-                // What the leader assigns may depend on what it sees elsewhere, such as new
-                // partitions.
+                // The leader's assignment may depend on external changes, such as new partitions.
                 self.update_member(env, join, "leader joined again")
             }
             ClassicState::CompletingRebalance | ClassicState::Stable => {
@@ -275,7 +275,7 @@ impl Shard {
         self.rebalance_or_complete(env, &join.group, cause)
     }
 
-    /// A static member comes back with no id: it takes the place of the member that had its
+    /// Handles a static member that rejoins without a member id, replacing the member that has its
     /// instance id.
     fn join_replacing(
         &mut self,
@@ -328,7 +328,7 @@ impl Shard {
                         "static member changed its protocols",
                     );
                 };
-                // Nothing changes for the others: only the new id is written down.
+                // No rebalance is needed: only persist the new member id.
                 let done = StaticJoin {
                     group: join.group.clone(),
                     instance_id: instance_id.clone(),
@@ -342,7 +342,7 @@ impl Shard {
                 let record = Record::Group { group: join.group, value: Some(value) };
                 self.write(env, vec![record], false, Done::StaticJoin(Box::new(done)))
             }
-            // The leader may have been told the old id, and would assign to it.
+            // The leader may have received the old id, and would assign partitions to it.
             ClassicState::CompletingRebalance => {
                 self.prepare_rebalance(env, &join.group, "static member came back")
             }
@@ -352,7 +352,8 @@ impl Shard {
         }
     }
 
-    /// The new id of a static member is committed, or could not be written and is taken back.
+    /// Completes a static member's rejoin once its new id is committed, or reverts it if the append
+    /// failed.
     pub(crate) fn finish_static_join(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -365,17 +366,19 @@ impl Shard {
         let is_leader = group.is_leader(&new_id);
         let Some(Failure { error, in_log }) = failure else {
             let response = if parked.version >= 9 {
-                // KIP-814: a leader that came back learns the members but must not assign again.
+                // KIP-814: a returning leader receives the member list but must skip the
+                // assignment.
                 reply::generation(group, &new_id, is_leader).with_skip_assignment(is_leader)
             } else {
-                // Older clients would compute an assignment as leader: they are told the old
-                // leader's id.
+                // An older client would compute an assignment if it were the leader, so send it the
+                // old leader id.
                 reply::generation(group, &new_id, false).with_leader(join.old_leader.unwrap_or_default())
             };
             return reply::join(env.ctx, parked, response);
         };
         if in_log {
-            // The new id stays: the log has it. The client comes again and gets another.
+            // The record is in the log, so keep the new id. The client retries and gets another
+            // one.
             return reply::join_error(env.ctx, parked, StrBytes::default(), error);
         }
         group.update_member(
@@ -398,8 +401,8 @@ impl Shard {
     }
 }
 
-/// Whether there is room. While a group prepares a rebalance, only members that have joined again
-/// count. So after `group.max.size` was lowered, the last members to come back are refused.
+/// Whether the group has capacity for a member. During `PreparingRebalance` only members that have
+/// rejoined count, so after `group.max.size` is lowered, the last members to rejoin are rejected.
 fn accepts(group: &ClassicGroup, member: &StrBytes, max_size: usize) -> bool {
     match group.state() {
         ClassicState::Empty | ClassicState::Dead => true,

@@ -1,4 +1,4 @@
-//! LeaveGroup (the classic half of Kafka's `GroupMetadataManager.classicGroupLeave*`).
+//! LeaveGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupLeave*`).
 
 use klamm_node::RequestContext;
 use klamm_sorted::Entry;
@@ -19,7 +19,8 @@ use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
 impl Shard {
-    /// Members leave, each by its id, or (for an administrator) by its group instance id.
+    /// Handles a LeaveGroup. Members are identified by member id or, by an admin client, by group
+    /// instance id.
     pub(crate) fn leave(&mut self, env: &mut Env<'_, '_>, rc: &RequestContext, request: LeaveGroupRequest) {
         let asker = Parked { to: rc.reply_to, version: rc.api_version };
         let identities = if rc.api_version >= 3 {
@@ -61,7 +62,8 @@ impl Shard {
         }
     }
 
-    /// Finds who is meant. Members are noted with the reason, to be removed all at once.
+    /// Resolves one member identity and adds it to `leaving` with its cause, so that all members
+    /// can be removed in one pass.
     fn leave_one(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -84,7 +86,7 @@ impl Shard {
             (identity.member_id.clone(), "left")
         };
         match leaving.entry(member) {
-            // It has left already, a few places earlier in this request.
+            // The member appeared earlier in this request and has already left.
             Entry::Occupied(_) => Err(ErrorCode::UnknownMemberId),
             Entry::Vacant(entry) => {
                 entry.insert(cause);

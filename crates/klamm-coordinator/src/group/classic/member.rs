@@ -1,32 +1,30 @@
-//! One member of a classic group (Kafka's `ClassicGroupMember`).
+//! A member of a classic group (Kafka's `ClassicGroupMember`).
 
 use bytes::Bytes;
 use klamm_node::ReplyTo;
 use klamm_wire::StrBytes;
 
-/// A request that waits for its answer.
+/// A request whose response has not been sent yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Parked {
-    /// Where the answer goes.
     pub(crate) to: ReplyTo,
-    /// The request's version.
+    /// The request's API version.
     pub(crate) version: i16,
 }
 
-/// A protocol that a member offers: an assignor's name, and the member's subscription in that
-/// assignor's terms.
+/// A protocol that a member supports: an assignor name and the member's subscription for that
+/// assignor.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Protocol {
-    /// The assignor.
+    /// The assignor name.
     pub(crate) name: StrBytes,
     /// The subscription; opaque to the coordinator.
     pub(crate) metadata: Bytes,
 }
 
-/// A member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Member {
-    /// Given by the coordinator.
+    /// The member id, assigned by the coordinator.
     pub(crate) id: StrBytes,
     /// `group.instance.id` of a static member (KIP-345).
     pub(crate) instance_id: Option<StrBytes>,
@@ -34,30 +32,30 @@ pub(crate) struct Member {
     pub(crate) client_id: StrBytes,
     /// Host of the request that added it, with Kafka's leading slash.
     pub(crate) client_host: StrBytes,
-    /// How long the others wait for it to join again, in milliseconds.
+    /// The time that the group waits for this member to rejoin, in milliseconds.
     pub(crate) rebalance_timeout_ms: i32,
-    /// How long it may be silent, in milliseconds.
+    /// The maximum time between heartbeats, in milliseconds.
     pub(crate) session_timeout_ms: i32,
-    /// What it offers, in its order of preference; names are unique.
+    /// The supported protocols in order of preference; names are unique.
     pub(crate) protocols: Vec<Protocol>,
-    /// What the leader last gave it.
+    /// The latest assignment from the leader.
     pub(crate) assignment: Bytes,
-    /// Its JoinGroup request, while that waits.
+    /// The parked JoinGroup request, if any.
     pub(crate) joining: Option<Parked>,
-    /// Its SyncGroup request, while that waits.
+    /// The parked SyncGroup request, if any.
     pub(crate) syncing: Option<Parked>,
-    /// Whether its first JoinGroup has not been answered yet: it cannot send heartbeats, for it
-    /// does not know its id.
+    /// Whether the member is still waiting for its first JoinGroup response. It cannot send
+    /// heartbeats yet, because it does not know its id.
     pub(crate) is_new: bool,
 }
 
 impl Member {
-    /// Whether the member is static.
     pub(crate) const fn is_static(&self) -> bool {
         self.instance_id.is_some()
     }
 
-    /// Its subscription under an assignor; empty for one that it does not offer.
+    /// Returns the member's subscription for a protocol, or empty bytes if it does not support the
+    /// protocol.
     pub(crate) fn metadata(&self, protocol: Option<&StrBytes>) -> Bytes {
         protocol
             .and_then(|name| self.protocols.iter().find(|p| p.name == *name))
@@ -65,8 +63,9 @@ impl Member {
             .unwrap_or_default()
     }
 
-    /// Whether a member may be silent because it waits for the others. A new member may not: it
-    /// expires, because a client that gave up would otherwise stay in the group as a ghost.
+    /// Whether the member is exempt from session expiry because it has a parked request. A new
+    /// member is never exempt: otherwise a client that timed out would stay in the group as an
+    /// orphan.
     pub(crate) const fn has_satisfied_heartbeat(&self) -> bool {
         !self.is_new && (self.joining.is_some() || self.syncing.is_some())
     }

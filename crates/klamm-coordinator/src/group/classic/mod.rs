@@ -1,4 +1,5 @@
-//! Groups of the classic protocol: their members choose a leader, which assigns the partitions.
+//! Groups that use the classic protocol, in which one member is the leader and assigns the
+//! partitions.
 
 pub(crate) mod assignment;
 pub(crate) mod group;

@@ -1,5 +1,5 @@
-//! A rebalance from its start to the answers of the join phase, and members that go (Kafka's
-//! `GroupMetadataManager.prepareRebalance`, `completeClassicGroupJoin` and what leads there).
+//! The rebalance of a classic group up to the JoinGroup responses, and member removal (Kafka's
+//! `GroupMetadataManager.prepareRebalance`, `completeClassicGroupJoin` and their callers).
 
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::JoinGroupResponse;
@@ -15,12 +15,13 @@ use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
-/// When nobody joined, the join phase is checked again after at least this many milliseconds.
+/// The minimum delay before the join phase is checked again when no member has rejoined, in
+/// milliseconds.
 const MIN_RETRY_MS: i32 = 100;
 
 impl Shard {
-    /// Starts a rebalance where one can start; otherwise completes the join phase if nobody is
-    /// missing any more.
+    /// Starts a rebalance if the state allows it. Otherwise completes the join phase if all members
+    /// have joined.
     pub(crate) fn rebalance_or_complete(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -35,8 +36,8 @@ impl Shard {
         }
     }
 
-    /// Completes the join phase if nobody is missing, unless it is a group's first: that one runs
-    /// its time.
+    /// Completes the join phase if all members have joined. The initial rebalance is excluded: it
+    /// always waits for its delay.
     pub(crate) fn maybe_complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> Wrote {
         let Some(group) = self.groups.classic(id) else { return Wrote::Nothing };
         let complete = group.is(ClassicState::PreparingRebalance)
@@ -45,7 +46,7 @@ impl Shard {
         if complete { self.complete_join(env, id) } else { Wrote::Nothing }
     }
 
-    /// Starts a rebalance: members have to join again.
+    /// Starts a rebalance, which requires all members to rejoin.
     pub(crate) fn prepare_rebalance(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -71,7 +72,7 @@ impl Shard {
             env.set_timer(join_timer, timeout_ms);
             return Wrote::Nothing;
         }
-        // The group is new: more members are given time to come.
+        // The group is new: wait for more members to join.
         let delay_ms = env.config.initial_rebalance_delay_ms;
         let remaining_ms = (group.rebalance_timeout_ms() - delay_ms).max(0);
         group.initial_delay = Some(InitialDelay { delay_ms, remaining_ms });
@@ -82,8 +83,8 @@ impl Shard {
         Wrote::Nothing
     }
 
-    /// A first rebalance without delay is complete as soon as the JoinGroup that started it has
-    /// been dealt with.
+    /// Completes an initial rebalance with zero delay, right after the JoinGroup that started it
+    /// has been handled.
     pub(crate) fn complete_undelayed_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.classic(id) else { return };
         let undelayed = group.initial_delay.is_some_and(|delay| delay.delay_ms == 0);
@@ -92,8 +93,8 @@ impl Shard {
         }
     }
 
-    /// The join phase has run its time. A first rebalance to which members kept coming is extended,
-    /// up to the rebalance timeout.
+    /// Handles the join phase timeout. An initial rebalance is extended, up to the rebalance
+    /// timeout, if more members joined during the delay.
     pub(crate) fn on_join_timeout(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let timer = self.join_timer(id);
         let Some(group) = self.groups.classic_mut(id) else { return };
@@ -114,8 +115,8 @@ impl Shard {
         let _ = self.complete_join(env, id);
     }
 
-    /// Ends the join phase: dynamic members that did not come are out, the rest are the next
-    /// generation.
+    /// Completes the join phase: removes dynamic members that did not rejoin and starts the next
+    /// generation with the rest.
     fn complete_join(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) -> Wrote {
         let timer = self.join_timer(id);
         env.cancel_timer(timer.clone());
@@ -128,9 +129,9 @@ impl Shard {
         }
         let Some(group) = self.groups.classic_mut(id) else { return Wrote::Nothing };
         if !group.elect_joined_leader() && group.members().len() > 0 {
-            // Only static members are left and none has come: their sessions decide. A client may
-            // have asked for a rebalance timeout of nothing, and would keep the broker from ever
-            // doing anything else.
+            // Only static members are left and none has rejoined, so wait for their sessions to
+            // expire. Enforce a minimum delay: a client's rebalance timeout of 0 would make the
+            // broker busy-loop.
             let timeout_ms = group.rebalance_timeout_ms().max(MIN_RETRY_MS);
             env.set_timer(timer, timeout_ms);
             return Wrote::Nothing;
@@ -141,7 +142,8 @@ impl Shard {
         if group.is(ClassicState::Empty) {
             let value = Some(GroupValue::of(group, |_| bytes::Bytes::new()));
             let record = Record::Group { group: id.clone(), value };
-            // Should the write fail, the old generation comes back after a failover and times out.
+            // If the write fails, a failover restores the old generation, whose members then time
+            // out.
             return self.write(env, vec![record], false, Done::Nothing);
         }
         self.answer_joins(env, id);
@@ -154,7 +156,7 @@ impl Shard {
         group.expect_sync_from_all();
         let rebalance_timeout_ms = group.rebalance_timeout_ms();
         let common = reply::generation(group, &StrBytes::default(), false);
-        // Built once, for the leader; everyone else gets an empty list.
+        // Built once, for the leader. The other members get an empty list.
         let mut members = reply::members(group);
         let leader = group.leader().cloned().unwrap_or_default();
         let present: Vec<(StrBytes, i32)> =
@@ -176,7 +178,7 @@ impl Shard {
         env.set_timer(sync_timer, rebalance_timeout_ms);
     }
 
-    /// The sync phase has run its time: members that sent no SyncGroup are out.
+    /// Handles the sync phase timeout by removing the members that sent no SyncGroup.
     pub(crate) fn on_sync_timeout(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         let waits = matches!(group.state(), ClassicState::CompletingRebalance | ClassicState::Stable);
@@ -195,8 +197,8 @@ impl Shard {
         let _ = self.prepare_rebalance(env, id, "members did not sync in time");
     }
 
-    /// A member has been silent for its session timeout, or never came back with the id it was
-    /// given.
+    /// Handles the session timeout of a member, or of a pending member that never joined with its
+    /// assigned id.
     pub(crate) fn on_session_timeout(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, member: &StrBytes) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         if group.is_pending_member(member) {
@@ -213,7 +215,7 @@ impl Shard {
         self.expire_member(env, id, member, "session expired");
     }
 
-    /// Removes a member whose session has ended.
+    /// Removes a member whose session has expired.
     pub(crate) fn expire_member(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -232,8 +234,8 @@ impl Shard {
         };
     }
 
-    /// Removes members, each with the reason given, and answers their JoinGroups with an error. A
-    /// client that is alive after all joins again.
+    /// Removes members, each with its cause, and fails their parked JoinGroup requests. A client
+    /// that is still alive then rejoins.
     pub(crate) fn expel(
         &mut self,
         env: &mut Env<'_, '_>,

@@ -1,4 +1,4 @@
-//! The deadlines of a classic group and of its members.
+//! The timers of a classic group and its members.
 
 use klamm_wire::StrBytes;
 
@@ -7,7 +7,7 @@ use crate::group::shard::Shard;
 use crate::group::timer::GroupTimer;
 
 impl Shard {
-    /// Starts (again) the time that a member, or an id that has not joined yet, may be silent.
+    /// Starts or restarts the session timer of a member or pending member.
     pub(crate) fn restart_session(
         &self,
         env: &mut Env<'_, '_>,
@@ -15,7 +15,7 @@ impl Shard {
         member: &StrBytes,
         timeout_ms: i32,
     ) {
-        // The timer keeps the group's own names, not those of a request.
+        // The timer must hold the group's own copies of the ids, not slices of a request.
         let Some(group) = self.groups.classic(group) else { return };
         let Some(member) = group.known_id(member) else { return };
         let timer = GroupTimer::Session {
@@ -26,7 +26,7 @@ impl Shard {
         env.set_timer(timer, timeout_ms);
     }
 
-    /// Ends the time that a member may be silent.
+    /// Cancels a member's session timer.
     pub(crate) fn cancel_session(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
         env.cancel_timer(GroupTimer::Session {
             partition: self.partition,
@@ -35,12 +35,12 @@ impl Shard {
         });
     }
 
-    /// The deadline of a group's join phase.
+    /// Returns the timer key for a group's join phase.
     pub(crate) fn join_timer(&self, group: &StrBytes) -> GroupTimer {
         GroupTimer::Join { partition: self.partition, group: group.clone() }
     }
 
-    /// The deadline of a group's sync phase.
+    /// Returns the timer key for a group's sync phase.
     pub(crate) fn sync_timer(&self, group: &StrBytes) -> GroupTimer {
         GroupTimer::Sync { partition: self.partition, group: group.clone() }
     }

@@ -1,4 +1,4 @@
-//! The five states of a classic group, and which may follow which (Kafka's `ClassicGroupState`).
+//! The states of a classic group and their valid transitions (Kafka's `ClassicGroupState`).
 
 /// State of a classic group.
 ///
@@ -9,12 +9,12 @@
 ///                          ▼               │             │
 ///                       CompletingRebalance ─────────────┘
 /// ```
-/// and from every state to `Dead`.
+/// Every state can also transition to `Dead`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ClassicState {
-    /// No members; offsets may be kept.
+    /// No members; the group may still have offsets.
     Empty,
-    /// Waiting for the members to join (again).
+    /// Waiting for the members to join or rejoin.
     PreparingRebalance,
     /// Waiting for the leader's assignment.
     CompletingRebalance,
@@ -25,12 +25,11 @@ pub(crate) enum ClassicState {
 }
 
 impl ClassicState {
-    /// Every state.
     #[cfg(test)]
     pub(crate) const ALL: [Self; 5] =
         [Self::Empty, Self::PreparingRebalance, Self::CompletingRebalance, Self::Stable, Self::Dead];
 
-    /// Kafka's name of the state.
+    /// Returns Kafka's name for the state.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -41,7 +40,7 @@ impl ClassicState {
         }
     }
 
-    /// Whether a group in this state may change to `next`.
+    /// Whether the transition from this state to `next` is valid.
     pub(crate) const fn may_become(self, next: Self) -> bool {
         match next {
             Self::Empty | Self::CompletingRebalance => matches!(self, Self::PreparingRebalance),

@@ -1,5 +1,5 @@
-//! SyncGroup and Heartbeat (the classic half of Kafka's `GroupMetadataManager.classicGroupSync*`,
-//! `classicGroupHeartbeat*`).
+//! SyncGroup and Heartbeat handling for classic groups (Kafka's
+//! `GroupMetadataManager.classicGroupSync*`, `classicGroupHeartbeat*`).
 
 use bytes::Bytes;
 use klamm_node::RequestContext;
@@ -20,7 +20,7 @@ use crate::group::reply;
 use crate::group::shard::Shard;
 
 impl Shard {
-    /// A member asks for its assignment; the leader brings everyone's.
+    /// Handles a SyncGroup. The leader's request carries the assignments of all members.
     pub(crate) fn sync(&mut self, env: &mut Env<'_, '_>, rc: &RequestContext, request: SyncGroupRequest) {
         if self.groups.consumer(&request.group_id.0).is_some() {
             return self.sync_consumer_group(env, rc, &request);
@@ -61,7 +61,7 @@ impl Shard {
         }
     }
 
-    /// The leader's assignment is written down; members hear of it once it is committed.
+    /// Writes the leader's assignment to the log. The members receive it once it is committed.
     fn take_assignment(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, request: SyncGroupRequest) {
         let Some(group) = self.groups.classic(id) else { return };
         let assignments: SortedMap<StrBytes, Bytes> =
@@ -73,8 +73,8 @@ impl Shard {
         let _ = self.write(env, vec![record], false, done);
     }
 
-    /// The assignment is committed: the group is stable. If it could not be written, the members
-    /// start over.
+    /// Transitions the group to `Stable` once the assignment is committed. If the write failed,
+    /// starts a new rebalance.
     pub(crate) fn finish_sync(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -84,7 +84,7 @@ impl Shard {
         error: Option<ErrorCode>,
     ) {
         let Some(group) = self.groups.classic_mut(id) else { return };
-        // A rebalance may have started meanwhile; then this is history.
+        // The assignment is stale if another rebalance has started in the meantime.
         if !group.is(ClassicState::CompletingRebalance) || group.generation() != generation {
             return;
         }
@@ -102,7 +102,7 @@ impl Shard {
         self.answer_syncs(env, id, None);
     }
 
-    /// Everyone who waits for an assignment gets an error instead.
+    /// Clears the assignments and fails all parked SyncGroup requests.
     pub(crate) fn fail_sync(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         for member in group.members_mut() {
@@ -126,12 +126,12 @@ impl Shard {
                 (Some(error), _) => reply::sync_error(env.ctx, parked, error),
                 (None, None) => reply::sync_error(env.ctx, parked, ErrorCode::UnknownMemberId),
             }
-            // A session that ran out while its member waited here was let pass.
+            // Restart the session: a timeout that fired while the request was parked was ignored.
             self.restart_session(env, id, &member, session_timeout_ms);
         }
     }
 
-    /// A member is alive.
+    /// Handles a Heartbeat.
     pub(crate) fn heartbeat(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -163,7 +163,7 @@ impl Shard {
         let member = group.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
         let answer = match group.state() {
             ClassicState::PreparingRebalance => ErrorCode::RebalanceInProgress,
-            // A consumer sends heartbeats from the moment its JoinGroup is answered.
+            // A consumer starts sending heartbeats as soon as it receives its JoinGroup response.
             ClassicState::CompletingRebalance | ClassicState::Stable => ErrorCode::None,
             ClassicState::Empty | ClassicState::Dead => return Err(ErrorCode::UnknownMemberId),
         };
@@ -181,7 +181,7 @@ fn validate_sync(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(),
     if request.generation_id != group.generation() {
         return Err(ErrorCode::IllegalGeneration);
     }
-    // KIP-559: a member that says which protocol it means is checked.
+    // KIP-559: validate the protocol type and name if the request includes them.
     let differs = |said: &Option<StrBytes>, known: Option<&StrBytes>| {
         said.is_some() && known.is_some() && said.as_ref() != known
     };

@@ -1,4 +1,4 @@
-//! What the trace says of classic groups.
+//! Trace events for classic groups.
 
 use klamm_node::{Ctx, GroupEvent};
 use klamm_wire::StrBytes;
@@ -9,7 +9,7 @@ use crate::group::env::Env;
 use crate::group::shard::Shard;
 
 impl Shard {
-    /// Changes a group's state and says so.
+    /// Transitions a group to `next` and traces the transition.
     pub(crate) fn set_state(
         &self,
         env: &mut Env<'_, '_>,
@@ -23,7 +23,7 @@ impl Shard {
     }
 }
 
-/// Says that a group changed state.
+/// Traces a state transition.
 pub(crate) fn trace_state(ctx: &mut Ctx<'_>, group: &ClassicGroup, from: ClassicState, cause: &'static str) {
     if ctx.tracing() {
         ctx.trace(GroupEvent::GroupState {
@@ -36,7 +36,7 @@ pub(crate) fn trace_state(ctx: &mut Ctx<'_>, group: &ClassicGroup, from: Classic
     }
 }
 
-/// Says that a member was removed.
+/// Traces the removal of a member.
 pub(crate) fn trace_removed(ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes, cause: &'static str) {
     if ctx.tracing() {
         ctx.trace(GroupEvent::MemberRemoved { group: group.clone(), member: member.clone(), cause });

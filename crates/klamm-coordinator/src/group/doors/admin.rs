@@ -1,4 +1,4 @@
-//! Requests of administrators: which groups there are, what is in them, and their end.
+//! Admin requests that list, describe and delete groups.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_sorted::SortedMap;
@@ -16,7 +16,7 @@ use crate::group::{GroupCoordinator, parked};
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// DescribeGroups, one group.
+    /// Handles one group of a DescribeGroups request.
     pub fn describe(&self, id: &GroupId, version: i16) -> DescribedGroup {
         match self.shards.serving(self.partition_for(id)) {
             Ok(led) => led.state.describe(id, version),
@@ -24,7 +24,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// ConsumerGroupDescribe, one group.
+    /// Handles one group of a ConsumerGroupDescribe request.
     pub fn describe_consumer(&self, host: &dyn Host, id: &GroupId) -> ConsumerDescribed {
         match self.shards.serving(self.partition_for(id)) {
             Ok(led) => led.state.describe_consumer(host, id, self.config.consumer.default_assignor().name()),
@@ -34,12 +34,12 @@ impl GroupCoordinator {
         }
     }
 
-    /// ShareGroupDescribe, one group.
+    /// Handles one group of a ShareGroupDescribe request.
     pub fn describe_share(&self, host: &dyn Host, id: &GroupId) -> ShareDescribed {
         match self.shards.serving(self.partition_for(id)) {
             Ok(led) => led.state.describe_share(host, id),
             Err(error) => {
-                // Unlike ConsumerGroupDescribe, this says it in words too
+                // Unlike ConsumerGroupDescribe, this includes an error message
                 // (`ShareGroupDescribeRequest.getErrorDescribedGroupList`).
                 ShareDescribed::default()
                     .with_group_id(id.clone())
@@ -49,7 +49,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// StreamsGroupDescribe, one group.
+    /// Handles one group of a StreamsGroupDescribe request.
     pub fn describe_streams(&self, id: &GroupId) -> StreamsDescribed {
         let shard = match id.is_empty() {
             true => Err(ErrorCode::InvalidGroupId),
@@ -61,10 +61,12 @@ impl GroupCoordinator {
         }
     }
 
-    /// ListGroups: every group that this broker coordinates.
+    /// Handles ListGroups: returns the matching groups that this broker coordinates.
     ///
     /// # Errors
-    /// `COORDINATOR_LOAD_IN_PROGRESS` while a shard loads: the list would not be whole.
+    ///
+    /// Returns `COORDINATOR_LOAD_IN_PROGRESS` while any shard is loading, because the list would be
+    /// incomplete.
     pub fn list(&self, states: &[StrBytes], types: &[StrBytes]) -> Result<Vec<ListedGroup>, ErrorCode> {
         let mut groups = Vec::new();
         for led in self.shards.iter() {
@@ -77,7 +79,7 @@ impl GroupCoordinator {
         Ok(groups)
     }
 
-    /// DeleteGroups. Names that come twice are answered once, as in Kafka.
+    /// Handles DeleteGroups. Duplicate group ids get a single result, as in Kafka.
     pub fn delete_groups(
         &mut self,
         host: &mut dyn Host,

@@ -1,4 +1,4 @@
-//! Requests of members of the classic protocol.
+//! Membership requests of the classic protocol.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{
@@ -11,7 +11,7 @@ use crate::group::{GroupCoordinator, parked, reply};
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// JoinGroup.
+    /// Handles JoinGroup.
     pub fn join(
         &mut self,
         host: &mut dyn Host,
@@ -36,7 +36,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// SyncGroup. Since version 5 a member says which protocol it means.
+    /// Handles SyncGroup. Since version 5 the protocol type and name are required.
     pub fn sync(
         &mut self,
         host: &mut dyn Host,
@@ -56,7 +56,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Heartbeat.
+    /// Handles Heartbeat.
     pub fn heartbeat(
         &mut self,
         host: &mut dyn Host,
@@ -69,7 +69,7 @@ impl GroupCoordinator {
         }
         match self.shard_of(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.heartbeat(&mut env, rc, request),
-            // While the group loads nobody can be missed: sessions start when it has.
+            // Sessions start only after loading, so the member cannot expire yet.
             Err(ErrorCode::CoordinatorLoadInProgress) => {
                 reply::heartbeat(ctx, rc.reply_to, ErrorCode::None);
             }
@@ -77,7 +77,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// LeaveGroup.
+    /// Handles LeaveGroup.
     pub fn leave(
         &mut self,
         host: &mut dyn Host,

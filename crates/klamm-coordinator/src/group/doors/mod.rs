@@ -1,5 +1,5 @@
-//! Every request to the group coordinator comes in through one of these doors: the shard that
-//! answers it is found, or the request is refused.
+//! Request entry points of the group coordinator (`GroupCoordinatorService`). Each routes the
+//! request to its shard, or responds with an error.
 
 mod admin;
 mod members;

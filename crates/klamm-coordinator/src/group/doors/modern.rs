@@ -1,5 +1,5 @@
-//! Heartbeats of members of the consumer protocol (KIP-848), of share groups (KIP-932) and of
-//! streams groups (KIP-1071).
+//! Heartbeat requests of consumer groups (KIP-848), share groups (KIP-932) and streams groups
+//! (KIP-1071).
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{
@@ -14,7 +14,7 @@ use crate::group::modern::streams::{heartbeat as streams_heartbeat, validate as 
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// ConsumerGroupHeartbeat.
+    /// Handles ConsumerGroupHeartbeat.
     pub fn consumer_heartbeat(
         &mut self,
         host: &mut dyn Host,
@@ -35,7 +35,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// ShareGroupHeartbeat.
+    /// Handles ShareGroupHeartbeat.
     pub fn share_heartbeat(
         &mut self,
         host: &mut dyn Host,
@@ -56,7 +56,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// StreamsGroupHeartbeat.
+    /// Handles StreamsGroupHeartbeat.
     pub fn streams_heartbeat(
         &mut self,
         host: &mut dyn Host,

@@ -1,4 +1,4 @@
-//! Requests about committed offsets.
+//! Requests that commit, fetch and delete offsets.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
@@ -9,7 +9,7 @@ use crate::group::{GroupCoordinator, GroupFetch, parked, reply};
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// OffsetCommit. `refused` are topics that do not exist.
+    /// Handles OffsetCommit. `rejected` holds the results for topics that do not exist.
     pub fn commit(
         &mut self,
         host: &mut dyn Host,
@@ -27,7 +27,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// OffsetFetch, of any number of groups.
+    /// Handles OffsetFetch for any number of groups.
     pub fn fetch(
         &mut self,
         host: &mut dyn Host,
@@ -49,7 +49,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// OffsetDelete. `response` holds what was refused before.
+    /// Handles OffsetDelete. `response` holds the entries that the broker has already rejected.
     pub fn delete_offsets(
         &mut self,
         host: &mut dyn Host,

@@ -1,4 +1,4 @@
-//! What share groups ask of the share coordinator, and what comes back.
+//! Share group operations that call the share coordinator, and the handling of its results.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup as ShareOffsetsRequest;
@@ -12,7 +12,7 @@ use crate::host::Ends;
 use crate::host::Host;
 
 impl GroupCoordinator {
-    /// The share coordinator answered what was asked on behalf of a group.
+    /// Resumes an operation with the share coordinator's results.
     pub fn on_share_answers(
         &mut self,
         host: &mut dyn Host,
@@ -35,7 +35,7 @@ impl GroupCoordinator {
             (AskedFor::Alter(alteration), Some((shard, mut env))) => {
                 shard.on_share_offsets_altered(&mut env, alteration, &answers);
             }
-            // The partitions begin elsewhere, whoever is the coordinator.
+            // The start offsets have changed, even though this broker is no longer the coordinator.
             (AskedFor::Alter(alteration), None) => alteration.answered(ctx, &answers),
             (AskedFor::DeleteOffsets(deletion), Some((shard, mut env))) => {
                 shard.on_share_offsets_deleted(&mut env, deletion, &answers);
@@ -47,7 +47,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// The leaders said where the partitions end whose lag a client wants to know.
+    /// Completes one group of a DescribeShareGroupOffsets request, given the end offsets needed to
+    /// compute the lag.
     pub fn share_offsets_known(
         &mut self,
         host: &dyn Host,
@@ -61,7 +62,7 @@ impl GroupCoordinator {
         self.gathers.share_offsets_described(ctx, gather, slot, group);
     }
 
-    /// DescribeShareGroupOffsets, of any number of groups.
+    /// Handles DescribeShareGroupOffsets for any number of groups.
     pub fn describe_share_offsets(
         &mut self,
         host: &mut dyn Host,
@@ -79,7 +80,7 @@ impl GroupCoordinator {
                 }
             };
             match planned {
-                // Without questions the answer is there at the end of the step.
+                // If `requests` is empty, the callback runs at the end of the step.
                 Ok((asks, unknown)) => {
                     let asked = OffsetsAsked { group: group_id.0, gather, slot, unknown };
                     host.ask_share_coordinator(ctx, asks, ShareAsked(AskedFor::Offsets(asked)));

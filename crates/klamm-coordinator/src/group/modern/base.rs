@@ -1,4 +1,4 @@
-//! What groups of every modern kind have in common (Kafka's `ModernGroup`).
+//! State common to consumer and share groups (Kafka's `ModernGroup`).
 
 use klamm_wire::StrBytes;
 
@@ -7,27 +7,26 @@ use super::subscriptions::Subscriptions;
 use super::target::TargetAssignment;
 use crate::host::Host;
 
-/// The common half of a modern group.
+/// The state common to consumer and share groups.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ModernGroup {
-    /// The group's id.
     pub(crate) id: StrBytes,
-    /// Its epoch: grows when members, their subscriptions or the topics change.
+    /// The group epoch, bumped when the members, their subscriptions or the topic metadata change.
     pub(crate) epoch: i32,
-    /// A hash over the subscribed topics, as they were when the epoch last grew (KIP-1101).
+    /// The hash of the subscribed topics' metadata at the last epoch bump (KIP-1101).
     pub(crate) metadata_hash: i64,
-    /// Where the group is going.
     pub(crate) target: TargetAssignment,
-    /// What the members subscribe to.
+    /// The subscriptions of all members.
     pub(crate) subscriptions: Subscriptions,
-    /// The metadata offset at which the topics were last compared with the hash, and the epoch
-    /// then. Only in memory.
+    /// The metadata offset and group epoch at which the metadata hash was last checked. Not
+    /// persisted.
     checked: Option<(i64, i32)>,
 }
 
 impl ModernGroup {
-    /// A group that no record knows yet. Since 4.3 the first epoch that members see is 2. The
-    /// target counts as computed for the epoch before that (`TargetAssignmentMetadata.INITIAL`).
+    /// Creates a group that has not been persisted yet. Since 4.3 the first epoch that members see
+    /// is 2, and the target assignment starts at the epoch before that
+    /// (`TargetAssignmentMetadata.INITIAL`).
     pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
         Self {
             id,
@@ -39,25 +38,25 @@ impl ModernGroup {
         }
     }
 
-    /// Whether topics may have changed since they were last compared. The epoch may also have been
-    /// taken back, when the record that raised it could not be written.
+    /// Whether the metadata hash must be checked again: the metadata has advanced, or the epoch was
+    /// rolled back because its record could not be written.
     pub(crate) fn has_metadata_expired(&self, metadata_offset: i64) -> bool {
         self.checked.is_none_or(|(offset, epoch)| offset < metadata_offset || self.epoch < epoch)
     }
 
-    /// The group's epoch accounts for every topic that was created below this metadata offset.
-    /// `None` when the topics were not compared since the group was loaded, or the epoch was taken
-    /// back.
+    /// Returns the metadata offset below which every topic creation is reflected in the group
+    /// epoch. Returns `None` if the hash has not been checked since the group was loaded, or if the
+    /// epoch was rolled back.
     pub(crate) fn metadata_checked(&self) -> Option<i64> {
         self.checked.filter(|(_, epoch)| *epoch <= self.epoch).map(|(offset, _)| offset)
     }
 
-    /// Notes that topics were compared.
+    /// Records that the metadata hash was checked.
     pub(crate) fn set_metadata_checked(&mut self, metadata_offset: i64, epoch: i32) {
         self.checked = Some((metadata_offset, epoch));
     }
 
-    /// The hash of subscribed topics as they are now.
+    /// Computes the hash of the subscribed topics' current metadata.
     pub(crate) fn hash_of(subscriptions: &Subscriptions, host: &dyn Host) -> i64 {
         hash::group_hash(subscriptions.topics().filter_map(|topic| hash::topic_hash(topic, host)))
     }

@@ -1,4 +1,4 @@
-//! The hash by which a group knows that its topics changed (KIP-1101; Kafka's
+//! The metadata hash that detects changes to a group's subscribed topics (KIP-1101; Kafka's
 //! `Utils.computeGroupHash`, `computeTopicHash`).
 
 use klamm_wire::StrBytes;
@@ -9,8 +9,8 @@ use crate::host::Host;
 /// The version of the hash (`TOPIC_HASH_MAGIC_BYTE`).
 const TOPIC_HASH_MAGIC: u8 = 0;
 
-/// The hash of a topic: its id, name, partitions and the racks of their replicas. `None` when it
-/// does not exist.
+/// Hashes a topic's id, name, partitions and replica racks. Returns `None` if the topic does not
+/// exist.
 pub(crate) fn topic_hash(name: &StrBytes, host: &dyn Host) -> Option<i64> {
     let topic = host.topic(name)?;
     let mut bytes = vec![TOPIC_HASH_MAGIC];
@@ -31,13 +31,13 @@ pub(crate) fn topic_hash(name: &StrBytes, host: &dyn Host) -> Option<i64> {
     Some(XxHash3_64::oneshot(&bytes) as i64)
 }
 
-/// The hash of topics' hashes, which come in order of the topics' names; 0 without any.
+/// Combines topic hashes, which must be ordered by topic name. Returns 0 if there are none.
 pub(crate) fn group_hash(topics: impl Iterator<Item = i64>) -> i64 {
     let bytes: Vec<u8> = topics.flat_map(i64::to_le_bytes).collect();
     if bytes.is_empty() { 0 } else { XxHash3_64::oneshot(&bytes) as i64 }
 }
 
-/// As hash4j's `putString`: UTF-16 units, then how many they are.
+/// Appends the UTF-16 code units and then their count, like hash4j's `putString`.
 fn put_string(bytes: &mut Vec<u8>, text: &str) {
     bytes.extend(text.encode_utf16().flat_map(u16::to_le_bytes));
     bytes.extend(utf16_length(text).to_le_bytes());

@@ -1,23 +1,21 @@
-//! Why a request of a member was refused.
+//! The error type for rejected group requests.
 
 use klamm_wire::{ErrorCode, StrBytes};
 
-/// An error code and the sentence that goes with it.
+/// An error code with an optional message (Kafka's `ApiError`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Refusal {
-    /// The code.
     pub(crate) error: ErrorCode,
-    /// What was asked and what was wrong, in Kafka's words; `None` for the code's own.
+    /// Kafka's message for this case; `None` stands for the error code's default message.
     pub(crate) message: Option<StrBytes>,
 }
 
 impl Refusal {
-    /// A refusal with a message.
     pub(crate) fn new(error: ErrorCode, message: impl Into<String>) -> Self {
         Self { error, message: Some(StrBytes::from_string(message.into())) }
     }
 
-    /// Why, in Kafka's words for the error where there are no others.
+    /// Returns the message, or the error code's default message if there is none.
     pub(crate) fn told(self) -> Option<StrBytes> {
         self.message.or_else(|| self.error.message().map(StrBytes::from_static_str))
     }

@@ -1,14 +1,14 @@
-//! Who subscribes to what (Kafka's `SubscriptionCount`).
+//! Subscription counts per topic (Kafka's `SubscriptionCount`).
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
-/// How often a topic is subscribed to.
+/// The number of subscriptions to a topic.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Count {
-    /// By members that name it.
+    /// The number of members that subscribe by name.
     by_name: usize,
-    /// By resolved regular expressions.
+    /// The number of resolved regular expressions that match.
     by_regex: usize,
 }
 
@@ -16,22 +16,20 @@ struct Count {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Subscriptions(SortedMap<StrBytes, Count>);
 
-/// Whether a subscription came or went.
+/// The direction of a subscription update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// It came.
     Add,
-    /// It went.
     Remove,
 }
 
 impl Subscriptions {
-    /// A member names these topics, or names them no more.
+    /// Adds or removes one member's subscription by name.
     pub(crate) fn names(&mut self, topics: &SortedSet<StrBytes>, change: Change) {
         self.change(topics, change, |count| &mut count.by_name);
     }
 
-    /// A regular expression resolves to these topics, or does so no more.
+    /// Adds or removes the topics that one regular expression matches.
     pub(crate) fn regex(&mut self, topics: &SortedSet<StrBytes>, change: Change) {
         self.change(topics, change, |count| &mut count.by_regex);
     }
@@ -58,12 +56,12 @@ impl Subscriptions {
         }
     }
 
-    /// The topics, in order.
+    /// Returns the subscribed topics, sorted.
     pub(crate) fn topics(&self) -> impl Iterator<Item = &StrBytes> {
         self.0.keys()
     }
 
-    /// Whether anybody subscribes to a topic.
+    /// Whether any member is subscribed to a topic.
     pub(crate) fn contains(&self, topic: &StrBytes) -> bool {
         self.0.contains_key(topic)
     }
@@ -74,7 +72,7 @@ impl Subscriptions {
         self.0.values().all(|count| count.by_name == members)
     }
 
-    /// Whether every topic is there because of one regular expression and nothing else.
+    /// Whether every topic is subscribed to by exactly one regular expression and never by name.
     pub(crate) fn all_of_one_regex(&self) -> bool {
         self.0.values().all(|count| count.by_regex == 1 && count.by_name == 0)
     }

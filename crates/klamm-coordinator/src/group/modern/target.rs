@@ -1,39 +1,39 @@
-//! The assignment that a group is on its way to.
+//! The target assignment of a consumer or share group.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use super::Partitions;
 
-/// What each member is to have, and the group epoch that it was computed for (Kafka's
+/// The target partitions of each member, with the group epoch that they were computed for (Kafka's
 /// `targetAssignment` and `TargetAssignmentMetadata`).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct TargetAssignment {
-    /// The group epoch that it was computed for; the group's first one before that, -1 once its
-    /// record is deleted.
+    /// The group epoch of the assignment. It starts as the group's initial epoch, and is -1 once
+    /// its record is deleted.
     pub(crate) epoch: i32,
-    /// When it was computed, in wall milliseconds; 0 where that is unknown or does not matter.
+    /// The wall-clock time of the computation, in milliseconds; 0 if unknown or irrelevant.
     pub(crate) timestamp_ms: i64,
     members: SortedMap<StrBytes, Partitions>,
 }
 
 impl TargetAssignment {
-    /// Nothing for nobody, as of an epoch.
+    /// Creates an empty assignment at `epoch`.
     pub(crate) fn new(epoch: i32) -> Self {
         Self { epoch, ..Self::default() }
     }
 
-    /// What a member is to have; `None` when it has no entry.
+    /// Returns a member's target partitions, or `None` if it has no entry.
     pub(crate) fn get(&self, member: &StrBytes) -> Option<&Partitions> {
         self.members.get(member)
     }
 
-    /// What a member is to have; nothing when it has no entry.
+    /// Returns a copy of a member's target partitions; empty if it has no entry.
     pub(crate) fn of(&self, member: &StrBytes) -> Partitions {
         self.members.get(member).cloned().unwrap_or_default()
     }
 
-    /// Replays a member's entry.
+    /// Sets a member's entry; `None` removes it.
     pub(crate) fn set(&mut self, member: StrBytes, partitions: Option<Partitions>) {
         match partitions {
             Some(partitions) => {
@@ -45,9 +45,9 @@ impl TargetAssignment {
         }
     }
 
-    /// Whether the next target may be computed (KIP-1263): at once where there is none yet or its
-    /// age is unknown, else when the interval is over. `interval_ms` 0 waits for nothing, even if
-    /// the clock went back.
+    /// Whether the next assignment can be computed (KIP-1263): immediately if there is none yet or
+    /// its timestamp is unknown, otherwise once the interval has elapsed. An interval of 0 never
+    /// delays it, even if the clock went backwards.
     pub(crate) const fn may_recompute(&self, interval_ms: i32, wall_ms: i64) -> bool {
         self.timestamp_ms == 0
             || interval_ms == 0

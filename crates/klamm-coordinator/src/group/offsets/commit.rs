@@ -1,5 +1,5 @@
-//! OffsetCommit, OffsetDelete, DeleteGroups and the sweep of expired offsets
-//! (the writing half of Kafka's `OffsetMetadataManager`).
+//! OffsetCommit, OffsetDelete, DeleteGroups and offset expiration (the write path of Kafka's
+//! `OffsetMetadataManager`).
 
 use klamm_node::RequestContext;
 use klamm_sorted::SortedMap;
@@ -25,12 +25,12 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 
-/// Tombstones written in one batch, so that a sweep stays below `max.message.bytes`.
+/// The maximum number of tombstones per batch, which keeps batches below `max.message.bytes`.
 const TOMBSTONES_PER_BATCH: usize = 2_000;
 
 impl Shard {
-    /// A member, or whoever manages a group's offsets, commits positions. `refused` are topics that
-    /// do not exist.
+    /// Handles an OffsetCommit from a member or an admin client. `rejected` holds the results for
+    /// topics that do not exist.
     pub(crate) fn commit(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -97,8 +97,8 @@ impl Shard {
         let id = &request.group_id.0;
         let generation = request.generation_id_or_member_epoch;
         let Some(group) = self.groups.group(id) else {
-            // Without a generation it is an administrator, or a consumer that manages its
-            // partitions itself: the offsets make the group.
+            // A commit without a generation comes from an admin client or a consumer with manual
+            // assignment, and creates the group.
             return match generation {
                 ..0 => Ok(()),
                 _ if rc.api_version >= 9 => Err(ErrorCode::GroupIdNotFound),
@@ -117,21 +117,21 @@ impl Shard {
                 let fits = |metadata: Option<&StrBytes>| !is_longer(metadata, max);
                 return group.validate_offset_commit(request, rc.api_version, fits);
             }
-            // A share group keeps its positions with the share coordinator.
+            // A share group stores its offsets at the share coordinator.
             Group::Share(_) => return Err(ErrorCode::GroupIdNotFound),
         };
         group.validate_offset_commit(&request.member_id, request.group_instance_id.as_ref(), generation)?;
         if matches!(group.state(), ClassicState::Stable | ClassicState::PreparingRebalance)
             && let Some(member) = group.member(&request.member_id)
         {
-            // A commit shows that the member is alive, as a heartbeat does.
+            // A commit also counts as a heartbeat.
             let timeout_ms = member.session_timeout_ms;
             self.restart_session(env, id, &request.member_id, timeout_ms);
         }
         Ok(())
     }
 
-    /// Positions of a group are deleted. `response` holds what was refused before.
+    /// Handles an OffsetDelete. `response` holds the entries that the broker has already rejected.
     pub(crate) fn delete_offsets(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -183,8 +183,8 @@ impl Shard {
         }
     }
 
-    /// Groups are deleted with everything they committed, share groups once the share coordinator
-    /// has forgotten them. Each comes with its place in the answer.
+    /// Deletes groups and their offsets. A share group is deleted once the share coordinator has
+    /// deleted its state. Each id is paired with its index in the response.
     pub(crate) fn delete_groups(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -197,7 +197,7 @@ impl Shard {
         }
     }
 
-    /// Deletes groups at once: no other coordinator keeps anything of them.
+    /// Immediately deletes groups that have no state at the share coordinator.
     pub(crate) fn delete_now(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -246,15 +246,15 @@ impl Shard {
             .collect()
     }
 
-    /// Sets the next sweep.
+    /// Schedules the next check for expired offsets.
     pub(crate) fn schedule_expiry(&self, env: &mut Env<'_, '_>) {
         let interval = std::time::Duration::from_millis(env.config.offsets_retention_check_interval_ms);
         let timer = GroupTimer::ExpireOffsets { partition: self.partition };
         env.set_timer_at(timer, env.ctx.now + interval);
     }
 
-    /// Forgets offsets that nobody used for the retention time, and groups that have neither
-    /// members nor offsets.
+    /// Deletes offsets whose retention has elapsed, and groups that have neither members nor
+    /// offsets.
     pub(crate) fn expire_offsets(&mut self, env: &mut Env<'_, '_>) {
         let (now, retention_ms) = (env.wall_ms(), env.config.offsets_retention_ms);
         let mut records = Vec::new();
@@ -285,8 +285,9 @@ impl Shard {
         self.schedule_expiry(env);
     }
 
-    /// When [`expire_offsets`](Self::expire_offsets) might find something, as long as nobody uses
-    /// the groups; `None` for never. It may be early, never late.
+    /// Returns the earliest time at which [`expire_offsets`](Self::expire_offsets) could delete
+    /// something if the groups stay idle, or `None` if it never would. The estimate may be early,
+    /// but never late.
     pub(crate) fn next_expiry_ms(&self, retention_ms: i64) -> Option<i64> {
         let mut next: Option<i64> = None;
         for (id, group) in self.groups.iter() {
@@ -312,10 +313,10 @@ impl Shard {
         next
     }
 
-    /// Topics are gone: positions in them mean nothing any more.
+    /// Deletes the offsets of deleted topics.
     pub(crate) fn forget_topics(&mut self, env: &mut Env<'_, '_>, deleted: &[(StrBytes, Uuid)]) {
         let mut records = Vec::new();
-        // A topic of that name may have been made again: its positions stay.
+        // Keep the offsets of a topic that was recreated with the same name.
         let is_gone = |topic: &StrBytes, value: &OffsetAndMetadata| {
             deleted.iter().any(|(name, topic_id)| {
                 name == topic && (value.topic_id.is_nil() || value.topic_id == *topic_id)
@@ -345,14 +346,14 @@ impl Shard {
     }
 }
 
-/// Since when a group's offsets count as unused.
+/// The time from which the retention of a group's offsets is measured.
 #[derive(Debug, Clone, Copy)]
 enum ExpiryBase {
-    /// Since each was committed.
+    /// Each offset's commit timestamp.
     Commit,
-    /// Since the group became empty, at this wall time.
+    /// The wall-clock time at which the group became empty.
     Emptied(i64),
-    /// They are in use.
+    /// The offsets are in use and do not expire.
     Never,
 }
 
@@ -386,7 +387,7 @@ fn position(
         offset: partition.committed_offset,
         leader_epoch: partition.committed_leader_epoch,
         metadata: partition.committed_metadata.as_ref().map(own).unwrap_or_default(),
-        // Version 1 lets the client say when.
+        // In version 1 the client can set the commit timestamp.
         commit_timestamp: match partition.commit_timestamp {
             -1 => commit_timestamp,
             said => said,
@@ -396,9 +397,9 @@ fn position(
     }
 }
 
-/// Whether a text has more UTF-16 units than allowed: Kafka counts Java characters.
+/// Whether a string has more than `max` UTF-16 code units. Kafka counts Java characters.
 pub(crate) fn is_longer(text: Option<&StrBytes>, max: usize) -> bool {
-    // A text never has more UTF-16 units than bytes.
+    // A string never has more UTF-16 code units than bytes.
     text.is_some_and(|text| text.len() > max && text.encode_utf16().count() > max)
 }
 
@@ -406,7 +407,7 @@ fn tombstone(group: &StrBytes, topic: &StrBytes, partition: i32) -> Record {
     Record::Offset { group: group.clone(), topic: topic.clone(), partition, value: None }
 }
 
-/// One error for everything that a commit asked for.
+/// Returns results that fail every partition of a commit with `error`.
 pub(crate) fn commit_error(
     request: &OffsetCommitRequest,
     error: ErrorCode,

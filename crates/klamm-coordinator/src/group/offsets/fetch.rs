@@ -1,4 +1,4 @@
-//! OffsetFetch (the reading half of Kafka's `OffsetMetadataManager`).
+//! OffsetFetch (the read path of Kafka's `OffsetMetadataManager`).
 
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::TopicName;
@@ -14,27 +14,26 @@ use crate::group::env::Env;
 use crate::group::gather::GatherId;
 use crate::group::shard::Shard;
 
-/// One group's part of an OffsetFetch request.
+/// One group's entry in an OffsetFetch request.
 #[derive(Debug, Clone)]
 pub struct GroupFetch {
-    /// The group.
     pub group: StrBytes,
-    /// The member of a consumer group that asks; `None` for anybody else.
+    /// The member id if the client is a consumer group member, otherwise `None`.
     pub member: Option<StrBytes>,
-    /// The epoch that it is in; -1 for anybody else.
+    /// The member epoch; -1 if the client is not a member.
     pub member_epoch: i32,
-    /// What is asked for; `None` for everything.
+    /// The requested topics; `None` for all.
     pub topics: Option<Vec<OffsetFetchRequestTopics>>,
-    /// Topics whose ids nobody knows, answered already.
+    /// The results for unknown topic ids, which the broker has already rejected.
     pub refused: Vec<OffsetFetchResponseTopics>,
 }
 
-/// Since this version topics are named by their ids.
+/// The first version that identifies topics by id.
 const FIRST_WITH_IDS: i16 = 10;
 
 impl GroupFetch {
-    /// One error for everything that was asked for. Version 1 has no place for it but the
-    /// partitions.
+    /// Returns a result that fails the whole group with `error`. Version 1 has only partition-level
+    /// errors.
     pub(crate) fn error(&self, version: i16, error: ErrorCode) -> OffsetFetchResponseGroup {
         let response = OffsetFetchResponseGroup::default().with_group_id(GroupId::from(self.group.clone()));
         if version >= 2 {
@@ -54,8 +53,9 @@ impl GroupFetch {
 }
 
 impl Shard {
-    /// Fills a group's part of an OffsetFetch answer. A reader that wants stable offsets gets the
-    /// latest ones, and waits until they are committed; any other gets what is committed now.
+    /// Sets a group's entry in an OffsetFetch response. With `require_stable`, reads the latest
+    /// offsets and waits until their records are committed. Otherwise reads only offsets below the
+    /// high watermark.
     pub(crate) fn fetch_offsets(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -82,7 +82,7 @@ impl Shard {
             None => self.fetch_all(view, &fetch.group),
         };
         if is_of_all && version >= FIRST_WITH_IDS {
-            // The response names topics by id, so a topic that is gone is left out.
+            // The response identifies topics by id, so omit deleted topics.
             topics.retain_mut(|topic: &mut OffsetFetchResponseTopics| {
                 let known = env.host.topic(&topic.name);
                 topic.topic_id = known.as_ref().map(|known| known.id).unwrap_or_default();
@@ -110,7 +110,7 @@ impl Shard {
                 return unstable(*index);
             }
             let value = self.offsets.get(view, group, &topic.name, *index);
-            // A position in an older topic of the same name is none in this one.
+            // Ignore an offset that was committed for an earlier topic with the same name.
             let value = value
                 .filter(|v| v.topic_id.is_nil() || topic.topic_id.is_nil() || v.topic_id == topic.topic_id);
             position(*index, value)
@@ -141,8 +141,8 @@ impl Shard {
     }
 }
 
-/// An open transaction may still change this position. A client that wants a stable one has to ask
-/// again (KIP-447).
+/// Returns `UNSTABLE_OFFSET_COMMIT` for an offset that an open transaction may still change. The
+/// client must retry (KIP-447).
 fn unstable(partition: i32) -> OffsetFetchResponsePartitions {
     position(partition, None).with_error_code(ErrorCode::UnstableOffsetCommit.code())
 }

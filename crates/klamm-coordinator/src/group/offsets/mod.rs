@@ -1,4 +1,4 @@
-//! Offsets that groups commit, in a transaction or without one, and read again.
+//! Committing and fetching group offsets, with or without a transaction.
 
 pub(crate) mod commit;
 pub(crate) mod fetch;

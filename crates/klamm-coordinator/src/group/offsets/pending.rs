@@ -1,33 +1,32 @@
-//! Offsets that open transactions committed (the pending half of Kafka's `OffsetMetadataManager`):
-//! they become a group's when the transaction's marker says so.
+//! Offsets committed in open transactions (the pending transactional offsets of Kafka's
+//! `OffsetMetadataManager`). They take effect when the commit marker is written.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use super::store::OffsetAndMetadata;
 
-/// A position's place: group, topic, partition.
+/// A group id, topic and partition.
 type Place = (StrBytes, StrBytes, i32);
 
-/// A position of a transaction, and the offset of its record.
+/// An offset committed in an open transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PendingOffset {
-    /// Offset of the record.
+    /// The log offset of the record.
     pub(crate) record_offset: i64,
-    /// The position.
     pub(crate) value: OffsetAndMetadata,
 }
 
-/// The positions of open transactions.
+/// The offsets of all open transactions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PendingOffsets {
     by_producer: SortedMap<i64, SortedMap<Place, PendingOffset>>,
-    /// The producers with an open transaction, by place.
+    /// The ids of the producers that have a pending offset for each key.
     open: SortedMap<Place, SortedSet<i64>>,
 }
 
 impl PendingOffsets {
-    /// A transaction commits a position; the last one of a place counts.
+    /// Adds a pending offset, replacing the producer's previous one for the key.
     pub(crate) fn add(
         &mut self,
         producer_id: i64,
@@ -40,7 +39,7 @@ impl PendingOffsets {
         of_producer.insert(place, PendingOffset { record_offset, value });
     }
 
-    /// A transaction has its marker: what it committed, whatever the marker says.
+    /// Removes and returns a producer's pending offsets when its transaction commits or aborts.
     pub(crate) fn end(&mut self, producer_id: i64) -> SortedMap<Place, PendingOffset> {
         let ended = self.by_producer.remove(&producer_id).unwrap_or_default();
         for place in ended.keys() {
@@ -54,7 +53,7 @@ impl PendingOffsets {
         ended
     }
 
-    /// A place's tombstone takes the positions of open transactions with it.
+    /// Removes all pending offsets for a key, when its tombstone is replayed.
     pub(crate) fn forget(&mut self, group: &StrBytes, topic: &StrBytes, partition: i32) {
         if self.open.is_empty() {
             return;
@@ -70,12 +69,12 @@ impl PendingOffsets {
         }
     }
 
-    /// Whether an open transaction has a position for the place.
+    /// Whether an open transaction has a pending offset for the key.
     pub(crate) fn contains(&self, group: &StrBytes, topic: &StrBytes, partition: i32) -> bool {
         !self.open.is_empty() && self.open.contains_key(&(group.clone(), topic.clone(), partition))
     }
 
-    /// The topics and partitions of a group for which open transactions have positions.
+    /// Returns the topics and partitions for which a group has pending offsets.
     pub(crate) fn of_group<'a>(
         &'a self,
         group: &'a StrBytes,
@@ -85,12 +84,12 @@ impl PendingOffsets {
         places.take_while(move |(g, ..)| g == group).map(|(_, topic, partition)| (topic, *partition))
     }
 
-    /// Whether open transactions have positions of the group.
+    /// Whether a group has pending offsets.
     pub(crate) fn has_group(&self, group: &StrBytes) -> bool {
         self.of_group(group).next().is_some()
     }
 
-    /// Every position of an open transaction, with its place.
+    /// Returns all pending offsets with their keys.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Place, &PendingOffset)> {
         self.by_producer.values().flatten()
     }

@@ -1,40 +1,40 @@
-//! The offsets that groups committed (the storage half of Kafka's `OffsetMetadataManager`).
+//! The committed offsets of groups (the storage of Kafka's `OffsetMetadataManager`).
 //!
-//! A commit is applied as soon as it is in the leader's log, and answered once it is committed
-//! there. A plain OffsetFetch must not see it in between: a failover could take it back. So each
-//! entry keeps its committed value beside the values that wait for the high watermark (Kafka keeps
-//! snapshots of a whole timeline of maps for this).
+//! A commit is applied as soon as it is appended to the leader's log, and acknowledged once it is
+//! below the high watermark. A plain OffsetFetch must not see it in between, because a failover
+//! could lose it. Each entry therefore keeps its replicated value separately from the values that
+//! are waiting for the high watermark. (Kafka uses snapshots of timeline maps for this.)
 
 use std::collections::VecDeque;
 
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 
-/// A committed position.
+/// A committed offset and its metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct OffsetAndMetadata {
     /// The next offset to consume.
     pub(crate) offset: i64,
     /// Leader epoch of the last consumed record; -1 when unknown.
     pub(crate) leader_epoch: i32,
-    /// What the client wrote beside it.
+    /// The client's metadata string.
     pub(crate) metadata: StrBytes,
-    /// When it was committed, in milliseconds since the epoch.
+    /// The commit time, in milliseconds since the Unix epoch.
     pub(crate) commit_timestamp: i64,
-    /// When it expires, for the rare client that says so itself.
+    /// The expiration time, in the rare case that the client set one.
     pub(crate) expire_timestamp: Option<i64>,
-    /// Id of the topic that it is about; nil when unknown.
+    /// The topic id; nil if unknown.
     pub(crate) topic_id: Uuid,
 }
 
-/// Where a value stands: the committed one, and those appended but not committed yet, oldest first,
-/// each with the offset of its record.
+/// The values for one partition: the committed one, and those still above the high watermark,
+/// oldest first, each with the offset of its record.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Entry {
     committed: Option<OffsetAndMetadata>,
     appended: VecDeque<(i64, Option<OffsetAndMetadata>)>,
-    /// Offset of the record that the latest value was written in: for one of a transaction that is
-    /// below its marker's.
+    /// The offset of the record that holds the latest value. For a transactional commit it is below
+    /// the offset of the marker.
     record_offset: i64,
 }
 
@@ -47,12 +47,12 @@ impl Entry {
     }
 }
 
-/// Which values a reader wants.
+/// The visibility of offsets to a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum View {
-    /// Only what a failover cannot take back.
+    /// Only values below the high watermark, which survive a failover.
     Committed,
-    /// Everything that was appended.
+    /// All appended values.
     Latest,
 }
 
@@ -63,7 +63,7 @@ type Topics = SortedMap<StrBytes, Partitions>;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Offsets {
     groups: SortedMap<StrBytes, Topics>,
-    /// Record offsets above the high watermark, and what they changed.
+    /// The offsets and keys of the records above the high watermark.
     appended: VecDeque<(i64, StrBytes, StrBytes, i32)>,
 }
 
@@ -85,7 +85,7 @@ impl Offsets {
     }
 
     /// Applies a value that a transaction wrote at `record_offset` and committed with its marker at
-    /// `marker_offset`. A value that was written later stands.
+    /// `marker_offset`. A value that was written later takes precedence.
     pub(crate) fn apply_transactional(
         &mut self,
         (record_offset, marker_offset): (i64, i64),
@@ -104,7 +104,7 @@ impl Offsets {
         self.appended.push_back((marker_offset, group.clone(), topic.clone(), partition));
     }
 
-    /// Notes that records below `high_watermark` are committed.
+    /// Marks the records below `high_watermark` as committed.
     pub(crate) fn commit(&mut self, high_watermark: i64) {
         while self.appended.front().is_some_and(|(offset, ..)| *offset < high_watermark) {
             let Some((_, group, topic, partition)) = self.appended.pop_front() else { break };
@@ -130,7 +130,7 @@ impl Offsets {
         }
     }
 
-    /// One position.
+    /// Returns a group's offset for one partition.
     pub(crate) fn get(
         &self,
         view: View,
@@ -145,7 +145,7 @@ impl Offsets {
         }
     }
 
-    /// A group's positions, in order of topic and partition.
+    /// Returns a group's offsets, ordered by topic and partition.
     pub(crate) fn of_group<'a>(
         &'a self,
         view: View,
@@ -162,12 +162,13 @@ impl Offsets {
         })
     }
 
-    /// Every group that has positions (or had until its last tombstone commits), in order.
+    /// Returns the groups that have offsets, sorted. A group is included until its last tombstone
+    /// is committed.
     pub(crate) fn groups(&self) -> impl Iterator<Item = &StrBytes> {
         self.groups.keys()
     }
 
-    /// How many positions are kept.
+    /// Returns the number of stored offsets.
     pub(crate) fn len(&self) -> usize {
         self.groups.values().flat_map(SortedMap::values).map(SortedMap::len).sum()
     }

@@ -1,4 +1,4 @@
-//! TxnOffsetCommit, and the markers of the transactions that it is part of (Kafka's
+//! TxnOffsetCommit and transaction markers in `__consumer_offsets` (Kafka's
 //! `OffsetMetadataManager`, KIP-98, KIP-447).
 
 use klamm_log::{AppendAs, AppendOrigin, VerificationGuard};
@@ -28,19 +28,19 @@ use crate::host::Host;
 use crate::marker::{MarkerOutcome, MarkersId, TxnEnd};
 use crate::runtime::coordinator_error;
 
-/// A TxnOffsetCommit whose topics are known.
+/// A TxnOffsetCommit request whose topics have been resolved.
 #[derive(Debug, Clone)]
 pub struct TxnCommit {
-    /// The request, less what was refused; its topics have both their names and their ids.
+    /// The request without the rejected entries. Each topic has both its name and its id.
     pub request: TxnOffsetCommitRequest,
-    /// What was refused.
+    /// The entries that the broker has already rejected.
     pub response: TxnOffsetCommitResponse,
-    /// What lets it begin its transaction in the log.
+    /// The verification guard that allows the append to start a transaction in the log.
     pub guard: Option<VerificationGuard>,
 }
 
 impl TxnCommit {
-    /// Answers with an error for all that was not refused before.
+    /// Responds with `error` for all partitions that were not already rejected.
     pub fn refuse(mut self, ctx: &mut Ctx<'_>, rc: &RequestContext, error: ErrorCode) {
         merge(&mut self.response, commit_error(&self.request, error));
         reply(ctx, rc.reply_to, rc.api_version, self.response);
@@ -48,7 +48,7 @@ impl TxnCommit {
 }
 
 impl GroupCoordinator {
-    /// TxnOffsetCommit, of which the transaction coordinator knows.
+    /// Handles a TxnOffsetCommit that the transaction coordinator has verified.
     pub fn commit_transactional(
         &mut self,
         host: &mut dyn Host,
@@ -62,8 +62,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// A transaction ends in a partition of `__consumer_offsets`: its marker goes into the log, and
-    /// what groups committed in it becomes theirs or is forgotten.
+    /// Appends a transaction marker to a partition of `__consumer_offsets`, and applies or discards
+    /// the transaction's pending offsets.
     pub fn complete_transaction(
         &mut self,
         host: &mut dyn Host,
@@ -79,7 +79,7 @@ impl GroupCoordinator {
         };
         match self.serving(host, ctx, partition) {
             Ok((shard, mut env)) => shard.complete_transaction(&mut env, end, id, outcome),
-            // The transaction coordinator knows these as errors of a partition's leader.
+            // The transaction coordinator expects the errors of a partition leader.
             Err(_) => {
                 let error = ErrorCode::NotLeaderOrFollower;
                 host.marker_written(ctx, id, MarkerOutcome { error, ..outcome });
@@ -153,7 +153,7 @@ impl Shard {
         version: i16,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        // Before KIP-1319 producers know but the older word for it.
+        // Producers from before KIP-1319 only know `ILLEGAL_GENERATION`.
         let older_word = |error| match error {
             ErrorCode::StaleMemberEpoch if version < 6 => ErrorCode::IllegalGeneration,
             error => error,
@@ -196,8 +196,8 @@ impl Shard {
         }
     }
 
-    /// Applies a record of the log that a producer wrote in a transaction, or (with -1) nobody in
-    /// none.
+    /// Replays a record that `producer_id` wrote in a transaction, or a non-transactional record if
+    /// `producer_id` is -1.
     pub(crate) fn replay_of(&mut self, producer_id: i64, offset: i64, record: Record) {
         let Record::Offset { group, topic, partition, value: Some(value) } = record else {
             return self.replay(offset, record);
@@ -209,7 +209,7 @@ impl Shard {
         self.pending.add(producer_id, (group, topic, partition), offset, value);
     }
 
-    /// Applies the markers of a control batch of the log.
+    /// Replays the transaction markers in a control batch.
     pub(crate) fn replay_control(&mut self, batch: &RecordBatch) {
         let Ok(records) = batch.records(1 << 20) else { return };
         for record in records.iter().map_while(Result::ok) {
@@ -234,9 +234,9 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// As [`ClassicGroup::validate_offset_commit`], of a transaction's: it may come without a
-    /// member in any state, for the versions before KIP-447 have no room for one, and while the
-    /// group rebalances.
+    /// Like [`ClassicGroup::validate_offset_commit`], for a transactional commit. It is also
+    /// allowed during a rebalance, and without a member id in any state, because versions before
+    /// KIP-447 have no such field.
     fn validate_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         if self.is(ClassicState::Dead) {
             return Err(ErrorCode::CoordinatorNotAvailable);
@@ -271,8 +271,8 @@ fn position(
     }
 }
 
-/// What the transaction coordinator is told of a marker that is not committed: it knows the errors
-/// of a partition's leader.
+/// Maps a failed marker write to the partition leader error that the transaction coordinator
+/// expects.
 pub(crate) const fn marker_error(failure: Failure) -> ErrorCode {
     match failure.error {
         ErrorCode::CoordinatorNotAvailable if failure.in_log => ErrorCode::RequestTimedOut,
@@ -283,12 +283,12 @@ pub(crate) const fn marker_error(failure: Failure) -> ErrorCode {
     }
 }
 
-/// One partition's answer.
+/// Builds the result for one partition.
 pub fn refusal(partition: i32, error: ErrorCode) -> TxnOffsetCommitResponsePartition {
     TxnOffsetCommitResponsePartition::default().with_partition_index(partition).with_error_code(error.code())
 }
 
-/// One error for everything that a commit asked for.
+/// Returns results that fail every partition of a commit with `error`.
 fn commit_error(request: &TxnOffsetCommitRequest, error: ErrorCode) -> Vec<TxnOffsetCommitResponseTopic> {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|p| refusal(p.partition_index, error));
@@ -300,9 +300,11 @@ fn commit_error(request: &TxnOffsetCommitRequest, error: ErrorCode) -> Vec<TxnOf
     topics.collect()
 }
 
-/// Joins the coordinator's topics to the refused ones; a topic that is in both keeps one entry.
+/// Merges the coordinator's results into the rejected entries. A topic that is in both gets one
+/// entry.
 fn merge(response: &mut TxnOffsetCommitResponse, topics: Vec<TxnOffsetCommitResponseTopic>) {
-    // A request names topics by id or by name, and a refused topic has only the one that was used.
+    // A request identifies topics by id or by name, and a rejected topic has only the one that was
+    // sent.
     let place = |topic: &TxnOffsetCommitResponseTopic| (topic.topic_id, topic.name.clone());
     let known: SortedMap<_, usize> =
         response.topics.iter().enumerate().map(|(at, topic)| (place(topic), at)).collect();
@@ -314,7 +316,7 @@ fn merge(response: &mut TxnOffsetCommitResponse, topics: Vec<TxnOffsetCommitResp
     }
 }
 
-/// Makes every partition that the coordinator saw an error.
+/// Sets `error` on every partition that reached the coordinator.
 pub(crate) fn fail(response: &mut TxnOffsetCommitResponse, error: ErrorCode) {
     for partition in response.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
         if partition.error_code == 0 || partition.error_code == ErrorCode::OffsetMetadataTooLarge.code() {
@@ -323,7 +325,8 @@ pub(crate) fn fail(response: &mut TxnOffsetCommitResponse, error: ErrorCode) {
     }
 }
 
-/// Answers. Producers older than version 2 do not know that a coordinator loads.
+/// Sends the response. Before version 2, `COORDINATOR_LOAD_IN_PROGRESS` is replaced because
+/// producers do not handle it.
 pub fn reply(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, mut response: TxnOffsetCommitResponse) {
     if version < 2 {
         let loading = ErrorCode::CoordinatorLoadInProgress.code();

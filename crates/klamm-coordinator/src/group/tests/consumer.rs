@@ -1,5 +1,5 @@
-//! Consumer groups (KIP-848): joining, reconciliation, fencing, static members, expressions,
-//! metadata.
+//! Consumer groups (KIP-848): joining, reconciliation, fencing, static members, regular expressions
+//! and metadata changes.
 
 use klamm_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use klamm_wire::messages::{
@@ -10,8 +10,8 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::harness::{Harness, error, s, topic_id};
 use crate::group::modern::consumer::group::ConsumerGroup;
 
-/// What a member knows of itself, and how it talks: full requests when it joins, nothing but its
-/// ids otherwise.
+/// A simulated consumer. It sends a full request when it joins, and omits unchanged fields
+/// otherwise.
 #[derive(Debug, Clone)]
 pub(super) struct Consumer {
     pub(super) group: &'static str,
@@ -22,7 +22,8 @@ pub(super) struct Consumer {
     pub(super) instance: Option<&'static str>,
     pub(super) assignor: Option<&'static str>,
     pub(super) owned: Vec<i32>,
-    /// Whether an answer was lost: then the next heartbeat says everything, as a consumer's does.
+    /// Whether a response was lost. If so, the next heartbeat is a full request, as with a real
+    /// consumer.
     pub(super) lost: bool,
 }
 
@@ -53,12 +54,12 @@ impl Consumer {
             .with_subscribed_topic_regex(None)
     }
 
-    /// Says nothing but that it is there.
+    /// Returns a heartbeat with only the ids and the epoch.
     pub(super) fn alive(&self) -> ConsumerGroupHeartbeatRequest {
         self.request()
     }
 
-    /// Says everything.
+    /// Returns a full heartbeat.
     pub(super) fn full(&self) -> ConsumerGroupHeartbeatRequest {
         let names = if self.regex.is_some() { Vec::new() } else { vec![TopicName(s(self.topic))] };
         self.request()
@@ -77,8 +78,8 @@ impl Consumer {
         vec![owned.with_partitions(self.owned.clone())]
     }
 
-    /// One heartbeat: a full one when joining, else what the member has. Partitions that it is told
-    /// to give up it gives up at once; it will say so in the next.
+    /// Sends one heartbeat: a full one when joining, otherwise one with the owned partitions.
+    /// Partitions are revoked immediately, and the next heartbeat reports that.
     pub(super) fn beat(&mut self, h: &mut Harness) -> ErrorCode {
         let request = match self.epoch {
             0 => self.full(),
@@ -129,7 +130,7 @@ impl Harness {
     }
 }
 
-/// Heartbeats of everyone until nobody's epoch or assignment changes.
+/// Sends heartbeats from all members until their epochs and assignments converge.
 pub(super) fn settle(h: &mut Harness, members: &mut [Consumer]) {
     for _ in 0..10 {
         for member in &mut *members {
@@ -155,16 +156,16 @@ fn members_are_assigned_everything_in_equal_shares() {
 
     let mut b = Consumer::new("g", "b", "orders");
     b.beat(&mut h);
-    // What b is to have is still a's.
+    // b's target partitions are still owned by a.
     assert_eq!((b.epoch, b.owned.clone()), (3, vec![]));
     assert_eq!(h.consumer_group("g").state().name(), "Reconciling");
     assert_eq!(h.consumer_group("g").member(&s("b")).unwrap().state.name(), "UNRELEASED_PARTITIONS");
     a.beat(&mut h);
-    // a is told to give up three, in its old epoch.
+    // a must revoke three partitions, and stays at its old epoch.
     assert_eq!((a.epoch, a.owned.len()), (2, 3));
     assert_eq!(h.consumer_group("g").member(&s("a")).unwrap().state.name(), "UNREVOKED_PARTITIONS");
     b.beat(&mut h);
-    assert_eq!(b.owned, [0; 0], "a has not said yet that it gave them up");
+    assert_eq!(b.owned, [0; 0], "a has not acknowledged the revocation yet");
     a.beat(&mut h);
     assert_eq!((a.epoch, a.owned.len()), (3, 3));
     b.beat(&mut h);
@@ -179,7 +180,7 @@ fn the_next_target_waits_for_the_assignment_interval() {
     let (mut a, mut b) = (Consumer::new("g", "a", "orders"), Consumer::new("g", "b", "orders"));
     a.beat(&mut h);
     b.beat(&mut h);
-    // KIP-1263: the second target has to wait, b stays in the epoch of the first.
+    // KIP-1263: the second target assignment is delayed, so b stays at the epoch of the first.
     assert_eq!((b.epoch, h.consumer_group("g").base.epoch), (2, 3));
     assert_eq!(h.consumer_group("g").state().name(), "Assigning");
     h.advance(1_000);
@@ -194,7 +195,8 @@ fn an_epoch_that_does_not_fit_is_fenced() {
     a.beat(&mut h);
     a.epoch += 1;
     assert_eq!(a.beat(&mut h), ErrorCode::FencedMemberEpoch);
-    // One behind is an answer that was lost, as long as the member has only what is its own.
+    // The previous epoch counts as a lost response, as long as the member owns only its assigned
+    // partitions.
     let mut b = Consumer::new("g", "b", "orders");
     b.beat(&mut h);
     a.epoch = 2;
@@ -208,7 +210,7 @@ fn an_epoch_that_does_not_fit_is_fenced() {
     a.epoch = 2;
     a.owned = vec![0, 1];
     assert_eq!(a.beat(&mut h), ErrorCode::FencedMemberEpoch);
-    // Joining again from nothing is always right.
+    // Rejoining with epoch 0 is always allowed.
     a.epoch = 0;
     assert_eq!(a.beat(&mut h), ErrorCode::None);
     let mut stranger = Consumer::new("g", "c", "orders");
@@ -231,7 +233,7 @@ fn a_member_leaves_or_falls_silent_and_the_rest_take_over() {
     a.beat(&mut h);
     assert_eq!(a.owned.len(), 4);
     let epoch = a.epoch;
-    // The session is 45 s by default.
+    // The default session timeout is 45 s.
     h.advance(44_000);
     assert_eq!(a.beat(&mut h), ErrorCode::None);
     h.advance(45_000);
@@ -247,7 +249,7 @@ fn a_member_that_does_not_revoke_in_time_is_fenced() {
     let (mut a, mut b) = (Consumer::new("g", "a", "orders"), Consumer::new("g", "b", "orders"));
     a.beat(&mut h);
     b.beat(&mut h);
-    // a goes on sending heartbeats, but never says what it has.
+    // a keeps sending heartbeats, but never reports its owned partitions.
     for _ in 0..13 {
         h.advance(5_000);
         b.beat(&mut h);
@@ -275,7 +277,7 @@ fn a_static_member_keeps_its_place_while_it_is_away() {
     assert_eq!((other.epoch, other.owned.clone()), (epoch, vec![0, 1]), "nothing was reassigned");
     a.epoch = epoch;
     assert_eq!(a.beat(&mut h), ErrorCode::FencedInstanceId);
-    // It leaves for a while and does not come back.
+    // The member leaves temporarily and never rejoins.
     other.epoch = -2;
     h.consumer_beat(other.request());
     h.advance(45_000);
@@ -288,13 +290,13 @@ fn an_expression_is_resolved_and_follows_new_topics() {
     let mut a = Consumer::new("g", "a", "orders");
     a.regex = Some("ord.*");
     a.beat(&mut h);
-    assert_eq!((a.epoch, a.owned.clone()), (1, vec![]), "the expression is looked up after the answer");
+    assert_eq!((a.epoch, a.owned.clone()), (1, vec![]), "the regex is resolved after the response");
     a.beat(&mut h);
     assert_eq!((a.epoch, a.owned.clone()), (2, vec![0, 1]));
     h.broker.set_topic("ordinary", 1);
     h.broker.set_topic("other", 1);
     a.beat(&mut h);
-    assert_eq!(a.owned, vec![0, 1], "expressions are looked up ten seconds apart at least");
+    assert_eq!(a.owned, vec![0, 1], "regexes are resolved at most every ten seconds");
     h.advance(10_001);
     a.beat(&mut h);
     a.beat(&mut h);
@@ -333,7 +335,7 @@ fn a_new_coordinator_has_the_group_as_it_was() {
     assert_eq!(before, after);
     let [mut a, _] = members;
     assert_eq!(a.beat(&mut other), ErrorCode::None);
-    // Sessions began anew: whoever is silent now is out in 45 s.
+    // Loading restarted the sessions, so a member without heartbeats expires after 45 s.
     other.advance(44_999);
     assert_eq!(a.beat(&mut other), ErrorCode::None);
     other.advance(1);
@@ -434,7 +436,7 @@ fn a_commit_is_accepted_of_what_the_member_has_had_since_its_epoch() {
         };
         assert_eq!(commit(a.epoch, mine), ErrorCode::None);
         assert_eq!(commit(a.epoch + 1, mine), ErrorCode::StaleMemberEpoch);
-        // KIP-1251: a has had it since it joined.
+        // KIP-1251: a has owned the partition since it joined.
         let expected = if relaxed { ErrorCode::None } else { ErrorCode::StaleMemberEpoch };
         assert_eq!(commit(a.epoch - 1, mine), expected, "{release}");
         assert_eq!(commit(a.epoch - 1, other), ErrorCode::StaleMemberEpoch, "{release}");
@@ -515,7 +517,7 @@ fn offsets_expire_by_their_commit_when_nobody_reads_the_topic() {
     assert_eq!((h.fetch("g", "orders"), h.fetch("g", "old")), (3, -1));
     a.epoch = -1;
     h.consumer_beat(a.alive());
-    // 70 minutes old already: the next sweep takes it, and the group with it.
+    // The offset is already 70 minutes old, so the next check deletes it and the group.
     h.advance(600_000);
     assert!(!h.has_group("g"));
 }

@@ -1,5 +1,5 @@
-//! Whatever consumers do: a partition has one owner, epochs are in order, and in the end everyone
-//! has its share.
+//! Property test of consumer groups: for any sequence of actions, each partition has at most one
+//! owner, epochs stay ordered, and the assignment converges to a balanced one.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -13,22 +13,22 @@ const MEMBERS: [&str; 5] = ["a", "b", "c", "d", "e"];
 
 #[derive(Debug, Clone)]
 enum Action {
-    /// A member sends a heartbeat with what it has (and joins if it has not).
+    /// A member sends a heartbeat with its owned partitions, or joins if it is not in the group.
     Beat(usize),
-    /// … that says nothing but that it is alive.
+    /// A member sends a minimal heartbeat.
     Alive(usize),
-    /// … whose answer it never sees.
+    /// A member sends a heartbeat whose response is lost.
     Unheard(usize),
     Leave(usize),
-    /// A member forgets everything and joins anew.
+    /// A member loses its state and rejoins.
     Restart(usize),
-    /// A member prefers an assignor from its next join on.
+    /// A member sets the assignor that it prefers from its next join on.
     Prefer(usize, bool),
     Grow,
     Wait(u64),
-    /// Whether the log takes what it is given.
+    /// Sets whether appends succeed.
     Log(bool),
-    /// The coordinator moves, and loads the log.
+    /// The coordinator fails over and reloads the log.
     Failover,
 }
 
@@ -53,7 +53,7 @@ struct Player {
     h: Harness,
     members: Vec<Consumer>,
     partitions: i32,
-    /// The highest epochs seen: of the group, and of its target.
+    /// The highest group epoch and target epoch seen.
     epochs: (i32, i32),
 }
 
@@ -63,7 +63,7 @@ impl Player {
         h.broker.set_topic("orders", 3);
         let member = |(i, id): (usize, &&str)| {
             let mut member = Consumer::new("g", id, "orders");
-            // Every other one is a static member.
+            // Every second member is static.
             member.instance = (i % 2 == 1).then_some(MEMBERS[i]);
             member
         };
@@ -135,7 +135,7 @@ impl Player {
             for assigned in [&member.assigned, &member.revoking] {
                 for partition in assigned.values().flat_map(SortedMap::keys) {
                     let before = owners.insert(*partition, &member.id);
-                    assert_eq!(before, None, "partition {partition} is {}'s too", member.id);
+                    assert_eq!(before, None, "partition {partition} is also owned by {}", member.id);
                     let topic = assigned.keys().next().unwrap();
                     assert_eq!(group.partition_epoch(topic, *partition), Some(member.epoch));
                 }
@@ -146,7 +146,7 @@ impl Player {
         let now = (group.base.epoch, group.base.target.epoch);
         assert!(now >= self.epochs, "{now:?} after {:?}", self.epochs);
         self.epochs = now;
-        // What a new coordinator would know.
+        // Compare with the state that a new coordinator would load.
         let other = Harness::on_log(&[], self.h.broker.log.clone());
         let (mut live, mut loaded) = (group, other.consumer_group("g").clone());
         live.base.set_metadata_checked(0, 0);
@@ -154,7 +154,7 @@ impl Player {
         assert_eq!(live, loaded);
     }
 
-    /// Everyone goes on in peace: then everyone has its share.
+    /// Runs heartbeats without faults, then checks that the assignment is balanced.
     fn settle(&mut self) {
         self.h.broker.append_error = None;
         for _ in 0..40 {
@@ -164,7 +164,7 @@ impl Player {
             }
             self.h.advance(2_000);
         }
-        let group = self.group().expect("everyone has joined");
+        let group = self.group().expect("all members have joined");
         assert_eq!(group.state().name(), "Stable");
         let sizes: Vec<usize> = self.members.iter().map(|member| member.owned.len()).collect();
         assert_eq!(sizes.iter().sum::<usize>(), self.partitions as usize, "{sizes:?}");

@@ -1,4 +1,4 @@
-//! Elections, loading, resignations.
+//! Elections, loading and resignations.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::GroupId;
@@ -7,7 +7,7 @@ use super::harness::{Harness, JOIN, error, join_request, s, sync_request};
 use crate::group::GroupTimer;
 use crate::group::classic::state::ClassicState;
 
-/// Another broker that is elected on a copy of the log.
+/// Elects another coordinator on a copy of the log.
 fn fail_over(h: &Harness) -> Harness {
     Harness::on_log(&[], h.broker.log.clone())
 }
@@ -25,7 +25,7 @@ fn a_stable_group_survives_its_coordinator() {
     assert_eq!(other.fetch("g", "orders"), 9);
     let sync = other.sync_follower("g", generation, &ids[1]);
     assert_eq!(other.synced(sync).assignment, ids[1].clone().into_bytes());
-    // Who does not find the new coordinator in its session timeout is out.
+    // A member that does not reach the new coordinator within its session timeout is removed.
     other.advance(9_999);
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
     other.advance(1);
@@ -89,7 +89,7 @@ fn a_long_log_is_loaded_piece_by_piece() {
     assert_eq!(other.commit("g", generation, &ids[0], "orders", 1), ErrorCode::CoordinatorLoadInProgress);
     let join = other.send_join(JOIN, join_request("g", ""));
     assert_eq!(error(other.joined(join).error_code), ErrorCode::CoordinatorLoadInProgress);
-    // Nobody can be missed yet.
+    // Sessions have not started yet, so heartbeats succeed.
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
     assert_eq!(other.coordinator.list(&[], &[]), Err(ErrorCode::CoordinatorLoadInProgress));
     let fetch = other.send_fetch(9, false, &[("g", None)]);
@@ -159,7 +159,7 @@ fn nonsense_in_the_log_is_passed_over() {
     batch.push(0, Some(&[0, 2, 0, 1, b'g']), Some(&[0x7f, 0xff]), &[]);
     batch.push(0, Some(&[0, 1, 0x7f]), Some(b"short"), &[]);
     let mut log = h.broker.log.clone();
-    log.push(batch.build().expect("it builds").stamped(h.broker.log_end, 0));
+    log.push(batch.build().expect("the batch is valid").stamped(h.broker.log_end, 0));
     let mut other = Harness::on_log(&[], log);
     assert_eq!(other.fetch("g", "t"), 1);
 }

@@ -1,4 +1,4 @@
-//! A coordinator with a log in memory, and words to talk to it.
+//! A test harness: a group coordinator with an in-memory log, and request helpers.
 
 use std::ops::{Deref, DerefMut};
 
@@ -26,7 +26,7 @@ use crate::host::{CoordinatorEvent, CoordinatorTimer, GROUP_METADATA_TOPIC};
 use crate::testing::{Driver, FakeBroker, broker_config};
 pub(super) use crate::testing::{Token, error, s, topic_id};
 
-/// A coordinator of one partition, and everything it touches.
+/// A coordinator for one partition, with its test environment.
 #[derive(Debug)]
 pub(super) struct Harness {
     pub(super) coordinator: GroupCoordinator,
@@ -48,22 +48,22 @@ impl DerefMut for Harness {
 }
 
 impl Harness {
-    /// A coordinator with this configuration, elected on an empty log.
+    /// Creates a coordinator with these settings, elected on an empty log.
     pub(super) fn with(config: &[(&str, &str)]) -> Self {
         Self::on_log(config, Vec::new())
     }
 
-    /// A coordinator with Kafka's configuration, and no delay of the first rebalance.
+    /// Creates a coordinator with Kafka's defaults, except for a zero initial rebalance delay.
     pub(super) fn new() -> Self {
         Self::with(&[])
     }
 
-    /// As [`Self::with`], with the rules of a release.
+    /// Like [`Self::with`], emulating a Kafka release.
     pub(super) fn of_release(release: &str, config: &[(&str, &str)]) -> Self {
-        Self::on_log_of(release.parse().expect("a release"), config, Vec::new())
+        Self::on_log_of(release.parse().expect("a valid Kafka version"), config, Vec::new())
     }
 
-    /// A coordinator elected on a log that is there already, all of it committed.
+    /// Creates a coordinator elected on an existing, fully committed log.
     pub(super) fn on_log(config: &[(&str, &str)], log: Vec<RecordBatch>) -> Self {
         Self::on_log_of(KafkaVersion::NEWEST, config, log)
     }
@@ -85,12 +85,12 @@ impl Harness {
         self.event(CoordinatorEvent::Resigned { topic: s(GROUP_METADATA_TOPIC), partition: 0 });
     }
 
-    /// Moves the high watermark to the log's end.
+    /// Advances the high watermark to the log end offset.
     pub(super) fn commit_log(&mut self) {
         self.commit_log_to(self.broker.log_end);
     }
 
-    /// Moves the high watermark.
+    /// Sets the high watermark.
     pub(super) fn commit_log_to(&mut self, offset: i64) {
         self.broker.high_watermark = offset;
         let topic = s(GROUP_METADATA_TOPIC);
@@ -101,7 +101,7 @@ impl Harness {
         self.step(|coordinator, broker, ctx| coordinator.on_event(broker, ctx, event));
     }
 
-    /// One step of the coordinator, in a context of its own.
+    /// Runs one step of the coordinator in a new `Ctx`.
     pub(super) fn step<T>(
         &mut self,
         step: impl FnOnce(&mut GroupCoordinator, &mut FakeBroker, &mut Ctx<'_>) -> T,
@@ -110,11 +110,13 @@ impl Harness {
         driver.step(|broker, ctx| step(coordinator, broker, ctx))
     }
 
-    /// Time passes; everything due happens at its own time.
+    /// Advances the clock, firing each timer at its deadline.
     pub(super) fn advance(&mut self, millis: u64) {
         let start = self.now();
         while let Some(timer) = self.next_due(start, millis) {
-            let CoordinatorTimer::Group(timer) = timer else { panic!("not a group's deadline: {timer:?}") };
+            let CoordinatorTimer::Group(timer) = timer else {
+                panic!("not a group coordinator timer: {timer:?}")
+            };
             self.step(|coordinator, broker, ctx| coordinator.on_timer(broker, ctx, timer));
         }
     }
@@ -145,7 +147,7 @@ impl Harness {
         }
     }
 
-    /// A member that is given an id first, then joins (KIP-394).
+    /// Joins a new member, which first obtains its member id (KIP-394).
     pub(super) fn join_new(&mut self, group: &str) -> (StrBytes, Token) {
         let first = self.send_join(JOIN, join_request(group, ""));
         let id = self.joined(first).member_id;
@@ -158,7 +160,7 @@ impl Harness {
         self.send_join(JOIN, join_request(group, member))
     }
 
-    /// The leader brings an assignment: each member gets its own id as bytes.
+    /// Sends the leader's SyncGroup. Each member's assignment is its id as bytes.
     pub(super) fn sync_leader(
         &mut self,
         group: &str,
@@ -179,21 +181,22 @@ impl Harness {
         self.send_sync(SYNC, sync_request(group, generation, member))
     }
 
-    /// A stable group of `count` dynamic members; the first one leads.
+    /// Creates a stable group of `count` dynamic members. The first one is the leader.
     pub(super) fn stable_group(&mut self, group: &str, count: usize) -> Vec<StrBytes> {
         let mut ids = Vec::new();
         for _ in 0..count {
             let (id, _) = self.join_new(group);
             ids.push(id);
         }
-        // Each newcomer started a rebalance; in the last one everyone joins again.
+        // Each new member started a rebalance. All members rejoin to complete the last one.
         self.rebalance(group, &ids);
         ids
     }
 
-    /// Everyone joins again and syncs. Returns the generation.
+    /// Rejoins and syncs all members. Returns the generation.
     pub(super) fn rebalance(&mut self, group: &str, ids: &[StrBytes]) -> i32 {
-        // The leader first: in a stable group only its JoinGroup starts a rebalance by itself.
+        // The leader goes first: in a stable group, only its unchanged JoinGroup triggers a
+        // rebalance.
         let leader = self.leader(group);
         let mut tokens = vec![self.rejoin(group, &leader)];
         tokens.extend(ids.iter().filter(|id| **id != leader).map(|id| self.rejoin(group, id)));
@@ -213,14 +216,14 @@ impl Harness {
         generation
     }
 
-    /// The shard of the only partition.
+    /// Returns the shard of the only partition.
     pub(super) fn shard(&self) -> &Shard {
-        &self.coordinator.shards.serving(0).expect("the partition is led here").state
+        &self.coordinator.shards.serving(0).expect("the partition is loaded").state
     }
 
-    /// How many operations wait for the high watermark.
+    /// Returns the number of events that are waiting for the high watermark.
     pub(super) fn waiting(&self) -> usize {
-        self.coordinator.shards.serving(0).expect("the partition is led here").log.waiting()
+        self.coordinator.shards.serving(0).expect("the partition is loaded").log.waiting()
     }
 
     pub(super) fn shard_group(&self, group: &str) -> &crate::group::classic::group::ClassicGroup {
@@ -282,7 +285,7 @@ impl Harness {
         self.last()
     }
 
-    /// Members leave: (member id, instance id) each.
+    /// Sends a LeaveGroup for the given (member id, instance id) pairs.
     pub(super) fn send_leave(
         &mut self,
         version: i16,
@@ -374,7 +377,7 @@ impl Harness {
         self.last()
     }
 
-    /// A member of a consumer group asks for everything.
+    /// Sends an OffsetFetch for all topics as a consumer group member.
     pub(super) fn send_member_fetch(&mut self, group: &str, member: &str, epoch: i32) -> Token {
         let rc = self.rc(FETCH);
         let fetch = GroupFetch {
@@ -405,18 +408,18 @@ impl Harness {
         }
     }
 
-    /// The committed offset of partition 0 of a topic, -1 for none.
+    /// Returns the committed offset of partition 0 of a topic, or -1 if there is none.
     pub(super) fn fetch(&mut self, group: &str, topic: &str) -> i64 {
         let token = self.send_fetch(FETCH, false, &[(group, Some(topic))]);
         self.fetched(token).groups[0].topics[0].partitions[0].committed_offset
     }
 
-    /// Everything in the log, decoded.
+    /// Returns all records in the log, decoded.
     pub(super) fn records(&self) -> Vec<Record> {
         self.broker.log.iter().flat_map(records::decode).map(|(_, record)| record).collect()
     }
 
-    /// A group as its record would describe it now.
+    /// Returns the record value for a group's current state.
     pub(super) fn group_value(&self, group: &StrBytes) -> GroupValue {
         let group = self.shard().groups.classic(group).expect("it is a classic group");
         GroupValue::of(group, |member| member.assignment.clone())

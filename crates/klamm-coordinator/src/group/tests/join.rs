@@ -1,4 +1,4 @@
-//! Joining, syncing, and the states between.
+//! JoinGroup, SyncGroup and the state transitions between them.
 
 use klamm_wire::ErrorCode;
 
@@ -91,7 +91,7 @@ fn who_does_not_join_again_in_time_is_out() {
     let ids = h.stable_group("g", 2);
     let (newcomer, join) = h.join_new("g");
     for _ in 0..12 {
-        // They stay alive by heartbeats, but do not come.
+        // The members keep sending heartbeats, but do not rejoin.
         h.advance(5_000 - 1);
         h.heartbeat("g", h.generation("g"), &ids[0]);
         h.heartbeat("g", h.generation("g"), &ids[1]);
@@ -109,7 +109,7 @@ fn an_id_that_is_never_used_is_forgotten_after_the_session_timeout() {
     let ids = h.stable_group("g", 1);
     let first = h.send_join(JOIN, join_request("g", ""));
     let pending = h.joined(first).member_id;
-    // While it is expected, a rebalance waits for it.
+    // A rebalance waits for the pending member.
     let join = h.rejoin("g", &ids[0]);
     assert!(!h.is_answered(join));
     h.advance(9_999);
@@ -127,7 +127,7 @@ fn the_first_rebalance_waits_while_members_come() {
     h.advance(2_999);
     let (_, b) = h.join_new("g");
     h.advance(1);
-    // Someone came meanwhile: the wait starts again.
+    // Another member joined during the delay, so it is extended.
     assert!(!h.is_answered(a) && !h.is_answered(b));
     h.advance(3_000);
     assert_eq!((h.joined(a).generation_id, h.joined(b).generation_id), (1, 1));
@@ -234,13 +234,13 @@ fn a_follower_that_joins_a_stable_group_again_changes_nothing() {
     let token = h.rejoin("g", &follower);
     assert_eq!(h.joined(token).generation_id, generation);
     assert_eq!(h.state("g"), ClassicState::Stable);
-    // With another subscription it starts a rebalance.
+    // A changed subscription triggers a rebalance.
     let changed = join_request("g", &follower).with_protocols(protocols(&[("range", "other")]));
     h.send_join(JOIN, changed);
     assert_eq!(h.state("g"), ClassicState::PreparingRebalance);
 }
 
-/// As on Kafka 4.4.0: the client has given the first one up, or it would not have sent another.
+/// Matches Kafka 4.4.0. A client only sends a second request after it has abandoned the first.
 #[test]
 fn a_second_join_of_a_waiting_member_makes_the_first_one_forgotten() {
     let mut h = Harness::new();
@@ -266,7 +266,7 @@ fn followers_wait_for_the_leaders_assignment() {
     assert!(!h.is_answered(early));
     h.sync_leader("g", generation, &leader, &[&follower]);
     assert_eq!(h.synced(early).assignment, follower.clone().into_bytes());
-    // The leader left itself out: its assignment is empty.
+    // The leader omitted itself, so its assignment is empty.
     let leaders = h.sync_follower("g", generation, &leader);
     assert!(h.synced(leaders).assignment.is_empty());
 }

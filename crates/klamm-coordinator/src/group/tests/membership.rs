@@ -1,4 +1,4 @@
-//! Heartbeats, leaving, and static members.
+//! Heartbeats, LeaveGroup and static members.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::StrBytes;
@@ -6,12 +6,13 @@ use klamm_wire::StrBytes;
 use super::harness::{Harness, JOIN, LEAVE, Token, error, join_request, protocols, s, sync_request};
 use crate::group::classic::state::ClassicState;
 
-/// A static member joins without an id.
+/// Sends a static member's JoinGroup without a member id.
 fn join_static(h: &mut Harness, group: &str, instance: &str) -> Token {
     h.send_join(JOIN, join_request(group, "").with_group_instance_id(Some(s(instance))))
 }
 
-/// A stable group of static members `i0`, `i1` … Returns their ids; the first one leads.
+/// Creates a stable group of static members `i0`, `i1` and so on, and returns their member ids. The
+/// first one is the leader.
 fn static_group(h: &mut Harness, count: usize) -> Vec<StrBytes> {
     let mut ids: Vec<StrBytes> = Vec::new();
     for n in 0..count {
@@ -71,7 +72,7 @@ fn a_group_without_members_is_empty_and_says_so_in_its_record() {
     assert_eq!(h.state("g"), ClassicState::Empty);
     assert_eq!(h.generation("g"), generation + 1);
     let Some(crate::group::records::Record::Group { value: Some(value), .. }) = h.records().pop() else {
-        panic!("the last record is the empty group");
+        panic!("expected the last record to be the empty group");
     };
     let restored = value.into_group(s("g"));
     assert_eq!(restored.state(), ClassicState::Empty);
@@ -127,8 +128,8 @@ fn leaving_a_group_that_does_not_exist_is_each_members_error() {
     assert_eq!(error(h.left(token).members[0].error_code), ErrorCode::UnknownMemberId);
 }
 
-/// As on Kafka 4.4.0, for a member that is removed and for one that sends its request again over
-/// another connection.
+/// Matches Kafka 4.4.0, both for a removed member and for one that resends its request on another
+/// connection.
 #[test]
 fn a_sync_of_a_member_that_is_removed_is_forgotten() {
     let mut h = Harness::new();
@@ -172,7 +173,7 @@ fn a_static_member_that_comes_back_takes_its_place_without_a_rebalance() {
     assert!(!joined.skip_assignment && joined.members.is_empty());
     assert!(joined.member_id.starts_with(&instance) && joined.member_id != ids[follower]);
     assert_eq!(h.state("g"), ClassicState::Stable);
-    // It gets the assignment of its former self; that one is fenced.
+    // The member gets the assignment of its old id, which is now fenced.
     let sync = h.sync_follower("g", generation, &joined.member_id);
     assert_eq!(h.synced(sync).assignment, ids[follower].clone().into_bytes());
     assert_eq!(h.heartbeat_as("g", generation, &ids[follower], Some(&instance)), ErrorCode::FencedInstanceId);
@@ -191,7 +192,8 @@ fn a_static_leader_that_comes_back_is_told_not_to_assign() {
     assert_eq!(joined.leader, joined.member_id);
     assert!(joined.skip_assignment);
     assert_eq!(joined.members.len(), 2);
-    // Before version 9 it is told the old leader's id, so that it does not think it leads.
+    // Before version 9 the response has the old leader id, so that the client does not act as
+    // leader.
     let old = joined.member_id;
     let token = h.send_join(8, join_request("g", "").with_group_instance_id(Some(s(&instance))));
     let joined = h.joined(token);
@@ -293,7 +295,7 @@ fn a_rolling_restart_of_static_members_moves_nothing() {
     let ids = static_group(&mut h, 3);
     let generation = h.generation("g");
     for (n, old_id) in ids.iter().enumerate() {
-        // Down for less than the session timeout.
+        // The downtime is shorter than the session timeout.
         h.advance(5_000);
         let current = h.member_ids("g");
         for (m, id) in current.iter().enumerate().filter(|(m, _)| *m != n) {
@@ -311,7 +313,7 @@ fn a_new_member_that_gave_up_does_not_haunt_the_group() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
     let generation = h.generation("g");
-    // Its rebalance timeout is longer than a new member may wait.
+    // The rebalance timeout exceeds the new member join timeout.
     let slow = join_request("g", "").with_rebalance_timeout_ms(900_000);
     let first = h.send_join(3, slow);
     for _ in 0..61 {

@@ -1,4 +1,4 @@
-//! Groups that change their protocol: with members in them, and without.
+//! Online and offline migration between the classic and consumer protocols.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
@@ -7,7 +7,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::consumer::Consumer;
 use super::harness::{Harness, SYNC, error, join_request, sync_request};
 
-/// An assignment of partitions of `orders`, as a consumer's leader lays it out.
+/// Serializes an assignment of `orders` partitions, as a classic group leader does.
 fn assignment(partitions: &[i32]) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_i16(1);
@@ -22,7 +22,7 @@ fn assignment(partitions: &[i32]) -> Bytes {
     bytes.freeze()
 }
 
-/// The partitions in an assignment of one topic.
+/// Parses the partitions from a single-topic assignment.
 fn partitions(assignment: &Bytes) -> Vec<i32> {
     if assignment.len() < 12 {
         return Vec::new();
@@ -32,7 +32,7 @@ fn partitions(assignment: &Bytes) -> Vec<i32> {
     (0..count as usize).map(at).collect()
 }
 
-/// A stable classic group of one member, which has all of `orders`.
+/// Creates a stable classic group whose only member owns all partitions of `orders`.
 fn classic(h: &mut Harness, partitions: i32) -> StrBytes {
     h.broker.set_topic("orders", partitions);
     let (id, join) = h.join_new("g");
@@ -51,9 +51,10 @@ fn a_classic_group_takes_a_consumer_in_and_goes_back_when_it_leaves() {
     let generation = h.generation("g");
     let mut new = Consumer::new("g", "new", "orders");
     assert_eq!(new.beat(&mut h), ErrorCode::None);
-    assert_eq!((new.epoch, new.owned.len()), (generation + 1, 0), "the old member has everything");
+    assert_eq!((new.epoch, new.owned.len()), (generation + 1, 0), "the old member owns all partitions");
     assert_eq!(h.consumer_group("g").classic_members(), 1);
-    // The old one learns of it by its heartbeat, and gives two up by joining without them.
+    // The old member's heartbeat signals the rebalance. It revokes two partitions by rejoining
+    // without them.
     assert_eq!(h.heartbeat("g", generation, &old), ErrorCode::RebalanceInProgress);
     let join = h.rejoin("g", &old);
     assert_eq!(h.joined(join).error_code, 0);
@@ -70,7 +71,7 @@ fn a_classic_group_takes_a_consumer_in_and_goes_back_when_it_leaves() {
     let epoch = new.epoch;
     new.epoch = -1;
     h.consumer_beat(new.alive());
-    // Only a classic member is left: the group is a classic one, and rebalances.
+    // Only a classic member is left, so the group is downgraded and rebalances.
     assert_eq!(h.state("g").name(), "PreparingRebalance");
     assert_eq!(h.heartbeat("g", epoch, &old), ErrorCode::RebalanceInProgress);
     let join = h.rejoin("g", &old);
@@ -95,7 +96,7 @@ fn a_policy_that_forbids_it_keeps_protocols_apart() {
 fn what_is_no_consumers_assignment_cannot_be_taken_over() {
     let mut h = Harness::new();
     h.broker.set_topic("orders", 1);
-    // The members' assignments are their ids.
+    // The members' assignments are their ids, which is not the consumer protocol format.
     h.stable_group("g", 1);
     let response = h.consumer_beat(Consumer::new("g", "new", "orders").full());
     assert_eq!(error(response.error_code), ErrorCode::GroupIdNotFound);
@@ -109,12 +110,12 @@ fn a_member_that_waits_joins_again_though_its_group_could_not_be_taken_over() {
     h.broker.set_topic("orders", 1);
     let members = h.stable_group("g", 2);
     let join = h.rejoin("g", &members[0]);
-    assert!(!h.is_answered(join), "it waits for the other member");
+    assert!(!h.is_answered(join), "the join waits for the other member");
     let response = h.consumer_beat(Consumer::new("g", "new", "orders").full());
     assert_eq!(error(response.error_code), ErrorCode::GroupIdNotFound);
     assert_eq!(error(h.joined(join).error_code), ErrorCode::RebalanceInProgress);
     let other = h.rejoin("g", &members[1]);
-    assert!(!h.is_answered(other), "the first has to come back");
+    assert!(!h.is_answered(other), "the first member has to rejoin");
 }
 
 #[test]
@@ -133,7 +134,7 @@ fn without_members_a_group_takes_either_protocol_and_keeps_its_offsets() {
     assert_eq!(h.joined(join).error_code, 0, "{id} after epoch {epoch}");
     assert_eq!(h.state("g").name(), "CompletingRebalance");
     assert_eq!(h.fetch("g", "orders"), 5);
-    // A new coordinator has it as a classic group too.
+    // A new coordinator also loads it as a classic group.
     h.resign();
     h.elect();
     assert_eq!(h.state("g").name(), "Empty");

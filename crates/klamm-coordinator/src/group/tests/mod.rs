@@ -1,4 +1,4 @@
-//! The coordinator, driven without a broker: a log in memory, a clock that the test moves.
+//! Tests of the group coordinator without a broker, using an in-memory log and a manual clock.
 
 mod consumer;
 mod consumer_property;

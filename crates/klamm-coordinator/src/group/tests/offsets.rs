@@ -13,7 +13,7 @@ use super::harness::{COMMIT, FETCH, Harness, LEAVE, commit_request, error, join_
 use crate::group::classic::state::ClassicState;
 use crate::host::CoordinatorEvent;
 
-/// A day, in milliseconds.
+/// One day, in milliseconds.
 const DAY: u64 = 24 * 60 * 60 * 1000;
 
 fn delete_offset(h: &mut Harness, group: &str, topic: &str) -> OffsetDeleteResponse {
@@ -72,7 +72,7 @@ fn commits_without_a_group_make_a_simple_one() {
     assert_eq!(h.commit("simple", -1, "", "t", 7), ErrorCode::None);
     assert_eq!(h.state("simple"), ClassicState::Empty);
     assert_eq!(h.fetch("simple", "t"), 7);
-    // With a generation there must be a group.
+    // A commit with a generation requires an existing group.
     assert_eq!(h.commit("nope", 3, "m", "t", 7), ErrorCode::GroupIdNotFound);
     let old = h.send_commit_request(8, commit_request("nope", 3, "m", "t", 7, ""));
     assert_eq!(h.committed(old), ErrorCode::IllegalGeneration);
@@ -87,10 +87,10 @@ fn commits_are_checked_against_the_generation() {
     let id = ids[0].as_str();
     assert_eq!(h.commit("g", generation + 1, id, "t", 1), ErrorCode::IllegalGeneration);
     assert_eq!(h.commit("g", generation, "stranger", "t", 1), ErrorCode::UnknownMemberId);
-    // An administrator may not meddle while members are there.
+    // An admin client cannot commit while the group has members.
     assert_eq!(h.commit("g", -1, "", "t", 1), ErrorCode::UnknownMemberId);
     assert_eq!(h.fetch("g", "t"), -1);
-    // During the join phase the old generation may still commit what it has done.
+    // During the join phase the old generation can still commit.
     let (newcomer, _) = h.join_new("g");
     assert_eq!(h.commit("g", generation, id, "t", 2), ErrorCode::None);
     h.rejoin("g", id);
@@ -134,7 +134,7 @@ fn an_offset_is_not_seen_before_it_is_committed() {
     let commit = h.send_commit("g", -1, "", "t", 2);
     assert!(!h.is_answered(commit));
     assert_eq!(h.fetch("g", "t"), 1);
-    // A reader that needs a stable answer waits for it.
+    // A fetch with `require_stable` waits for the commit.
     let stable = h.send_fetch(FETCH, true, &[("g", Some("t")), ("other", Some("t"))]);
     assert!(!h.is_answered(stable));
     h.commit_log();
@@ -180,7 +180,7 @@ fn a_commit_that_is_not_replicated_in_time_is_told_so() {
     let commit = h.send_commit("g", -1, "", "t", 1);
     h.advance(5_000);
     assert_eq!(h.committed(commit), ErrorCode::CoordinatorNotAvailable);
-    // It may still come to pass.
+    // The record can still be committed later.
     h.commit_log();
     assert_eq!(h.fetch("g", "t"), 1);
     assert_eq!(h.waiting(), 0);
@@ -233,7 +233,7 @@ fn topics_that_the_broker_refused_keep_one_entry() {
     let request = commit_request("g", -1, "", "t", 1, "");
     h.step(|coordinator, broker, ctx| coordinator.commit(broker, ctx, &rc, request, vec![refused]));
     let Some(ResponseKind::OffsetCommit(response)) = h.answer(h.requests_sent()) else {
-        panic!("no answer");
+        panic!("no OffsetCommit response");
     };
     assert_eq!(response.topics.len(), 1);
     let partitions: Vec<_> =
@@ -321,7 +321,7 @@ fn offsets_of_a_simple_group_expire_each_by_its_own_age() {
     h.commit("g", -1, "", "young", 1);
     h.advance(10 * 60_000);
     assert_eq!((h.fetch("g", "old"), h.fetch("g", "young")), (-1, 1));
-    // A client of version 2 to 4 may say itself how long.
+    // In versions 2 to 4 the client can set the retention time.
     let request = commit_request("g", -1, "", "brief", 1, "").with_retention_time_ms(60_000);
     h.send_commit_request(4, request);
     assert_eq!((h.fetch("g", "brief"), h.has_group("g")), (1, true));

@@ -1,6 +1,6 @@
-//! Whatever happens, in whatever order: what the log says is what the coordinator knows, every
-//! request is answered once or, where Kafka does so, forgotten, and the same inputs give the same
-//! outputs.
+//! Property tests of classic groups. For any sequence of actions: the log matches the coordinator's
+//! state, every request gets exactly one response (or none, where Kafka drops it), and the same
+//! inputs give the same outputs.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::StrBytes;
@@ -17,7 +17,7 @@ const GROUPS: [&str; 2] = ["g", "h"];
 const TOPICS: [&str; 2] = ["orders", "other"];
 const INSTANCES: [&str; 2] = ["i0", "i1"];
 
-/// Something that happens. Members are named by position among the ids that were given out.
+/// A test action. Members are identified by their index among the assigned ids.
 #[derive(Debug, Clone)]
 enum Action {
     JoinNew { group: usize, version: i16, instance: Option<usize>, rebalance_timeout: i32 },
@@ -69,7 +69,7 @@ fn actions() -> impl Strategy<Value = Vec<Action>> {
     proptest::collection::vec(action, 1..120)
 }
 
-/// Plays a script and remembers the ids that were given out.
+/// Runs a script of actions and tracks the assigned member ids.
 struct Player {
     h: Harness,
     ids: [Vec<(StrBytes, Option<usize>)>; 2],
@@ -175,7 +175,7 @@ impl Player {
         });
     }
 
-    /// Checks what must hold after every step.
+    /// Checks the invariants that must hold after every step.
     fn check(&self) {
         for group in GROUPS.iter().filter(|group| self.h.has_group(group)) {
             let group = self.h.shard_group(group);
@@ -193,7 +193,7 @@ impl Player {
         }
     }
 
-    /// Checks that a coordinator that loads the log knows what this one knows.
+    /// Checks that a coordinator that loads the log has the same state as this one.
     fn check_failover(&self) {
         let reloaded = Harness::on_log(&[], self.h.broker.log.clone());
         let live = self.h.shard();
@@ -208,7 +208,7 @@ impl Player {
                 assert!(!other.groups.contains(&group));
                 continue;
             };
-            let loaded = other.groups.classic(&group).expect("it is loaded");
+            let loaded = other.groups.classic(&group).expect("the group was loaded");
             if matches!(known.state(), ClassicState::Stable | ClassicState::Empty)
                 && known.state() == loaded.state()
                 && known.generation() == loaded.generation()
@@ -216,8 +216,8 @@ impl Player {
                 let value = |g| GroupValue::of(g, |m| m.assignment.clone()).without_timestamp();
                 assert_eq!(value(known), value(loaded));
             } else {
-                // The live group is on its way to a generation that is not written yet, or could
-                // not be.
+                // The live group is moving to a generation that has not been written, or whose
+                // write failed.
                 assert!(known.generation() >= loaded.generation());
             }
             if known.state() == ClassicState::Stable {
@@ -227,7 +227,7 @@ impl Player {
         }
     }
 
-    /// Lets everything come to its end.
+    /// Clears all faults and lets pending timeouts expire.
     fn finish(&mut self) {
         self.h.broker.append_error = None;
         self.play(&Action::Commits);

@@ -1,4 +1,4 @@
-//! What members and administrators of the classic protocol ask.
+//! Request builders for the classic protocol and offset commits.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
@@ -7,7 +7,7 @@ use klamm_wire::messages::{GroupId, JoinGroupRequest, OffsetCommitRequest, SyncG
 
 use crate::testing::s;
 
-/// The newest versions.
+/// The latest API versions.
 pub(super) const JOIN: i16 = 9;
 pub(super) const SYNC: i16 = 5;
 pub(super) const HEARTBEAT: i16 = 4;
@@ -15,7 +15,7 @@ pub(super) const LEAVE: i16 = 5;
 pub(super) const COMMIT: i16 = 9;
 pub(super) const FETCH: i16 = 9;
 
-/// A consumer's subscription to a topic, as the consumer protocol lays it out.
+/// Serializes a subscription to a topic in the consumer protocol format.
 pub(super) fn subscription(topic: &str) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_i16(1);
@@ -34,7 +34,8 @@ pub(super) fn protocols(offers: &[(&str, &str)]) -> Vec<JoinGroupRequestProtocol
     protocols.collect()
 }
 
-/// A consumer that subscribes to `orders`, with 10 s session and 60 s rebalance timeout.
+/// Builds a JoinGroup that subscribes to `orders`, with a 10 s session timeout and a 60 s rebalance
+/// timeout.
 pub(super) fn join_request(group: &str, member: &str) -> JoinGroupRequest {
     JoinGroupRequest::default()
         .with_group_id(GroupId(s(group)))

@@ -1,5 +1,5 @@
-//! Streams groups (KIP-1071): an application gets its topics and its tasks, and keeps them through
-//! changes of members and of the coordinator.
+//! Streams groups (KIP-1071): internal topic creation and task assignment, across membership
+//! changes and coordinator failover.
 
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::streams_group_heartbeat_request::{Subtopology, TaskIds, TopicInfo, Topology};
@@ -14,7 +14,8 @@ use super::harness::{COMMIT, Harness, error, s};
 const REPARTITION: &str = "app-by-word-repartition";
 const CHANGELOG: &str = "app-counts-changelog";
 
-/// Words are brought together by a topic, and counted behind it.
+/// Returns a word count topology: one subtopology writes to a repartition topic, and the other
+/// counts from it.
 fn topology() -> Topology {
     let topic = |name: &str| TopicInfo::default().with_name(TopicName(s(name)));
     let split = Subtopology::default()
@@ -28,7 +29,7 @@ fn topology() -> Topology {
     Topology::default().with_subtopologies(vec![split, count])
 }
 
-/// A thread of an application.
+/// A simulated stream thread.
 #[derive(Debug, Clone)]
 struct Thread {
     id: StrBytes,
@@ -66,7 +67,7 @@ impl Thread {
         }
     }
 
-    /// One heartbeat. What it is told to give up it gives up at once; it will say so in the next.
+    /// Sends one heartbeat. Tasks are revoked immediately, and the next heartbeat reports that.
     fn beat(&mut self, h: &mut Harness) -> ErrorCode {
         let response = h.streams_beat(self.request());
         if response.error_code == 0 {
@@ -116,7 +117,7 @@ impl Harness {
     }
 }
 
-/// A coordinator whose assignments wait for nothing, and the topics of the application.
+/// Creates a coordinator with no assignment interval, and all of the application's topics.
 fn with_topics(config: &[(&str, &str)]) -> Harness {
     let mut h = Harness::with(&[&[("group.streams.assignment.interval.ms", "0")], config].concat());
     for topic in ["lines", REPARTITION, CHANGELOG] {
@@ -165,7 +166,7 @@ fn tasks_move_one_step_at_a_time_and_none_is_run_twice() {
     let (mut a, mut b) = (Thread::new("p", "a"), Thread::new("q", "b"));
     a.beat(&mut h);
     b.beat(&mut h);
-    assert_eq!((a.active.len(), b.active.len()), (8, 0), "the first one has all of them still");
+    assert_eq!((a.active.len(), b.active.len()), (8, 0), "the first thread still owns all tasks");
     for round in 0..6 {
         let before = b.active.clone();
         a.beat(&mut h);
@@ -176,7 +177,7 @@ fn tasks_move_one_step_at_a_time_and_none_is_run_twice() {
     assert_eq!((a.active.len(), b.active.len()), (4, 4));
     assert_eq!(sorted(&[&a, &b]), ALL);
     let copied = [&a, &b].iter().flat_map(|thread| thread.standby.clone()).count();
-    assert_eq!(copied, 4, "each task with state has a copy: {a:?} {b:?}");
+    assert_eq!(copied, 4, "each stateful task has a standby: {a:?} {b:?}");
     assert!(a.standby.iter().all(|task| b.active.contains(task)), "{a:?} {b:?}");
     assert_eq!(h.streams_state(), "Stable");
 
@@ -204,7 +205,7 @@ fn the_next_coordinator_knows_the_same_group() {
     h.resign();
     h.elect();
     let mut after = describe(&h);
-    // The numbers of partitions are looked up with the next heartbeat.
+    // Partition counts are resolved on the next heartbeat.
     assert_eq!(after.topology.as_ref().map(|t| t.epoch), Some(0));
     after.topology.clone_from(&before.topology);
     assert_eq!(after, before);
@@ -221,7 +222,7 @@ fn whoever_is_silent_or_slow_goes() {
     a.beat(&mut h);
     b.beat(&mut h);
     a.beat(&mut h);
-    // It is to give tasks up, and goes on to say that it has them.
+    // The member must revoke tasks, but keeps reporting them as owned.
     let owned = ALL.map(str::to_owned).to_vec();
     for _ in 0..7 {
         a.active.clone_from(&owned);
@@ -235,7 +236,7 @@ fn whoever_is_silent_or_slow_goes() {
     h.advance(45_000);
     assert_eq!(b.beat(&mut h), ErrorCode::UnknownMemberId);
     assert_eq!(h.streams_state(), "Empty");
-    // A classic member takes the name over.
+    // A classic member reuses the group id.
     h.join_new("app");
     assert_eq!(h.state("app").name(), "CompletingRebalance");
 }

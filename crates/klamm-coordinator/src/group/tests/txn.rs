@@ -1,4 +1,4 @@
-//! What groups commit in transactions: pending until the marker, and gone or theirs after it.
+//! Transactional offset commits: pending until the marker, then applied or discarded.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::txn_offset_commit_request::{
@@ -14,7 +14,7 @@ use super::harness::{FETCH, Harness, error, s};
 use crate::group::offsets::txn::TxnCommit;
 use crate::marker::{MarkersId, TxnEnd};
 
-/// A day, in milliseconds.
+/// One day, in milliseconds.
 const DAY: u64 = 24 * 60 * 60 * 1000;
 
 fn request(group: &str, generation: i32, member: &str, offset: i64) -> TxnOffsetCommitRequest {
@@ -55,7 +55,7 @@ fn end(h: &mut Harness, producer_id: i64, committed: bool) {
     assert_eq!((outcome.producer_id, outcome.error), (producer_id, ErrorCode::None));
 }
 
-/// The offset for who wants a stable one, or the error.
+/// Fetches the offset with `require_stable`.
 fn stable(h: &mut Harness, group: &str) -> Result<i64, ErrorCode> {
     let token = h.send_fetch(FETCH, true, &[(group, Some("orders"))]);
     let partition = h.fetched(token).groups[0].topics[0].partitions[0].clone();
@@ -74,7 +74,11 @@ fn an_offset_is_pending_until_its_transaction_is_decided() {
         assert_eq!(h.fetch("g", "orders"), 5);
         assert_eq!(stable(&mut h, "g"), Err(ErrorCode::UnstableOffsetCommit));
         end(&mut h, 8, true);
-        assert_eq!(stable(&mut h, "g"), Err(ErrorCode::UnstableOffsetCommit), "another's marker");
+        assert_eq!(
+            stable(&mut h, "g"),
+            Err(ErrorCode::UnstableOffsetCommit),
+            "the marker belongs to another producer"
+        );
         end(&mut h, 7, committed);
         let expected = if committed { 10 } else { 5 };
         assert_eq!((stable(&mut h, "g"), h.fetch("g", "orders")), (Ok(expected), expected));
@@ -129,7 +133,7 @@ fn a_deleted_group_takes_what_is_pending_with_it() {
     end(&mut h, 7, true);
     assert_eq!(stable(&mut h, "g"), Ok(-1));
     let mut next = Harness::on_log(&[], h.broker.log.clone());
-    assert_eq!(stable(&mut next, "g"), Ok(-1), "nor does the log bring it back");
+    assert_eq!(stable(&mut next, "g"), Ok(-1), "replaying the log does not restore the offset");
 }
 
 #[test]
@@ -155,7 +159,7 @@ fn members_of_the_past_commit_nothing() {
     assert_eq!(code(generation - 1, &ids[0]), ErrorCode::IllegalGeneration);
     assert_eq!(code(generation, "somebody"), ErrorCode::UnknownMemberId);
     assert_eq!(code(generation, &ids[0]), ErrorCode::None);
-    // Before KIP-447 there was no room for a member.
+    // Versions before KIP-447 have no member id.
     assert_eq!(code(-1, ""), ErrorCode::None);
     assert_eq!(commit_in_txn(&mut h, request("other", 3, "", 1)), ErrorCode::IllegalGeneration);
     let mut of_instance = request("g", generation, &ids[0], 10);

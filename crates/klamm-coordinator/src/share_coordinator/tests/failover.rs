@@ -1,4 +1,4 @@
-//! Elections, loading, resignations.
+//! Elections, loading and resignations.
 
 use klamm_wire::ErrorCode;
 
@@ -14,7 +14,7 @@ fn the_next_coordinator_knows_what_was_written() {
     assert!(h.read(2).is_ok());
     let mut other = Harness::on_log(&[], h.broker.log.clone());
     assert_eq!(other.summary(), Ok((4, 2, 5)));
-    assert_eq!(other.read(1), Err(ErrorCode::FencedLeaderEpoch), "fences outlive their coordinator");
+    assert_eq!(other.read(1), Err(ErrorCode::FencedLeaderEpoch), "fencing survives a failover");
     assert_eq!(other.read(2), Ok((5, vec![available(5, 6)])));
 }
 

@@ -1,4 +1,4 @@
-//! A coordinator with a log in memory, and words to talk to it.
+//! A test harness: a share coordinator with an in-memory log, and request helpers.
 
 use std::ops::{Deref, DerefMut};
 
@@ -15,8 +15,8 @@ use crate::share_coordinator::state::StateBatch;
 use crate::share_coordinator::{Asks, ShareCoordinator};
 use crate::testing::{Driver, FakeBroker, Token, broker_config, error, s, topic_id};
 
-/// A coordinator of one partition of `__share_group_state`, in a cluster with a topic `t` of two
-/// partitions.
+/// A coordinator for one partition of `__share_group_state`, in a cluster with a two-partition
+/// topic `t`.
 #[derive(Debug)]
 pub(super) struct Harness {
     pub(super) coordinator: ShareCoordinator,
@@ -37,29 +37,28 @@ impl DerefMut for Harness {
     }
 }
 
-/// How far a share-partition is: its state epoch, the epoch of the leader that wrote last, and
-/// where it starts.
+/// A share-partition's state epoch, leader epoch and start offset.
 pub(super) type Summary = (i32, i32, i64);
 
-/// Records that wait to be delivered again, after one delivery.
+/// Returns a batch of available records with a delivery count of 1.
 pub(super) const fn available(first: i64, last: i64) -> StateBatch {
     StateBatch { first, last, state: 0, count: 1 }
 }
 
-/// A leader in epoch 0 writes where a share-partition starts, and the state of the two records from
-/// there on.
+/// Returns a write from leader epoch 0 that sets the start offset and the state of the first two
+/// records.
 pub(super) fn write(state_epoch: i32, start_offset: i64) -> Ask {
     let batches = vec![available(start_offset, start_offset + 1)];
     Ask::Write { state_epoch, leader_epoch: 0, start_offset, delivery_complete_count: 0, batches }
 }
 
 impl Harness {
-    /// A coordinator that was elected on an empty log.
+    /// Creates a coordinator elected on an empty log.
     pub(super) fn new() -> Self {
         Self::on_log(&[], Vec::new())
     }
 
-    /// A coordinator that was elected on a log that is there already.
+    /// Creates a coordinator elected on an existing log.
     pub(super) fn on_log(config: &[(&str, &str)], log: Vec<RecordBatch>) -> Self {
         let keys = [config, &[("share.coordinator.state.topic.num.partitions", "1")]].concat();
         let config = broker_config(KafkaVersion::NEWEST, &keys);
@@ -91,7 +90,7 @@ impl Harness {
         self.event(&CoordinatorEvent::Resigned { topic: s(SHARE_GROUP_STATE_TOPIC), partition: 0 });
     }
 
-    /// Moves the high watermark to the log's end.
+    /// Advances the high watermark to the log end offset.
     pub(super) fn commit_log(&mut self) {
         let offset = self.broker.log_end;
         self.broker.high_watermark = offset;
@@ -99,16 +98,18 @@ impl Harness {
         self.event(&CoordinatorEvent::HighWatermark { topic, partition: 0, offset });
     }
 
-    /// Time passes; everything due happens at its own time.
+    /// Advances the clock, firing each timer at its deadline.
     pub(super) fn advance(&mut self, millis: u64) {
         let start = self.now();
         while let Some(timer) = self.next_due(start, millis) {
-            let CoordinatorTimer::Share(timer) = timer else { panic!("not its deadline: {timer:?}") };
+            let CoordinatorTimer::Share(timer) = timer else {
+                panic!("not a share coordinator timer: {timer:?}")
+            };
             self.step(|coordinator, broker, ctx| coordinator.on_timer(broker, ctx, timer));
         }
     }
 
-    /// Asks about partitions of `t`, for the group `g`. The answer tells what a summary does.
+    /// Sends requests for partitions of `t` in group `g`. The response has the format of a summary.
     pub(super) fn send(&mut self, asks: Vec<(i32, Ask)>) -> Token {
         self.send_as(vec![(topic_id("t"), asks)], respond_summary)
     }
@@ -119,10 +120,10 @@ impl Harness {
         self.last()
     }
 
-    /// What was answered about each partition.
+    /// Returns the result for each partition.
     pub(super) fn answers(&self, token: Token) -> Vec<Result<Summary, ErrorCode>> {
         let Some(ResponseKind::ReadShareGroupStateSummary(response)) = self.answer(token) else {
-            panic!("no answer to {token}");
+            panic!("no response to request {token}");
         };
         let partitions = response.results.iter().flat_map(|topic| &topic.partitions);
         let answers = partitions.map(|partition| match error(partition.error_code) {
@@ -132,13 +133,13 @@ impl Harness {
         answers.collect()
     }
 
-    /// Asks about partition 0 of `t`, and says what was wrong.
+    /// Sends a request for partition 0 of `t` and returns its error code.
     pub(super) fn ask(&mut self, ask: Ask) -> ErrorCode {
         let token = self.send(vec![(0, ask)]);
         self.answers(token)[0].err().unwrap_or(ErrorCode::None)
     }
 
-    /// The state of partition 0 of `t` begins, in this state epoch, at offset 0.
+    /// Initializes partition 0 of `t` at offset 0 with this state epoch.
     pub(super) fn initialize(&mut self, state_epoch: i32) {
         assert_eq!(self.ask(Ask::Initialize { state_epoch, start_offset: 0 }), ErrorCode::None);
     }
@@ -148,12 +149,12 @@ impl Harness {
         self.answers(token)[0]
     }
 
-    /// A leader reads partition 0 of `t`: where it starts, and the states of its records.
+    /// Reads the start offset and state batches of partition 0 of `t`.
     pub(super) fn read(&mut self, leader_epoch: i32) -> Result<(i64, Vec<StateBatch>), ErrorCode> {
         let asks = vec![(topic_id("t"), vec![(0, Ask::Read { leader_epoch })])];
         let token = self.send_as(asks, respond_read);
         let Some(ResponseKind::ReadShareGroupState(response)) = self.answer(token) else {
-            panic!("no answer to {token}");
+            panic!("no response to request {token}");
         };
         let partition = &response.results[0].partitions[0];
         let batches = partition.state_batches.iter().map(|batch| StateBatch {
@@ -168,7 +169,7 @@ impl Harness {
         }
     }
 
-    /// What kinds of records are in the log, and where.
+    /// Returns the offset and type of each record in the log.
     pub(super) fn records(&self) -> Vec<(i64, &'static str)> {
         let kind = |change: &Change| match change {
             Change::Snapshot(_) => "snapshot",

@@ -1,4 +1,4 @@
-//! The coordinator, driven without a broker: a log in memory, a clock that the test moves.
+//! Tests of the share coordinator without a broker, using an in-memory log and a manual clock.
 
 mod failover;
 mod harness;

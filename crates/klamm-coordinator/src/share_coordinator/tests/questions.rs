@@ -1,4 +1,4 @@
-//! What is asked of share-partitions: initialised, written, fenced, read.
+//! Initializing, writing, fencing and reading share-partitions.
 
 use klamm_wire::ErrorCode;
 
@@ -14,7 +14,7 @@ fn what_is_written_is_read() {
     assert_eq!(h.summary(), Ok((1, 0, 5)));
     assert_eq!(h.read(0), Ok((5, vec![available(5, 6)])));
     assert_eq!(h.ask(write(1, 6)), ErrorCode::None);
-    assert_eq!(h.read(0), Ok((6, vec![available(6, 7)])), "what lies before the start is done with");
+    assert_eq!(h.read(0), Ok((6, vec![available(6, 7)])), "records below the start offset are dropped");
 }
 
 #[test]
@@ -32,7 +32,7 @@ fn a_leader_that_reads_fences_those_before_it() {
     h.initialize(1);
     assert!(h.read(3).is_ok());
     assert_eq!(h.read(2), Err(ErrorCode::FencedLeaderEpoch));
-    assert_eq!(h.ask(write(1, 5)), ErrorCode::FencedLeaderEpoch, "its leader has epoch 0");
+    assert_eq!(h.ask(write(1, 5)), ErrorCode::FencedLeaderEpoch, "the write has leader epoch 0");
     assert_eq!(h.summary(), Ok((1, 3, 0)));
 }
 
@@ -58,7 +58,7 @@ fn a_request_is_answered_once_everything_in_it_is_committed() {
     let token = h.send(vec![(0, Ask::Summary), (1, initialize), (2, Ask::Summary)]);
     assert!(!h.is_answered(token));
     let behind = h.send(vec![(0, Ask::Summary)]);
-    assert!(!h.is_answered(behind), "it could tell what is lost");
+    assert!(!h.is_answered(behind), "the response could expose uncommitted state");
     h.commit_log();
     let unknown = Err(ErrorCode::UnknownTopicOrPartition);
     assert_eq!(h.answers(token), [Ok((1, 0, 0)), Ok((0, 0, 0)), unknown]);
@@ -75,7 +75,7 @@ fn what_is_not_committed_in_time_is_told_so() {
     let second = h.send(vec![(0, write(1, 6))]);
     h.advance(2_000);
     assert_eq!(h.answers(first), [Err(ErrorCode::CoordinatorNotAvailable)]);
-    assert!(!h.is_answered(second), "it has five seconds of its own");
+    assert!(!h.is_answered(second), "each write has its own five-second timeout");
     h.commit_log();
     assert!(h.answers(second)[0].is_ok());
     assert_eq!(h.summary(), Ok((1, 0, 6)));

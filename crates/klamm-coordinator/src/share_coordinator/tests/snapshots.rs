@@ -1,4 +1,4 @@
-//! Snapshots, and the records that they make redundant.
+//! Snapshots and the pruning of redundant records.
 
 use klamm_wire::ErrorCode;
 
@@ -7,8 +7,7 @@ use crate::host::CoordinatorEvent;
 use crate::share_coordinator::ask::Ask;
 use crate::testing::{s, topic_id};
 
-/// How often redundant records are deleted, and cold share-partitions written again, in
-/// milliseconds.
+/// The interval of pruning and of cold partition snapshots, in milliseconds.
 const SWEEP_MS: u64 = 300_000;
 
 const CONFIG: [(&str, &str); 1] = [("share.coordinator.snapshot.update.records.per.snapshot", "2")];
@@ -37,7 +36,7 @@ fn what_nobody_changes_for_a_while_is_written_again() {
     h.advance(SWEEP_MS);
     assert_eq!(h.records(), [(0, "snapshot"), (1, "snapshot")]);
     h.advance(SWEEP_MS);
-    assert_eq!(h.records(), [(1, "snapshot")], "once is enough");
+    assert_eq!(h.records(), [(1, "snapshot")], "a cold partition gets only one new snapshot");
     assert_eq!(h.summary(), Ok((1, 0, 0)));
 }
 

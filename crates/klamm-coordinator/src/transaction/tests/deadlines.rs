@@ -1,5 +1,4 @@
-//! Transactions that are open for too long, ids that nobody uses, and changes that are not
-//! committed in time.
+//! Transaction timeouts, transactional id expiration and write timeouts.
 
 use klamm_wire::ErrorCode;
 
@@ -13,12 +12,16 @@ fn a_transaction_that_is_open_for_too_long_is_aborted() {
     let mut h = Harness::new();
     let producer = h.open("id", &[0]);
     h.advance(60_000);
-    assert_eq!(h.state("id"), "Ongoing", "it has its 60 seconds");
+    assert_eq!(h.state("id"), "Ongoing", "the 60 s timeout is not yet exceeded");
     h.advance(10_000);
     assert_eq!(h.state("id"), "PrepareAbort");
     h.write_markers();
     assert_eq!(h.state("id"), "CompleteAbort");
-    assert_eq!(h.end("id", producer, true), Err(ErrorCode::InvalidTxnState), "it cannot be committed");
+    assert_eq!(
+        h.end("id", producer, true),
+        Err(ErrorCode::InvalidTxnState),
+        "an aborted transaction cannot be committed"
+    );
     assert_eq!(h.add("id", producer, &[1]), ErrorCode::ProducerFenced);
 }
 

@@ -1,4 +1,4 @@
-//! Elections, loading, resignations.
+//! Elections, loading and resignations.
 
 use klamm_wire::ErrorCode;
 
@@ -12,7 +12,7 @@ fn the_next_coordinator_completes_what_was_decided() {
     let producer = h.open("id", &[0, 1]);
     h.open("open", &[2]);
     let next = h.end("id", producer, true).unwrap();
-    // The old coordinator is gone before any leader has answered.
+    // The old coordinator fails before any leader has responded.
     let mut other = Harness::on_log(&[], h.broker.log.clone(), 2);
     assert_eq!((other.state("id"), other.state("open")), ("PrepareCommit", "Ongoing"));
     let marked: Vec<_> = other.asked().into_iter().map(|(_, partition)| partition).collect();
@@ -23,7 +23,7 @@ fn the_next_coordinator_completes_what_was_decided() {
     assert_eq!(other.state("id"), "CompleteCommit");
     assert_eq!(other.add("id", next, &[0]), ErrorCode::None);
 
-    // Answers that come late find nobody who waits for them.
+    // The old coordinator ignores late responses.
     h.resign();
     let log_end = h.broker.log_end;
     h.write_markers();

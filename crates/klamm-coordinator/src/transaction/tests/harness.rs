@@ -1,4 +1,4 @@
-//! A coordinator with a log in memory, and words to talk to it.
+//! A test harness: a transaction coordinator with an in-memory log, and request helpers.
 
 use std::ops::{Deref, DerefMut};
 
@@ -21,8 +21,8 @@ use crate::transaction::{
 /// A producer id and its epoch.
 pub(super) type Producer = (i64, i16);
 
-/// A coordinator of one partition of `__transaction_state`, in a cluster with a topic `t` of three
-/// partitions.
+/// A coordinator for one partition of `__transaction_state`, in a cluster with a three-partition
+/// topic `t`.
 #[derive(Debug)]
 pub(super) struct Harness {
     pub(super) coordinator: TransactionCoordinator,
@@ -43,18 +43,18 @@ impl DerefMut for Harness {
     }
 }
 
-/// A partition of the topic `t`.
+/// Returns a partition of topic `t`.
 pub(super) fn t(partition: i32) -> TopicPartition {
     TopicPartition::new("t", partition)
 }
 
 impl Harness {
-    /// A coordinator that was elected on an empty log in epoch 1.
+    /// Creates a coordinator elected on an empty log at epoch 1.
     pub(super) fn new() -> Self {
         Self::on_log(&[], Vec::new(), 1)
     }
 
-    /// A coordinator that was elected on a log that is there already.
+    /// Creates a coordinator elected on an existing log.
     pub(super) fn on_log(config: &[(&str, &str)], log: Vec<RecordBatch>, epoch: i32) -> Self {
         let keys = [config, &[("transaction.state.log.num.partitions", "1")]].concat();
         let config = broker_config(KafkaVersion::NEWEST, &keys);
@@ -65,7 +65,7 @@ impl Harness {
         harness
     }
 
-    /// One step, and what the broker does at the end of each.
+    /// Runs one step and then flushes the markers, as the broker does.
     pub(super) fn step<T>(
         &mut self,
         step: impl FnOnce(&mut TransactionCoordinator, &mut FakeBroker, &mut Ctx<'_>) -> T,
@@ -91,7 +91,7 @@ impl Harness {
         self.event(CoordinatorEvent::Resigned { topic: s(TRANSACTION_STATE_TOPIC), partition: 0 });
     }
 
-    /// Moves the high watermark to the log's end.
+    /// Advances the high watermark to the log end offset.
     pub(super) fn commit_log(&mut self) {
         let offset = self.broker.log_end;
         self.broker.high_watermark = offset;
@@ -99,16 +99,18 @@ impl Harness {
         self.event(CoordinatorEvent::HighWatermark { topic, partition: 0, offset });
     }
 
-    /// Time passes; everything due happens at its own time.
+    /// Advances the clock, firing each timer at its deadline.
     pub(super) fn advance(&mut self, millis: u64) {
         let start = self.now();
         while let Some(timer) = self.next_due(start, millis) {
-            let CoordinatorTimer::Transaction(timer) = timer else { panic!("not its deadline: {timer:?}") };
+            let CoordinatorTimer::Transaction(timer) = timer else {
+                panic!("not a transaction coordinator timer: {timer:?}")
+            };
             self.step(|coordinator, broker, ctx| coordinator.on_timer(broker, ctx, timer));
         }
     }
 
-    /// A producer asks for its epoch; its transactions may be open for `timeout_ms`.
+    /// Sends an InitProducerId with a transaction timeout of `timeout_ms`.
     pub(super) fn send_init(&mut self, id: &str, timeout_ms: i32) -> Token {
         let to = self.rc(5).reply_to;
         let init = InitProducerId { to, version: 5, transactional_id: s(id), timeout_ms, expected: None };
@@ -131,7 +133,7 @@ impl Harness {
         self.initialized(token)
     }
 
-    /// A producer adds partitions of `t` to its transaction.
+    /// Adds partitions of `t` to a producer's transaction.
     pub(super) fn add(&mut self, id: &str, producer: Producer, partitions: &[i32]) -> ErrorCode {
         let to = self.rc(5).reply_to;
         let topics = vec![(s("t"), partitions.to_vec())];
@@ -155,7 +157,7 @@ impl Harness {
         }
     }
 
-    /// A producer commits or aborts.
+    /// Sends an EndTxn.
     pub(super) fn send_end(&mut self, id: &str, producer: Producer, commit: bool) -> Token {
         let reply = EndReply::Client { to: self.rc(5).reply_to, version: 5 };
         let end = EndTransaction {
@@ -171,7 +173,7 @@ impl Harness {
         self.last()
     }
 
-    /// The producer's next epoch, or why its transaction does not end so.
+    /// Returns the producer id and epoch from an EndTxn response, or its error.
     pub(super) fn ended(&self, token: Token) -> Result<Producer, ErrorCode> {
         match self.answer(token) {
             Some(ResponseKind::EndTxn(response)) => match error(response.error_code) {
@@ -187,29 +189,29 @@ impl Harness {
         self.ended(token)
     }
 
-    /// A producer whose transaction has these partitions of `t`.
+    /// Initializes a producer and starts a transaction with these partitions of `t`.
     pub(super) fn open(&mut self, id: &str, partitions: &[i32]) -> Producer {
-        let producer = self.init(id).expect("it begins");
+        let producer = self.init(id).expect("InitProducerId succeeds");
         assert_eq!(self.add(id, producer, partitions), ErrorCode::None);
         producer
     }
 
-    /// What is known of a transactional id.
+    /// Returns the view of a transactional id.
     pub(super) fn view(&self, id: &str) -> Option<TransactionView> {
         self.coordinator.views().remove(&s(id))
     }
 
-    /// What the metrics are made of, now.
+    /// Returns the current metrics.
     pub(super) fn counts(&mut self) -> TransactionCounts {
         self.step(|coordinator, _, ctx| coordinator.counts(ctx.wall.millis()))
     }
 
-    /// The state of a transactional id, by Kafka's name.
+    /// Returns Kafka's name for the state of a transactional id.
     pub(super) fn state(&self, id: &str) -> &'static str {
         self.view(id).map_or("unknown", |view| view.state)
     }
 
-    /// Where markers were sent that are not answered, and to whom.
+    /// Returns the destination broker and partition of each marker in flight.
     pub(super) fn asked(&self) -> Vec<(NodeId, TopicPartition)> {
         let mut asked = Vec::new();
         for (leader, request) in &self.broker.sent {
@@ -221,7 +223,8 @@ impl Harness {
         asked
     }
 
-    /// The leaders answer for every marker that was sent to them.
+    /// Responds to all markers in flight, with the error that `error_of` returns for each
+    /// partition.
     pub(super) fn answer_markers(&mut self, error_of: impl Fn(&TopicPartition) -> ErrorCode) {
         for (leader, request) in std::mem::take(&mut self.broker.sent) {
             let markers = request.markers.iter().map(|marker| {
@@ -246,7 +249,7 @@ impl Harness {
         }
     }
 
-    /// The leaders write every marker that was sent to them.
+    /// Responds with success to all markers in flight.
     pub(super) fn write_markers(&mut self) {
         self.answer_markers(|_| ErrorCode::None);
     }
@@ -257,7 +260,7 @@ impl Harness {
         });
     }
 
-    /// Everything in the log, decoded.
+    /// Returns all records in the log, decoded.
     pub(super) fn records(&self) -> Vec<(StrBytes, Option<Transit>)> {
         self.broker.log.iter().flat_map(records::decode).collect()
     }

@@ -1,4 +1,4 @@
-//! A transaction from its beginning to its end.
+//! The lifecycle of a transaction.
 
 use klamm_wire::ErrorCode;
 
@@ -19,7 +19,7 @@ fn a_transaction_ends_once_every_partition_has_its_marker() {
     assert_eq!(marked, [t(0), t(2)]);
     h.write_markers();
     assert_eq!(h.state("id"), "CompleteCommit");
-    assert_eq!(h.end("id", producer, true), Ok(next), "the answer was lost: it is told again");
+    assert_eq!(h.end("id", producer, true), Ok(next), "a retry gets the same response");
     assert_eq!(h.end("id", producer, false), Err(ErrorCode::InvalidTxnState));
     assert_eq!(h.add("id", next, &[1]), ErrorCode::None);
     assert!(h.end("id", next, false).is_ok());
@@ -33,14 +33,14 @@ fn clients_are_answered_once_their_change_is_committed() {
     h.broker.commits = false;
     let token = h.send_init("id", 60_000);
     assert!(!h.is_answered(token));
-    assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "one change at a time");
+    assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "only one transition can be pending");
     h.commit_log();
     let producer = h.initialized(token).unwrap();
     h.broker.commits = true;
     assert_eq!(h.add("id", producer, &[0]), ErrorCode::None);
     h.broker.commits = false;
     let token = h.send_end("id", producer, true);
-    assert_eq!((h.is_answered(token), h.asked().len()), (false, 0), "the decision could be lost");
+    assert_eq!((h.is_answered(token), h.asked().len()), (false, 0), "the decision is not committed yet");
     h.commit_log();
     assert_eq!((h.is_answered(token), h.asked().len()), (true, 1));
 }
@@ -49,7 +49,7 @@ fn clients_are_answered_once_their_change_is_committed() {
 fn a_new_producer_has_the_transaction_of_the_old_one_aborted() {
     let mut h = Harness::new();
     let old = h.open("id", &[0]);
-    assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "it comes again after the abort");
+    assert_eq!(h.init("id"), Err(ErrorCode::ConcurrentTransactions), "the client must retry after the abort");
     assert_eq!(h.state("id"), "PrepareAbort");
     h.write_markers();
     let new = h.init("id").unwrap();

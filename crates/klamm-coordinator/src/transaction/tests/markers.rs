@@ -1,4 +1,4 @@
-//! Markers that are written at once, later, elsewhere, or never.
+//! Marker delivery: retries, leader changes and fatal errors.
 
 use klamm_node::{NodeId, SendError};
 use klamm_wire::ErrorCode;
@@ -6,7 +6,7 @@ use klamm_wire::ErrorCode;
 use super::harness::{Harness, t};
 use crate::host::Leader;
 
-/// How long a marker that failed waits before it is sent again, in milliseconds.
+/// The backoff before a failed marker is resent, in milliseconds.
 const BACKOFF_MS: u64 = 50;
 
 #[test]
@@ -24,7 +24,7 @@ fn a_marker_that_failed_is_sent_again_alone() {
     h.advance(BACKOFF_MS - 1);
     assert_eq!(h.asked(), []);
     h.advance(1);
-    assert_eq!(h.asked(), [(NodeId(3), t(1))], "it goes to the leader of then");
+    assert_eq!(h.asked(), [(NodeId(3), t(1))], "the retry goes to the new leader");
     assert_eq!(h.state("id"), "PrepareCommit");
     h.write_markers();
     assert_eq!(h.state("id"), "CompleteCommit");
@@ -55,7 +55,7 @@ fn a_marker_that_is_refused_for_good_is_given_up() {
     assert!(h.told().iter().any(|event| event.contains("the marker of t-1 is given up")));
     h.advance(10_000);
     assert_eq!(h.asked(), []);
-    assert_eq!(h.state("id"), "PrepareCommit", "a coordinator that has overtaken this one completes it");
+    assert_eq!(h.state("id"), "PrepareCommit", "only a newer coordinator can complete the transaction");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn a_partition_without_a_leader_has_its_marker_later() {
     assert_eq!((h.state("id"), h.counts().markers_without_leader), ("PrepareAbort", 1));
     h.broker.leaders.insert(t(1), Leader::At(NodeId(2)));
     h.advance(10_000);
-    assert_eq!(h.asked(), [], "the broker has not heard of the leader");
+    assert_eq!(h.asked(), [], "the broker's metadata has not advanced yet");
     h.broker.metadata_offset += 1;
     h.advance(10_000);
     assert_eq!(h.asked(), [(NodeId(2), t(1))]);

@@ -1,5 +1,4 @@
-//! The state machine of one transactional id, alone: single rules, and properties of any sequence
-//! of changes.
+//! Unit and property tests of the state machine of one transactional id.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedSet;
@@ -16,7 +15,7 @@ fn partitions(ids: &[i32]) -> SortedSet<TopicPartition> {
     ids.iter().map(|id| TopicPartition::new("t", *id)).collect()
 }
 
-/// An id whose producer has epoch 0.
+/// Returns metadata whose producer is at epoch 0.
 fn initialized() -> TransactionMetadata {
     let mut metadata = TransactionMetadata::new(7, TIMEOUT_MS, 0);
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 1).unwrap();
@@ -24,7 +23,7 @@ fn initialized() -> TransactionMetadata {
     metadata
 }
 
-/// An id with an open transaction.
+/// Returns metadata with an open transaction.
 fn ongoing(version: V) -> TransactionMetadata {
     let mut metadata = initialized();
     let transit = metadata.prepare_add_partitions(partitions(&[0, 1]), 2, version).unwrap();
@@ -64,18 +63,18 @@ fn a_producer_that_recovers_gets_the_next_epoch_once() {
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 2).unwrap();
     metadata.complete(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
-    // The answer was lost: it is told again.
+    // A retry after a lost response gets the same epoch.
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 3).unwrap();
     metadata.complete(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
-    // Another producer begins: the first one is fenced.
+    // A new producer fences the first one.
     let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 4).unwrap();
     metadata.complete(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 2));
     assert_eq!(
         metadata.prepare_increment_epoch(TIMEOUT_MS, Some(1), 5),
         Err(ErrorCode::ProducerFenced),
-        "an epoch that another producer has ended"
+        "another producer has fenced this epoch"
     );
     assert_eq!(metadata.pending, None);
 }
@@ -129,7 +128,11 @@ fn a_fence_that_failed_does_not_bump_again() {
     let mut metadata = ongoing(V::V0);
     let fence = metadata.prepare_fence().unwrap();
     assert_eq!((fence.state, fence.producer_epoch), (S::PrepareEpochFence, 1));
-    assert_eq!(metadata.complete(fence), Err(ErrorCode::UnknownServerError), "it is never written");
+    assert_eq!(
+        metadata.complete(fence),
+        Err(ErrorCode::UnknownServerError),
+        "PrepareEpochFence is never written"
+    );
     metadata.pending = None;
     metadata.current.producer_epoch = 1;
     metadata.has_failed_epoch_fence = true;
@@ -156,7 +159,7 @@ fn what_is_known_of_an_id_is_what_its_record_says() {
     assert_eq!(records::decode(&batch), [(id, None), ("other".into(), None)]);
 }
 
-/// Something that is tried with an id. Producers come with any epoch, right or wrong.
+/// An operation on a transactional id. Producers may send any epoch, valid or not.
 #[derive(Debug, Clone)]
 enum Action {
     Increment {
@@ -179,9 +182,9 @@ enum Action {
     PrepareComplete,
     Fence,
     Die,
-    /// What is pending is committed.
+    /// The pending transition is committed.
     Commit,
-    /// What is pending failed to be.
+    /// The write of the pending transition fails.
     Fail,
 }
 
@@ -231,9 +234,9 @@ fn attempt(
 }
 
 proptest! {
-    /// Nothing changes but what was prepared and committed; one change at a time; states follow
-    /// each other as they may; a producer's epoch never goes back; and what is written is what is
-    /// read.
+    /// Checks that the state changes only through prepared and committed transitions, that at most
+    /// one is pending, that each is valid, that the producer epoch never decreases, and that
+    /// records round-trip.
     #[test]
     fn changes_keep_their_rules(first_epoch in prop_oneof![Just(0_i16), Just(i16::MAX - 2)], actions in actions()) {
         let mut metadata = initialized();
@@ -250,7 +253,7 @@ proptest! {
                         prop_assert_eq!(metadata.pending, None);
                         let (was, is) = (producer(&before), producer(&metadata));
                         prop_assert!(is >= was, "{:?} -> {:?}", was, is);
-                        prop_assert!(is.0 == was.0 || is.1 == 0, "a new producer begins at epoch 0");
+                        prop_assert!(is.0 == was.0 || is.1 == 0, "a new producer id starts at epoch 0");
                     } else {
                         prop_assert_eq!(&metadata, &before);
                         metadata.pending = None;
@@ -264,7 +267,7 @@ proptest! {
                 Action::MarkAll => {}
                 action => match attempt(&mut metadata, action, now) {
                     Some(Ok(transit)) => {
-                        prop_assert_eq!(before.pending, None, "two changes at once");
+                        prop_assert_eq!(before.pending, None, "two transitions are pending");
                         prop_assert_eq!(metadata.pending, Some(transit.state));
                         prop_assert_eq!(&metadata.current, &before.current);
                         if !matches!(transit.state, S::Dead | S::PrepareEpochFence) {

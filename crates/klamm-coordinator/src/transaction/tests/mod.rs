@@ -1,5 +1,5 @@
-//! The coordinator, driven without a broker: a log in memory, a clock that the test moves, and
-//! leaders that answer what the test says.
+//! Tests of the transaction coordinator without a broker, using an in-memory log, a manual clock
+//! and scripted partition leaders.
 
 mod deadlines;
 mod failover;

@@ -1,4 +1,4 @@
-//! The uniform assignor where members subscribe to different topics (Kafka's
+//! The uniform assignor for members with different subscriptions (Kafka's
 //! `UniformHeterogeneousAssignmentBuilder`).
 
 use klamm_sorted::SortedMap;
@@ -6,11 +6,11 @@ use klamm_wire::Uuid;
 
 use super::{Assignment, GroupSpec};
 
-/// How often the topics are gone through at most: each round about halves the imbalance.
+/// The maximum number of balancing rounds. Each round roughly halves the imbalance.
 const MAX_ITERATION_COUNT: usize = 16;
 
-/// Keeps what members had and still subscribe to, deals the rest out, then moves partitions until
-/// it is balanced.
+/// Retains previous assignments that are still subscribed to, assigns the remaining partitions,
+/// then moves partitions until the assignment is balanced.
 pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     let mut builder = Builder::new(spec);
     if builder.topics.is_empty() {
@@ -22,18 +22,18 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     builder.finish()
 }
 
-/// A topic while it is dealt out. Members are known by their place in the group.
+/// The assignment state of a topic. Members are identified by their index in the group.
 struct Topic {
-    /// Who subscribes to it, in order.
+    /// The subscribed members, in ascending order.
     subscribers: Vec<usize>,
-    /// Who has each partition.
+    /// The owner of each partition.
     owners: Vec<Option<usize>>,
 }
 
 struct Builder<'a> {
     spec: &'a GroupSpec,
     topics: SortedMap<Uuid, Topic>,
-    /// How many partitions each member has.
+    /// The number of partitions assigned to each member.
     sizes: Vec<usize>,
 }
 
@@ -65,11 +65,12 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Most partitions per subscriber first; then fewest subscribers; then by id.
+    /// Returns the topics that match `wanted`, ordered by most partitions per subscriber, then
+    /// fewest subscribers, then id.
     fn sorted(&self, wanted: impl Fn(&Topic) -> bool) -> Vec<Uuid> {
         let mut ids: Vec<(&Uuid, &Topic)> = self.topics.iter().filter(|(_, t)| wanted(t)).collect();
         ids.sort_by(|(a_id, a), (b_id, b)| {
-            // a/b compared with c/d without fractions: no two counts are so large.
+            // Compare the ratios by cross-multiplying. The counts are too small to overflow.
             let a_load = a.owners.len() * b.subscribers.len();
             let b_load = b.owners.len() * a.subscribers.len();
             b_load
@@ -98,7 +99,7 @@ impl<'a> Builder<'a> {
         for _ in 0..MAX_ITERATION_COUNT {
             for (index, id) in ids.iter().enumerate() {
                 if last_moved == Some(index) {
-                    // Once round without a move.
+                    // A full pass moved no partition.
                     return;
                 }
                 if self.balance_topic(id) || last_moved.is_none() {
@@ -108,14 +109,15 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Moves partitions of a topic from who has most to who has least. True when one moved.
+    /// Moves a topic's partitions from the most loaded to the least loaded members. Returns `true`
+    /// if any moved.
     fn balance_topic(&mut self, id: &Uuid) -> bool {
         let Some(topic) = self.topics.get_mut(id) else { return false };
         let mut balancer = Balancer::new(&topic.subscribers, &self.sizes);
         if balancer.imbalance(&self.sizes) <= 1 {
             return false;
         }
-        // Each member's partitions, given up from the last.
+        // Each member's partitions. The last one is moved first.
         let mut owned: SortedMap<usize, Vec<usize>> = SortedMap::new();
         for (partition, owner) in topic.owners.iter().enumerate() {
             if let Some(owner) = owner {
@@ -159,9 +161,9 @@ impl<'a> Builder<'a> {
     }
 }
 
-/// A topic's subscribers by load, with a range of the least loaded that grows upwards and one of
-/// the most loaded that grows downwards (Kafka's `MemberAssignmentBalancer`). Within a range
-/// everyone began with the same number of partitions.
+/// A topic's subscribers sorted by load (Kafka's `MemberAssignmentBalancer`). It tracks a range of
+/// least loaded members that grows upwards and a range of most loaded members that grows downwards.
+/// All members in a range started with the same number of partitions.
 struct Balancer {
     sorted: Vec<usize>,
     least_end: usize,
@@ -170,7 +172,7 @@ struct Balancer {
     most_start: usize,
     most_end: usize,
     most_count: isize,
-    /// One past the place in `sorted` to take from next, so that it cannot become negative.
+    /// One past the next index in `sorted` to take from, so that it never becomes negative.
     next_most: usize,
 }
 
@@ -191,7 +193,7 @@ impl Balancer {
         }
     }
 
-    /// How far the most and the least loaded are apart.
+    /// Returns the difference in partition count between the most and the least loaded member.
     fn imbalance(&self, sizes: &[usize]) -> usize {
         match (self.sorted.first(), self.sorted.last()) {
             (Some(least), Some(most)) => sizes[*most] - sizes[*least],
@@ -199,7 +201,7 @@ impl Balancer {
         }
     }
 
-    /// Who gets the next partition.
+    /// Returns the member that receives the next partition.
     fn next_least_loaded(&mut self, sizes: &[usize]) -> usize {
         if self.next_least >= self.least_end {
             self.least_count += 1;
@@ -213,12 +215,12 @@ impl Balancer {
         member
     }
 
-    /// Who gives the next partition; `None` when nobody has any to give.
+    /// Returns the member that gives up the next partition, or `None` if there is none.
     fn next_most_loaded(&mut self, sizes: &[usize]) -> Option<usize> {
-        // The range has been gone through: its level sinks by one, and it may grow.
+        // The range is exhausted: lower its partition count by one and extend it if possible.
         if self.next_most <= self.most_start {
             if self.most_end <= self.most_start && self.most_start > 0 {
-                // Everyone in the range was excluded.
+                // All members in the range were excluded.
                 self.most_count = sizes[self.sorted[self.most_start - 1]] as isize;
             } else {
                 self.most_count -= 1;
@@ -232,7 +234,7 @@ impl Balancer {
         Some(self.sorted[self.next_most])
     }
 
-    /// The member that was just returned has nothing to give.
+    /// Excludes the member that was just returned, because it has no partition to give up.
     fn exclude_most_loaded(&mut self) {
         self.sorted.swap(self.next_most, self.most_end - 1);
         self.most_end -= 1;

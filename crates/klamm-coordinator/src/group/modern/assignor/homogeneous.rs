@@ -1,4 +1,4 @@
-//! The uniform assignor where all members subscribe to the same topics (Kafka's
+//! The uniform assignor for members that all subscribe to the same topics (Kafka's
 //! `UniformHomogeneousAssignmentBuilder`).
 
 use klamm_wire::Uuid;
@@ -6,7 +6,8 @@ use klamm_wire::Uuid;
 use super::{Assignment, GroupSpec, MemberSpec};
 use crate::group::modern::Partitions;
 
-/// Keeps what each member has up to its share, then deals the rest out to those who have less.
+/// Retains each member's partitions up to its quota, then assigns the rest to the members below
+/// their quota.
 pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     let Some(first) = spec.members.first() else { return Assignment::new() };
     let subscribed = &first.topics;
@@ -48,25 +49,25 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     assignment
 }
 
-/// How many partitions each member is due.
+/// The per-member partition quotas.
 struct Shares {
-    /// What everyone gets.
+    /// The number of partitions that every member gets.
     minimum: usize,
-    /// How many get one more.
+    /// The number of members that get one extra partition.
     extra: usize,
-    /// How many members have not been looked at, the present one among them.
+    /// The number of members not yet processed, including the current one.
     left: usize,
 }
 
 impl Shares {
-    /// What the next member may keep.
+    /// Returns the maximum number of partitions that the next member may retain.
     const fn offer(&self) -> usize {
         if self.extra > 0 { self.minimum + 1 } else { self.minimum }
     }
 
-    /// How many partitions a member still lacks, after `quota` of its offer was not used. A member
-    /// that does not fill its offer leaves the extra partition to another, unless only as many
-    /// members are left as extra partitions.
+    /// Returns the number of partitions that a member still needs, given the unused part of its
+    /// `quota`. A member below its quota leaves the extra partition to another member, unless every
+    /// remaining member has to take one.
     const fn settle(&mut self, quota: usize) -> usize {
         let has_extra = self.extra > 0;
         let gives_up = quota > 0 && has_extra && self.left > self.extra;
@@ -81,7 +82,7 @@ impl Shares {
     }
 }
 
-/// Subscribed partitions that no member had before.
+/// Returns the subscribed partitions that had no previous owner.
 fn unassigned(spec: &GroupSpec) -> Vec<(Uuid, i32)> {
     let Some(first) = spec.members.first() else { return Vec::new() };
     let mut owned = Partitions::new();

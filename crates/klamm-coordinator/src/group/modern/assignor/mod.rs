@@ -1,8 +1,7 @@
-//! Assignors: who of a group's members is to have which partitions (Kafka's
-//! `coordinator.group.assignor`).
+//! Server-side partition assignors (Kafka's `coordinator.group.assignor`).
 //!
-//! Kafka iterates over members in the order of a hash map; here it is the order of their ids, so
-//! that the same group always gets the same assignment.
+//! Kafka iterates over members in hash map order. These assignors iterate in member id order, so
+//! the same group always gets the same assignment.
 
 mod heterogeneous;
 mod homogeneous;
@@ -15,27 +14,26 @@ use klamm_wire::{StrBytes, Uuid};
 
 use super::Partitions;
 
-/// A member, as an assignor sees it.
+/// An assignor's input for one member.
 #[derive(Debug, Clone)]
 pub(crate) struct MemberSpec {
-    /// Its id.
     pub(crate) id: StrBytes,
-    /// Its group instance id.
+    /// The group instance id.
     pub(crate) instance_id: Option<StrBytes>,
-    /// The topics that it subscribes to and that exist.
+    /// The subscribed topics that exist.
     pub(crate) topics: SortedSet<Uuid>,
-    /// What it had in the target before.
+    /// The member's previous target assignment.
     pub(crate) before: Partitions,
 }
 
-/// A group, as an assignor sees it.
+/// An assignor's input for a group.
 #[derive(Debug, Clone)]
 pub(crate) struct GroupSpec {
-    /// The members, in order of their ids.
+    /// The members, ordered by id.
     pub(crate) members: Vec<MemberSpec>,
-    /// Whether all of them subscribe to the same topics.
+    /// Whether all members subscribe to the same topics.
     pub(crate) homogeneous: bool,
-    /// How many partitions each subscribed topic has.
+    /// The partition count of each subscribed topic.
     pub(crate) partitions: SortedMap<Uuid, i32>,
 }
 
@@ -45,20 +43,22 @@ impl GroupSpec {
     }
 }
 
-/// What each member is to have; who is not in it gets nothing.
+/// The target assignment of each member. A missing member gets no partitions.
 pub(crate) type Assignment = SortedMap<StrBytes, Partitions>;
 
-/// The assignors that Kafka brings along.
+/// Kafka's built-in assignors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Assignor {
-    /// As many partitions for each, moving as few as possible (`UniformAssignor`).
+    /// Balances the partition count across members while moving as few partitions as possible
+    /// (`UniformAssignor`).
     Uniform,
-    /// A range of each topic for each, so that equal topics go together (`RangeAssignor`).
+    /// Gives each member a range of each topic, which co-partitions topics with equal partition
+    /// counts (`RangeAssignor`).
     Range,
 }
 
 impl Assignor {
-    /// Kafka's name.
+    /// Returns Kafka's name for the assignor.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Uniform => "uniform",
@@ -66,12 +66,11 @@ impl Assignor {
         }
     }
 
-    /// The assignor of a name.
+    /// Looks up an assignor by name.
     pub(crate) fn named(name: &str) -> Option<Self> {
         [Self::Uniform, Self::Range].into_iter().find(|assignor| assignor.name() == name)
     }
 
-    /// Computes an assignment.
     pub(crate) fn assign(self, spec: &GroupSpec) -> Assignment {
         match self {
             _ if spec.members.is_empty() => Assignment::new(),

@@ -6,21 +6,21 @@ use klamm_wire::Uuid;
 use super::{Assignment, GroupSpec, MemberSpec};
 use crate::group::modern::Partitions;
 
-/// How far a topic has been dealt out.
+/// The assignment progress of a topic.
 struct Topic {
-    /// Its partitions.
+    /// The number of partitions.
     count: i32,
-    /// Its subscribers.
+    /// The number of subscribers.
     members: i32,
-    /// The first partition that nobody has yet.
+    /// The first unassigned partition.
     next: i32,
-    /// How many members have got a partition more than the others.
+    /// The number of members that have received an extra partition.
     extra_given: i32,
 }
 
 impl Topic {
-    /// The next member's range: those who come first get one more where the partitions do not
-    /// divide.
+    /// Returns the next member's range. If the partitions do not divide evenly, the first members
+    /// get one extra.
     fn take(&mut self) -> std::ops::Range<i32> {
         let extra = self.count % self.members;
         let mut quota = self.count / self.members;
@@ -34,7 +34,7 @@ impl Topic {
     }
 }
 
-/// Assigns ranges, topic by topic.
+/// Assigns each member a range of each subscribed topic.
 pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     let members = in_order(spec);
     let mut topics: SortedMap<Uuid, Topic> = SortedMap::new();
@@ -55,7 +55,7 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
     members.into_iter().map(&mut assign_one).collect()
 }
 
-/// Static members first, by their instance ids: theirs are the ranges that outlive a restart.
+/// Sorts static members first, by instance id, so that their ranges stay the same across restarts.
 fn in_order(spec: &GroupSpec) -> Vec<&MemberSpec> {
     let mut members: Vec<&MemberSpec> = spec.members.iter().collect();
     members.sort_by_key(|member| match &member.instance_id {

@@ -1,4 +1,4 @@
-//! Properties of the assignors: complete, balanced, sticky, and Kafka's own examples.
+//! Property tests of the assignors (completeness, balance, stickiness) and examples from Kafka.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
@@ -11,7 +11,7 @@ fn topic(number: u128) -> Uuid {
     Uuid::from_u128(number + 1)
 }
 
-/// A group: how many partitions each topic has, and which topics each member reads.
+/// Builds a group from each topic's partition count and each member's subscribed topics.
 fn spec(topics: &[i32], members: &[SortedSet<usize>], before: &Assignment) -> GroupSpec {
     let ids: Vec<Uuid> = (0..topics.len()).map(|t| topic(t as u128)).collect();
     let members: Vec<MemberSpec> = members
@@ -39,12 +39,12 @@ fn size(partitions: Option<&Partitions>) -> usize {
     partitions.into_iter().flat_map(SortedMap::values).map(SortedSet::len).sum()
 }
 
-/// Every partition that somebody reads has one owner, who reads it.
+/// Asserts that every subscribed partition has exactly one owner, which subscribes to its topic.
 fn check_complete(spec: &GroupSpec, assignment: &Assignment) {
     let mut owners: SortedMap<(Uuid, i32), &StrBytes> = SortedMap::new();
     for member in &spec.members {
         for (topic, partitions) in assignment.get(&member.id).into_iter().flatten() {
-            assert!(member.topics.contains(topic), "{} does not read {topic}", member.id);
+            assert!(member.topics.contains(topic), "{} is not subscribed to {topic}", member.id);
             for partition in partitions {
                 let before = owners.insert((*topic, *partition), &member.id);
                 assert_eq!(before, None, "{topic}-{partition} has two owners");
@@ -76,7 +76,7 @@ proptest! {
             let first = spec(&topics, &members, &Assignment::new());
             let assignment = assignor.assign(&first);
             check_complete(&first, &assignment);
-            // Members go, and a topic grows.
+            // Remove members and add partitions to a topic.
             let mut fewer = members.clone();
             fewer.truncate(after.max(1));
             let mut grown = topics.clone();
@@ -103,7 +103,7 @@ proptest! {
             let (least, most) = (sizes.iter().min().unwrap(), sizes.iter().max().unwrap());
             prop_assert!(most - least <= 1, "{sizes:?}");
         }
-        // Who stays keeps as much as its share allows.
+        // Each remaining member retains as many partitions as its quota allows.
         let total: usize = topics.iter().map(|count| *count as usize).sum();
         for member in &second.members {
             let (had, has) = (old.get(&member.id), new.get(&member.id));
@@ -112,7 +112,7 @@ proptest! {
             }).sum();
             prop_assert!(kept >= size(had).min(total / after), "{} kept {kept}", member.id);
         }
-        // The same group again moves nothing.
+        // Assigning the same group again moves no partition.
         let third = spec(&topics, &group(after), &new);
         prop_assert_eq!(Assignor::Uniform.assign(&third), new);
     }
@@ -129,7 +129,7 @@ proptest! {
                 for (taker, other) in spec.members.iter().enumerate() {
                     prop_assert!(
                         !other.topics.contains(topic) || sizes[giver] <= sizes[taker] + 1,
-                        "{sizes:?}: {} could have one of {}'s", other.id, member.id
+                        "{sizes:?}: {} could take a partition from {}", other.id, member.id
                     );
                 }
             }

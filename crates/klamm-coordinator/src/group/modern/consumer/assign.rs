@@ -1,5 +1,5 @@
-//! The target of a consumer group, and a member's way to it (Kafka's `maybeUpdateTargetAssignment`,
-//! `maybeReconcile` and `TargetAssignmentBuilder`).
+//! Target assignment and member reconciliation for consumer groups (Kafka's
+//! `maybeUpdateTargetAssignment`, `maybeReconcile` and `TargetAssignmentBuilder`).
 
 use klamm_node::{GroupEvent, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -20,9 +20,9 @@ use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
 impl Shard {
-    /// Computes the target of a newer epoch, if it is time. Returns the epoch of the target and the
-    /// member's part of it.
-    #[expect(clippy::too_many_arguments, reason = "they are one step of a heartbeat")]
+    /// Computes a new target assignment if the group epoch is newer and the assignment interval has
+    /// elapsed. Returns the target epoch and the member's target assignment.
+    #[expect(clippy::too_many_arguments, reason = "the arguments are the state of one heartbeat")]
     pub(super) fn update_target(
         &self,
         env: &Env<'_, '_>,
@@ -63,8 +63,8 @@ impl Shard {
         (epoch, own)
     }
 
-    /// Moves a member one step towards its target (`maybeReconcile`).
-    #[expect(clippy::too_many_arguments, reason = "they are one step of a heartbeat")]
+    /// Moves a member one step towards its target assignment (`maybeReconcile`).
+    #[expect(clippy::too_many_arguments, reason = "the arguments are the state of one heartbeat")]
     pub(super) fn reconcile(
         &self,
         env: &Env<'_, '_>,
@@ -94,7 +94,7 @@ impl Shard {
         Ok(updated)
     }
 
-    /// Writes a modern group's records, and says what they mean.
+    /// Writes the records of a consumer, share or streams group, and traces them.
     pub(crate) fn write_consumer(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -128,12 +128,13 @@ impl Shard {
     }
 }
 
-/// Whether a static member has a new id, with which its target has moved.
+/// Whether the member's instance id is already in the group, so that its target assignment carries
+/// over to the new member id.
 fn moved(group: &ConsumerGroup, member: &ConsumerMember) -> bool {
     member.instance_id.as_ref().and_then(|instance| group.static_member(instance)).is_some()
 }
 
-/// What a record says to people.
+/// Returns the trace event for a record, if it has one.
 fn event(env: &Env<'_, '_>, record: &Record, cause: &'static str) -> Option<GroupEvent> {
     if let Record::Share { group, record } = record {
         return share_event(env, group.clone(), record, cause);
@@ -168,7 +169,7 @@ fn event(env: &Env<'_, '_>, record: &Record, cause: &'static str) -> Option<Grou
     }
 }
 
-/// What a record of a share group says to people.
+/// Returns the trace event for a share group record, if it has one.
 fn share_event(
     env: &Env<'_, '_>,
     group: StrBytes,
@@ -197,7 +198,7 @@ fn share_event(
     }
 }
 
-/// Partitions by their topics' names; those of topics that are gone are left out.
+/// Resolves topic ids to names, omitting deleted topics.
 pub(super) fn named(env: &Env<'_, '_>, assigned: &Assigned) -> Vec<TopicPartition> {
     let mut names: Vec<TopicPartition> = Vec::new();
     for (id, partitions) in assigned {
@@ -210,7 +211,7 @@ pub(super) fn named(env: &Env<'_, '_>, assigned: &Assigned) -> Vec<TopicPartitio
 }
 
 impl ConsumerGroup {
-    /// Ids of the topics that a member subscribes to and that exist.
+    /// Returns the ids of the member's subscribed topics that exist.
     pub(crate) fn topic_ids(&self, env: &Env<'_, '_>, member: &ConsumerMember) -> SortedSet<Uuid> {
         self.topics_of(member)
             .iter()
@@ -219,7 +220,7 @@ impl ConsumerGroup {
             .collect()
     }
 
-    /// The group as an assignor sees it, once a member is another.
+    /// Builds the assignor input for the group with one member updated.
     fn spec(
         &self,
         env: &Env<'_, '_>,

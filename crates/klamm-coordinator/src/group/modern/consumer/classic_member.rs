@@ -1,10 +1,10 @@
-//! Classic members of a consumer group, while it migrates (Kafka's
+//! Classic members of a consumer group during online migration (Kafka's
 //! `classicGroupJoinToConsumerGroup`, `classicGroupSyncTo…`, `classicGroupHeartbeatTo…` and
 //! `classicGroupLeaveToConsumerGroup`).
 //!
-//! To such a member its epoch is a generation: JoinGroup takes one step of the reconciliation,
-//! SyncGroup hands out what the member has, and Heartbeat says `REBALANCE_IN_PROGRESS` when it is
-//! time for the next step.
+//! A classic member sees its member epoch as the generation. JoinGroup performs one reconciliation
+//! step, SyncGroup returns the member's current assignment, and Heartbeat returns
+//! `REBALANCE_IN_PROGRESS` when the next step is due.
 
 use klamm_node::{GroupEvent, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
@@ -34,17 +34,17 @@ use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
-/// What a JoinGroup comes to.
+/// The planned effects of a JoinGroup.
 struct Plan {
     records: Vec<Record>,
     member: ConsumerMember,
     checked: Option<(i64, i32)>,
-    /// The classic group that takes the group's place, and whether it has to rebalance.
+    /// The classic group that replaces the consumer group, and whether it must rebalance.
     downgrade: Option<(crate::group::classic::group::ClassicGroup, bool)>,
 }
 
 impl Shard {
-    /// A JoinGroup to a consumer group with members.
+    /// Handles a JoinGroup for a non-empty consumer group.
     pub(crate) fn join_consumer_group(&mut self, env: &mut Env<'_, '_>, mut join: Join) {
         let asker = join.asker;
         let is_new = join.member.is_empty();
@@ -53,9 +53,9 @@ impl Shard {
         }
         let plan = match self.plan_join(env, &join, is_new) {
             Ok(Some(plan)) => plan,
-            // KIP-394: the client is told its id first.
+            // KIP-394: return the member id first.
             Ok(None) => return reply::join_error(env.ctx, asker, join.member, ErrorCode::MemberIdRequired),
-            // Unlike in a classic group, the refusal does not name the member
+            // Unlike in a classic group, the error response has no member id
             // (`GroupCoordinatorService.joinGroup`).
             Err(refusal) => return reply::join_error(env.ctx, asker, StrBytes::default(), refusal.error),
         };
@@ -166,9 +166,9 @@ impl Shard {
         Ok(Some(Plan { records, member: updated, checked, downgrade: None }))
     }
 
-    /// The last member that did not speak the classic protocol was a static one, and comes back
-    /// with it.
-    #[expect(clippy::too_many_arguments, reason = "they are one step of a join")]
+    /// Plans the downgrade when the last consumer protocol member is static and rejoins with the
+    /// classic protocol.
+    #[expect(clippy::too_many_arguments, reason = "the arguments are the state of one JoinGroup")]
     fn plan_downgrade(
         &self,
         env: &Env<'_, '_>,
@@ -190,15 +190,15 @@ impl Shard {
             others.map(|member| (member, group.base.target.of(&member.id))).collect();
         members.push((&updated, target));
         let classic = downgraded(env, group, members).ok_or(ErrorCode::GroupIdNotFound)?;
-        // The records so far gave the group a new member in the old one's place: that one is
-        // deleted with the group.
+        // The preceding records replaced the old member with a new one, which also needs
+        // tombstones.
         records.extend(ConsumerRecord::remove_member(&updated.id).map(|record| group.record(record)));
         records.extend(group.tombstones());
         records.push(classic_record(&classic));
         Ok(Plan { records, member: updated, checked: None, downgrade: Some((classic, rebalance)) })
     }
 
-    /// A JoinGroup is written down, or could not be.
+    /// Completes a JoinGroup once its records are committed or the write has failed.
     pub(crate) fn finish_member_join(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -219,7 +219,7 @@ impl Shard {
         reply::join(env.ctx, asker, response);
     }
 
-    /// A SyncGroup to a consumer group.
+    /// Handles a SyncGroup for a consumer group.
     pub(crate) fn sync_consumer_group(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -253,7 +253,7 @@ impl Shard {
         }
     }
 
-    /// A SyncGroup is answered once what it tells is committed.
+    /// Sends the SyncGroup response once the assignment in it is committed.
     pub(crate) fn finish_member_sync(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -271,12 +271,13 @@ impl Shard {
         reply::sync(env.ctx, asker, response);
     }
 
-    /// A member has its rebalance timeout to join again, from when it was first told to.
+    /// Gives a member its rebalance timeout to rejoin, counted from the first
+    /// `REBALANCE_IN_PROGRESS`.
     fn expect_join(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes, timeout_ms: i32) {
         env.set_timer_if_absent(self.member_join_timer(group, member), timeout_ms);
     }
 
-    /// A Heartbeat to a consumer group.
+    /// Handles a Heartbeat for a consumer group.
     pub(crate) fn heartbeat_consumer_group(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -298,8 +299,8 @@ impl Shard {
             Ok(found) => found,
             Err(error) => return reply::heartbeat(env.ctx, rc.reply_to, error),
         };
-        // It has to join again when there is a newer target, when it has partitions to give up, and
-        // when those that it waits for have been given up.
+        // The member must rejoin if there is a newer target assignment, if it has partitions to
+        // revoke, or if the partitions that it was waiting for have been released.
         let rejoin = member.epoch < group.base.target.epoch
             || member.state == MemberState::UnrevokedPartitions
             || member.state == MemberState::UnreleasedPartitions && !group.waits_for_release(member);
@@ -313,7 +314,7 @@ impl Shard {
         self.after_writes(env, Done::Heartbeat { to: rc.reply_to, error });
     }
 
-    /// A LeaveGroup to a consumer group.
+    /// Handles a LeaveGroup for a consumer group.
     pub(crate) fn leave_consumer_group(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -337,7 +338,8 @@ impl Shard {
     }
 }
 
-/// Who is meant by a LeaveGroup. An administrator names a static member by its instance id alone.
+/// Resolves a member identity in a LeaveGroup. An admin client identifies a static member by its
+/// instance id alone.
 fn leaver(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, ErrorCode> {
     let member = match &identity.group_instance_id {
         None => group.member(&identity.member_id),
@@ -352,7 +354,7 @@ fn leaver(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, 
     member.map(|member| member.id.clone()).ok_or(ErrorCode::UnknownMemberId)
 }
 
-/// The member that a classic request is of (`validateConsumerGroupMember`).
+/// Returns the member that sent a classic request (`validateConsumerGroupMember`).
 fn known_member<'g>(
     group: &'g ConsumerGroup,
     member: &StrBytes,
@@ -368,8 +370,8 @@ fn known_member<'g>(
     }
 }
 
-/// Whether a SyncGroup is answered: with the member and the version of its subscription, or an
-/// error, and the member that has to join again.
+/// The result of validating a SyncGroup: the member and its subscription version, or an error and
+/// the member that must rejoin, if any.
 type SyncCheck<'g> = Result<(&'g ConsumerMember, i16), (ErrorCode, Option<&'g ConsumerMember>)>;
 
 fn check_sync<'g>(group: &'g ConsumerGroup, request: &SyncGroupRequest) -> SyncCheck<'g> {

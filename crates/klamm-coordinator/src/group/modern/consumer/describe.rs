@@ -13,7 +13,7 @@ use super::member::{ConsumerMember, without_epochs};
 use crate::group::shard::Shard;
 use crate::host::Host;
 
-/// `MemberType` of a member that speaks the classic protocol, and of one that does not.
+/// The `MemberType` values of a classic member and a consumer protocol member.
 const MEMBER_TYPES: [i8; 2] = [0, 1];
 
 impl Shard {
@@ -41,7 +41,7 @@ impl Shard {
 }
 
 fn described(host: &dyn Host, group: &ConsumerGroup, member: &ConsumerMember) -> Member {
-    // Partitions that the member has yet to give up are still its own.
+    // Partitions pending revocation still belong to the member.
     let mut owned = without_epochs(&member.assigned);
     for (topic, partitions) in without_epochs(&member.revoking) {
         owned.entry(topic).or_default().extend(partitions);

@@ -1,4 +1,4 @@
-//! Members that go: by leaving, by silence, or because they do not give partitions up in time
+//! Removes members that leave, whose session expires, or that do not revoke partitions in time
 //! (Kafka's `consumerGroupLeave`, `consumerGroupFenceMembers`).
 
 use klamm_sorted::SortedSet;
@@ -20,7 +20,7 @@ use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
 impl Shard {
-    /// A member leaves with its heartbeat.
+    /// Handles a heartbeat with a leave epoch.
     pub(super) fn consumer_leave(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
         let Some(group) = self.groups.consumer(&beat.group) else {
             return Err(not_a_consumer_group(&beat.group, self.groups.contains(&beat.group)));
@@ -35,8 +35,9 @@ impl Shard {
             .with_member_epoch(beat.epoch);
         let done = Done::ConsumerHeartbeat { to: beat.to, response: Box::new(response) };
         if beat.instance_id.is_some() && beat.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-            // It will be back: it keeps its partitions for its session timeout. Whoever comes back
-            // under its name has them from epoch 0, so that commits of the old one are refused.
+            // The member will rejoin, so it keeps its partitions until its session expires. Their
+            // assignment epochs are reset to 0 for the member that replaces it; commits from the
+            // old member id are then rejected.
             let mut leaving = member.clone();
             leaving.epoch = LEAVE_GROUP_STATIC_MEMBER_EPOCH;
             leaving.revoking = Assigned::new();
@@ -49,7 +50,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Removes members, and lets the others have what they had.
+    /// Removes members and releases their partitions for reassignment.
     pub(crate) fn fence_members(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -79,8 +80,8 @@ impl Shard {
         wrote
     }
 
-    /// A member has been silent, or slow, for too long. True when the group is a consumer group,
-    /// whether or not it has the member.
+    /// Fences a member of a consumer, share or streams group after a timeout. Returns `true` if the
+    /// group has one of those types, whether or not it has the member.
     pub(crate) fn fence_silent(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -95,15 +96,15 @@ impl Shard {
         if group.member(member).is_some() {
             let gone = SortedSet::from([member.clone()]);
             if matches!(self.fence_members(env, id, &gone, Done::Nothing, cause), Wrote::Failed(_)) {
-                // The log took nothing: the member is still there, and is looked at again later, as
-                // Kafka's timers are retried.
+                // The append failed, so the member still exists. Retry later, as Kafka's timers do.
                 self.set_member_session(env, id, member, RETRY_MS);
             }
         }
         true
     }
 
-    /// Raises a group's epoch although nothing changed. True when the group is a consumer group.
+    /// Bumps the group epoch without any other change. Returns `true` if the group is a consumer
+    /// group.
     pub(crate) fn raise_epoch(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, cause: &'static str) -> bool {
         let Some(group) = self.groups.consumer(id) else { return false };
         let next = (group.base.epoch.saturating_add(1), group.base.metadata_hash);
@@ -112,7 +113,7 @@ impl Shard {
         true
     }
 
-    /// A member had its rebalance timeout to give partitions up.
+    /// Fences a member that has not revoked its partitions or tasks within its rebalance timeout.
     pub(crate) fn on_rebalance_timeout(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, member: &StrBytes) {
         let slow = self
             .groups
@@ -127,11 +128,11 @@ impl Shard {
     }
 }
 
-/// After how long a timer whose operation could not be written runs again, in milliseconds
+/// The backoff before a timer whose write failed fires again, in milliseconds
 /// (`CoordinatorRuntime`'s `EventBasedCoordinatorTimer`).
 const RETRY_MS: i32 = 500;
 
-/// The records that remove members.
+/// Returns the records that remove `members`.
 fn without_members(env: &Env<'_, '_>, group: &ConsumerGroup, members: &SortedSet<StrBytes>) -> Vec<Record> {
     let gone: Vec<&ConsumerMember> = members.iter().filter_map(|id| group.member(id)).collect();
     let mut records: Vec<Record> = gone
@@ -157,14 +158,14 @@ fn without_members(env: &Env<'_, '_>, group: &ConsumerGroup, members: &SortedSet
     let epoch = group.base.epoch.saturating_add(1);
     records.push(group.record(ConsumerRecord::Epoch(Some((epoch, hash)))));
     if gone.len() == group.members().len() {
-        // Nobody is left to assign to: the target is as new as the group, and the next member does
-        // not have to wait.
+        // The group is now empty. Advance the target epoch, so that the next member does not have
+        // to wait for the assignment interval.
         records.push(group.record(ConsumerRecord::Target(Some((epoch, 0)))));
     }
     records
 }
 
-/// Kafka's words for a group that is none, or none of consumers.
+/// Returns Kafka's error for a group that is missing or is not a consumer group.
 pub(crate) fn not_a_consumer_group(id: &StrBytes, exists: bool) -> Refusal {
     let text = if exists {
         format!("Group {id} is not a consumer group.")
@@ -175,7 +176,7 @@ pub(crate) fn not_a_consumer_group(id: &StrBytes, exists: bool) -> Refusal {
 }
 
 impl ConsumerGroup {
-    /// The records that delete the group.
+    /// Returns the tombstones that delete the group.
     pub(crate) fn tombstones(&self) -> Vec<Record> {
         let ids = || self.members().map(|member| member.id.clone());
         let mut records = Vec::new();

@@ -1,5 +1,5 @@
-//! A consumer group's members and what follows from them (Kafka's `ConsumerGroup`). Knows nothing
-//! of logs, timers or time.
+//! The members of a consumer group and the state derived from them (Kafka's `ConsumerGroup`). Has
+//! no access to logs, timers or the clock.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
@@ -15,16 +15,16 @@ use super::records::ResolvedRegex;
 pub(crate) enum ConsumerState {
     /// No members.
     Empty,
-    /// The target is older than the group's epoch.
+    /// The target assignment epoch is older than the group epoch.
     Assigning,
-    /// Members are on their way to the target.
+    /// Some members have not yet reached their target assignment.
     Reconciling,
-    /// Everyone has arrived.
+    /// All members have reached their target assignment.
     Stable,
 }
 
 impl ConsumerState {
-    /// Kafka's name of the state.
+    /// Returns Kafka's name for the state.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -35,31 +35,29 @@ impl ConsumerState {
     }
 }
 
-/// A consumer group.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ConsumerGroup {
-    /// What it has in common with other modern groups.
     pub(crate) base: ModernGroup,
     members: SortedMap<StrBytes, ConsumerMember>,
     /// Member ids by group instance id.
     static_members: SortedMap<StrBytes, StrBytes>,
     /// The epoch of each partition's owner.
     partition_epochs: SortedMap<Uuid, SortedMap<i32, i32>>,
-    /// How many members subscribe to each regular expression.
+    /// The number of members subscribed to each regular expression.
     regexes: SortedMap<StrBytes, usize>,
-    /// What regular expressions stand for.
+    /// The topics that each regular expression matches.
     pub(crate) resolved: SortedMap<StrBytes, ResolvedRegex>,
-    /// How many members prefer each assignor.
+    /// The number of members that prefer each assignor.
     assignors: SortedMap<StrBytes, usize>,
-    /// How many classic members offer each protocol.
+    /// The number of classic members that support each protocol.
     classic_protocols: SortedMap<StrBytes, usize>,
     classic_members: usize,
-    /// Whether a record from before 4.1 is to be deleted.
+    /// Whether a partition metadata record from before 4.1 still needs a tombstone.
     pub(crate) has_partition_metadata: bool,
 }
 
 impl ConsumerGroup {
-    /// A group that no record knows yet.
+    /// Creates a group that has not been persisted yet.
     pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
         Self {
             base: ModernGroup::new(id, first_epoch),
@@ -75,12 +73,11 @@ impl ConsumerGroup {
         }
     }
 
-    /// The group's id.
     pub(crate) const fn id(&self) -> &StrBytes {
         &self.base.id
     }
 
-    /// Its state, which follows from epochs and members.
+    /// Returns the group state, derived from the epochs and members.
     pub(crate) fn state(&self) -> ConsumerState {
         if self.members.is_empty() {
             ConsumerState::Empty
@@ -93,22 +90,20 @@ impl ConsumerGroup {
         }
     }
 
-    /// Whether there are no members.
     pub(crate) fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 
-    /// The members, in order of their ids.
+    /// Returns the members, ordered by id.
     pub(crate) fn members(&self) -> impl ExactSizeIterator<Item = &ConsumerMember> {
         self.members.values()
     }
 
-    /// A member.
     pub(crate) fn member(&self, id: &StrBytes) -> Option<&ConsumerMember> {
         self.members.get(id)
     }
 
-    /// A member, or Kafka's words that there is none.
+    /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
     pub(crate) fn require(&self, id: &StrBytes) -> Result<&ConsumerMember, Refusal> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
@@ -116,37 +111,37 @@ impl ConsumerGroup {
         })
     }
 
-    /// The member of a group instance id.
+    /// Returns the member with a group instance id.
     pub(crate) fn static_member(&self, instance_id: &StrBytes) -> Option<&ConsumerMember> {
         self.members.get(self.static_members.get(instance_id)?)
     }
 
-    /// The epoch of a partition's owner; `None` when it is free.
+    /// Returns the epoch of a partition's owner, or `None` if the partition has no owner.
     pub(crate) fn partition_epoch(&self, topic: &Uuid, partition: i32) -> Option<i32> {
         self.partition_epochs.get(topic)?.get(&partition).copied()
     }
 
-    /// How many members subscribe to a regular expression.
+    /// Returns the number of members subscribed to a regular expression.
     pub(crate) fn subscribers_of(&self, regex: &StrBytes) -> usize {
         self.regexes.get(regex).copied().unwrap_or(0)
     }
 
-    /// The regular expressions, and how many members subscribe to each.
+    /// Returns the subscriber count of each regular expression.
     pub(crate) const fn regexes(&self) -> &SortedMap<StrBytes, usize> {
         &self.regexes
     }
 
-    /// Whether somebody reads a topic.
+    /// Whether any member is subscribed to a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
         self.base.subscriptions.contains(topic)
     }
 
-    /// How many members speak the classic protocol.
+    /// Returns the number of members that use the classic protocol.
     pub(crate) const fn classic_members(&self) -> usize {
         self.classic_members
     }
 
-    /// Whether a classic member with these protocols can live with the others
+    /// Whether a classic member with these protocols is compatible with the current members
     /// (`supportsClassicProtocols`).
     pub(crate) fn supports_classic(&self, protocol_type: &str, names: &[&StrBytes]) -> bool {
         protocol_type == crate::group::classic::group::CONSUMER_PROTOCOL
@@ -155,7 +150,7 @@ impl ConsumerGroup {
                 .any(|name| self.classic_protocols.get(*name).copied().unwrap_or(0) == self.classic_members)
     }
 
-    /// Adds a member, or replaces it.
+    /// Adds or replaces a member.
     pub(crate) fn update_member(&mut self, member: ConsumerMember) {
         if let Some(old) = self.members.remove(&member.id) {
             self.count(&old, Change::Remove);
@@ -164,7 +159,6 @@ impl ConsumerGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member.
     pub(crate) fn remove_member(&mut self, id: &StrBytes) {
         if let Some(old) = self.members.remove(id) {
             self.count(&old, Change::Remove);
@@ -208,8 +202,8 @@ impl ConsumerGroup {
         }
     }
 
-    /// A partition belongs to whoever claims it in the newest epoch: records are compacted, so an
-    /// old owner's may come late.
+    /// Records `epoch` as the owner epoch of the partitions. The highest epoch wins, because after
+    /// log compaction a previous owner's record may be replayed later.
     fn own(&mut self, assigned: &Assigned, epoch: i32) {
         for (topic, partitions) in assigned {
             let owners = self.partition_epochs.entry(*topic).or_default();
@@ -234,7 +228,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Replays what a regular expression stands for; `None` when it is forgotten.
+    /// Sets the topics that a regular expression matches; `None` removes the entry.
     pub(crate) fn resolve(&mut self, regex: StrBytes, resolved: Option<ResolvedRegex>) {
         if let Some(old) = self.resolved.remove(&regex) {
             self.base.subscriptions.regex(&old.topics, Change::Remove);
@@ -245,7 +239,8 @@ impl ConsumerGroup {
         }
     }
 
-    /// What the group would be subscribed to if a member became another (or came, or went).
+    /// Returns the group's subscriptions as they would be after adding, updating or removing one
+    /// member.
     pub(crate) fn with_change(&self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) -> Changed {
         let mut changed = Changed {
             subscriptions: self.base.subscriptions.clone(),
@@ -271,12 +266,13 @@ impl ConsumerGroup {
         changed
     }
 
-    /// The assignor that most members prefer.
+    /// Returns the assignor that most members prefer.
     pub(crate) fn preferred_assignor(&self) -> Option<&StrBytes> {
         most(&self.assignors)
     }
 
-    /// Every topic that a member is subscribed to, by name or by a resolved expression.
+    /// Returns all topics that a member subscribes to, by name or through a resolved regular
+    /// expression.
     pub(crate) fn topics_of(&self, member: &ConsumerMember) -> SortedSet<StrBytes> {
         let mut topics = member.topics.clone();
         if let Some(resolved) = member.regex().and_then(|regex| self.resolved.get(regex)) {
@@ -285,7 +281,7 @@ impl ConsumerGroup {
         topics
     }
 
-    /// Whether a partition that the member is to have is still somebody else's
+    /// Whether a partition in the member's target assignment is still owned by another member
     /// (`waitingOnUnreleasedPartition`).
     pub(crate) fn waits_for_release(&self, member: &ConsumerMember) -> bool {
         if member.state != MemberState::UnreleasedPartitions {
@@ -301,18 +297,17 @@ impl ConsumerGroup {
     }
 }
 
-/// What follows from a change of one member.
+/// A group's subscriptions and assignor preferences after a change to one member.
 #[derive(Debug, Clone)]
 pub(crate) struct Changed {
-    /// The topics.
     pub(crate) subscriptions: Subscriptions,
-    /// The regular expressions.
+    /// The subscriber count of each regular expression.
     pub(crate) regexes: SortedMap<StrBytes, usize>,
     assignors: SortedMap<StrBytes, usize>,
 }
 
 impl Changed {
-    /// Whether all of `members` subscribe to the same (`ConsumerGroup.subscriptionType`).
+    /// Whether all `members` members have the same subscription (`ConsumerGroup.subscriptionType`).
     pub(crate) fn is_homogeneous(&self, members: usize) -> bool {
         match self.regexes.values().next() {
             None => self.subscriptions.all_named_by(members),
@@ -320,14 +315,14 @@ impl Changed {
         }
     }
 
-    /// The assignor that most members prefer.
+    /// Returns the assignor that most members prefer.
     pub(crate) fn preferred_assignor(&self) -> Option<&StrBytes> {
         most(&self.assignors)
     }
 }
 
-/// The name with the most votes. With equal votes the first by name wins; in Kafka the order of a
-/// hash map decides.
+/// Returns the name with the highest count. Ties go to the first by name, whereas Kafka uses hash
+/// map order.
 fn most(counts: &SortedMap<StrBytes, usize>) -> Option<&StrBytes> {
     let highest = counts.values().max()?;
     counts.iter().find(|(_, count)| *count == highest).map(|(name, _)| name)

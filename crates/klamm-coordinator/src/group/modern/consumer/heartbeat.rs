@@ -21,7 +21,8 @@ use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
-/// A heartbeat in the coordinator's terms: what may be kept is a copy.
+/// A ConsumerGroupHeartbeat request in the coordinator's internal form. Fields that may be stored
+/// are copied.
 #[derive(Debug, Clone)]
 pub(crate) struct Beat {
     pub(super) to: ReplyTo,
@@ -30,7 +31,7 @@ pub(crate) struct Beat {
     pub(super) epoch: i32,
     pub(super) instance_id: Option<StrBytes>,
     rack_id: Option<StrBytes>,
-    /// `None` leaves it as it is.
+    /// `None` means unchanged.
     rebalance_timeout_ms: Option<i32>,
     topics: Option<SortedSet<StrBytes>>,
     regex: Option<StrBytes>,
@@ -41,7 +42,6 @@ pub(crate) struct Beat {
 }
 
 impl Beat {
-    /// Reads a request.
     pub(crate) fn new(rc: &RequestContext, request: ConsumerGroupHeartbeatRequest) -> Self {
         Self {
             to: rc.reply_to,
@@ -63,20 +63,19 @@ impl Beat {
         }
     }
 
-    /// Whether it says everything that a request can say: then it is answered with everything.
+    /// Whether this is a full request, with all fields set. A full request gets a full response.
     const fn is_full(&self) -> bool {
         self.rebalance_timeout_ms.is_some()
             && (self.topics.is_some() || self.regex.is_some())
             && self.owned.is_some()
     }
 
-    /// Whether the member leaves.
     const fn leaves(&self) -> bool {
         matches!(self.epoch, LEAVE_GROUP_MEMBER_EPOCH | LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     }
 }
 
-/// Checks the form of a request, before any group is looked at.
+/// Validates the request's fields, independently of any group state.
 pub(crate) fn validate(
     config: &GroupConfig,
     request: &ConsumerGroupHeartbeatRequest,
@@ -85,7 +84,7 @@ pub(crate) fn validate(
     let invalid = |text: &str| Err(Refusal::new(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
     let epoch = request.member_epoch;
-    // Since version 1 members make their ids themselves (KIP-1082).
+    // Since version 1, members generate their own ids (KIP-1082).
     let needs_id = version >= 1 || epoch > 0 || epoch == LEAVE_GROUP_MEMBER_EPOCH;
     if needs_id && blank(&request.member_id) {
         return invalid("MemberId can't be empty.");
@@ -130,24 +129,24 @@ pub(crate) fn validate(
     Ok(())
 }
 
-/// What a heartbeat comes to.
+/// The planned effects of a heartbeat.
 pub(super) struct Outcome {
-    /// What is to be written.
+    /// The records to write.
     pub(super) records: Vec<Record>,
-    /// The member as it will be.
+    /// The updated member.
     pub(super) member: ConsumerMember,
-    /// Whether its assignment changed.
+    /// Whether the assigned partitions changed.
     pub(super) assignment_changed: bool,
-    /// Whether what it has or is to give up changed in any way.
+    /// Whether reconciliation changed the member in any way.
     pub(super) reconciled: bool,
-    /// The metadata offset and the epoch up to which topics were compared.
+    /// The metadata offset and group epoch at which the metadata hash was checked.
     pub(super) checked: Option<(i64, i32)>,
-    /// Why the group's epoch grew, if it did.
+    /// The reason for the epoch bump, if there was one.
     pub(super) cause: &'static str,
 }
 
 impl Shard {
-    /// A member's heartbeat.
+    /// Handles a ConsumerGroupHeartbeat.
     pub(crate) fn consumer_heartbeat(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -159,7 +158,7 @@ impl Shard {
             self.consumer_leave(env, &beat)
         } else {
             if beat.member.is_empty() {
-                // Version 0: the coordinator makes the id. Kafka's are random too.
+                // In version 0 the coordinator generates the member id, randomly as in Kafka.
                 beat.member = uuid_text(env.ctx.rng.uuid());
             }
             self.consumer_beat(env, &beat)
@@ -212,7 +211,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Works out what a heartbeat changes, without changing anything.
+    /// Computes the effects of a heartbeat without modifying any state.
     fn plan_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Outcome, Refusal> {
         let mut records = Vec::new();
         let joins = beat.epoch == 0;
@@ -268,7 +267,8 @@ impl Shard {
         })
     }
 
-    /// The member that a heartbeat is of: a known one in an epoch that fits, or a new one.
+    /// Returns the member that sent a heartbeat: an existing member with a valid epoch, or a new
+    /// one.
     fn member_of_beat(
         &self,
         group: &ConsumerGroup,
@@ -311,7 +311,7 @@ impl Shard {
     }
 }
 
-/// The records by which a new id stands for a static member, and the member under it.
+/// Adds the records that give a static member a new id, and returns the member with that id.
 pub(super) fn replace_static(
     group: &ConsumerGroup,
     existing: &ConsumerMember,
@@ -327,7 +327,7 @@ pub(super) fn replace_static(
     member
 }
 
-/// The static member that a request names, if the request is that member's.
+/// Returns the static member with the request's instance id, if it has the request's member id.
 pub(super) fn require_static<'g>(
     existing: Option<&'g ConsumerMember>,
     member: &StrBytes,
@@ -347,11 +347,11 @@ pub(super) fn require_static<'g>(
     Ok(existing)
 }
 
-/// What a change of one member means for its group.
+/// The effects on a group of a change to one member.
 struct MemberChange {
     after: Changed,
     regex_changed: bool,
-    /// Whether it is known already what the changed expression stands for.
+    /// Whether the new regular expression is already resolved.
     regex_resolved: bool,
 }
 
@@ -364,7 +364,7 @@ impl MemberChange {
         }
     }
 
-    /// Checks a new regular expression, and forgets one that nobody uses any more
+    /// Validates a new regular expression, and deletes the old one if it has no other subscriber
     /// (`maybeUpdateRegularExpressions`).
     fn regex(
         &mut self,
@@ -401,13 +401,13 @@ impl MemberChange {
 }
 
 impl ConsumerGroup {
-    /// One of the group's records.
+    /// Wraps a record with this group's id.
     pub(crate) fn record(&self, record: ConsumerRecord) -> Record {
         Record::Consumer { group: self.id().clone(), record }
     }
 
-    /// Compares the topics with what they were, and raises the epoch if they (or something else)
-    /// changed (`updateSubscriptionMetadata`). Returns the epoch.
+    /// Bumps the group epoch if `bump` is set or the metadata hash has changed
+    /// (`updateSubscriptionMetadata`). Returns the group epoch.
     pub(super) fn update_subscriptions(
         &self,
         env: &Env<'_, '_>,
@@ -432,7 +432,7 @@ fn check_capacity(config: &GroupConfig, group: &ConsumerGroup, beat: &Beat) -> R
     check_room(config, group, &beat.member, beat.instance_id.as_ref())
 }
 
-/// Whether there is room for a member (`throwIfConsumerGroupIsFull`).
+/// Checks that the group has capacity for a member (`throwIfConsumerGroupIsFull`).
 pub(super) fn check_room(
     config: &GroupConfig,
     group: &ConsumerGroup,
@@ -449,8 +449,8 @@ pub(super) fn check_room(
     Err(Refusal::new(ErrorCode::GroupMaxSizeReached, text))
 }
 
-/// Whether a member may send the epoch that it sends. The epoch before is accepted when every
-/// partition that the member reports is assigned to it: the answer with the new epoch may have been
+/// Validates the member epoch of a heartbeat. The previous epoch is accepted if every partition
+/// that the member reports is assigned to it, because the response with the new epoch may have been
 /// lost.
 fn check_epoch(member: &ConsumerMember, beat: &Beat) -> Result<(), Refusal> {
     let fenced = |how: &str| {
@@ -505,12 +505,12 @@ fn assignment(assigned: &Assigned) -> Assignment {
     Assignment::default().with_topic_partitions(topics.collect())
 }
 
-/// Answers a heartbeat with an error.
+/// Sends an error response to a heartbeat.
 pub(crate) fn reply_error(env: &mut Env<'_, '_>, to: ReplyTo, refusal: Refusal) {
     env.ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(error_response(refusal)));
 }
 
-/// A heartbeat's answer that is an error.
+/// Builds the error response to a heartbeat.
 pub(crate) fn error_response(refusal: Refusal) -> ConsumerGroupHeartbeatResponse {
     ConsumerGroupHeartbeatResponse::default()
         .with_error_code(refusal.error.code())

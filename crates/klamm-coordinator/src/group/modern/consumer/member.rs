@@ -6,24 +6,24 @@ use klamm_wire::{StrBytes, Uuid};
 use super::super::Partitions;
 use crate::group::classic::member::Protocol;
 
-/// Partitions, each with the epoch in which the member got it (KIP-1251).
+/// Partitions by topic id, each with the epoch at which it was assigned to the member (KIP-1251).
 pub(crate) type Assigned = SortedMap<Uuid, SortedMap<i32, i32>>;
 
-/// How far a member is on its way to its target.
+/// The reconciliation state of a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MemberState {
-    /// It has what it is to have.
+    /// The member has its full assignment for its epoch.
     Stable,
-    /// It must give partitions up before it can go on.
+    /// The member must revoke partitions before it can move to the next epoch.
     UnrevokedPartitions,
-    /// It is in the newest epoch, and waits for partitions that others still have.
+    /// The member is at the target epoch, but is waiting for other members to release partitions.
     UnreleasedPartitions,
-    /// A newer Kafka wrote a state that this one does not know.
+    /// A state written by a newer Kafka release.
     Unknown,
 }
 
 impl MemberState {
-    /// As records have it.
+    /// Returns the value stored in records.
     pub(crate) const fn value(self) -> i8 {
         match self {
             Self::Stable => 0,
@@ -33,7 +33,7 @@ impl MemberState {
         }
     }
 
-    /// From a record.
+    /// Converts the value stored in a record.
     pub(crate) const fn from_value(value: i8) -> Self {
         match value {
             0 => Self::Stable,
@@ -43,7 +43,7 @@ impl MemberState {
         }
     }
 
-    /// Kafka's name.
+    /// Returns Kafka's name for the state.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Stable => "STABLE",
@@ -54,52 +54,48 @@ impl MemberState {
     }
 }
 
-/// What is kept of a member that speaks the classic protocol.
+/// The metadata of a member that uses the classic protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ClassicMember {
-    /// Its session timeout, in milliseconds.
+    /// The session timeout, in milliseconds.
     pub(crate) session_timeout_ms: i32,
-    /// What it offers.
+    /// The supported protocols.
     pub(crate) protocols: Vec<Protocol>,
 }
 
-/// A member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConsumerMember {
-    /// Its id.
     pub(crate) id: StrBytes,
-    /// The epoch that it is in.
+    /// The member epoch.
     pub(crate) epoch: i32,
-    /// The epoch before: a heartbeat with it is one whose answer was lost.
+    /// The previous member epoch. A heartbeat with this epoch means that a response was lost.
     pub(crate) previous_epoch: i32,
-    /// Its group instance id.
+    /// The group instance id.
     pub(crate) instance_id: Option<StrBytes>,
-    /// Its rack.
     pub(crate) rack_id: Option<StrBytes>,
-    /// How long it may take to give partitions up, in milliseconds.
+    /// The time allowed for revoking partitions, in milliseconds.
     pub(crate) rebalance_timeout_ms: i32,
-    /// `client.id` of its last request.
+    /// `client.id` of the member's last request.
     pub(crate) client_id: StrBytes,
-    /// Host of its last request, with Kafka's leading slash.
+    /// Host of the member's last request, with Kafka's leading slash.
     pub(crate) client_host: StrBytes,
-    /// The topics that it names.
+    /// The topics subscribed to by name.
     pub(crate) topics: SortedSet<StrBytes>,
-    /// The regular expression that it subscribes to; empty for none.
+    /// The subscribed regular expression; empty for none.
     pub(crate) regex: Option<StrBytes>,
-    /// The assignor that it prefers.
+    /// The preferred server-side assignor.
     pub(crate) assignor: Option<StrBytes>,
-    /// How far it is.
     pub(crate) state: MemberState,
-    /// What it has.
+    /// The assigned partitions.
     pub(crate) assigned: Assigned,
-    /// What it must give up.
+    /// The partitions pending revocation.
     pub(crate) revoking: Assigned,
-    /// What is kept of it if it speaks the classic protocol.
+    /// Set if the member uses the classic protocol.
     pub(crate) classic: Option<ClassicMember>,
 }
 
 impl ConsumerMember {
-    /// A member that has nothing yet.
+    /// Creates a member with no subscription or assignment.
     pub(crate) fn new(id: StrBytes) -> Self {
         Self {
             id,
@@ -120,40 +116,40 @@ impl ConsumerMember {
         }
     }
 
-    /// The regular expression, if there is one.
+    /// Returns the subscribed regular expression, unless it is empty.
     pub(crate) fn regex(&self) -> Option<&StrBytes> {
         self.regex.as_ref().filter(|regex| !regex.is_empty())
     }
 
-    /// Whether it speaks the classic protocol.
+    /// Whether the member uses the classic protocol.
     pub(crate) const fn is_classic(&self) -> bool {
         self.classic.is_some()
     }
 
-    /// Whether it has arrived at a target.
+    /// Whether the member is stable at `target_epoch`.
     pub(crate) fn is_reconciled_to(&self, target_epoch: i32) -> bool {
         self.state == MemberState::Stable && self.epoch == target_epoch
     }
 
-    /// Goes to an epoch, and remembers the one before.
+    /// Sets the member epoch and saves the previous one.
     pub(crate) const fn update_epoch(&mut self, epoch: i32) {
         self.previous_epoch = self.epoch;
         self.epoch = epoch;
     }
 
-    /// In which epoch it got a partition that it has, or is giving up.
+    /// Returns the assignment epoch of a partition that is assigned or pending revocation.
     pub(crate) fn assignment_epoch(&self, topic: &Uuid, partition: i32) -> Option<i32> {
         let of = |assigned: &Assigned| assigned.get(topic).and_then(|p| p.get(&partition)).copied();
         of(&self.assigned).or_else(|| of(&self.revoking))
     }
 }
 
-/// Partitions without their epochs.
+/// Drops the assignment epochs.
 pub(crate) fn without_epochs(assigned: &Assigned) -> Partitions {
     assigned.iter().map(|(topic, partitions)| (*topic, partitions.keys().copied().collect())).collect()
 }
 
-/// Partitions that were all assigned in one epoch.
+/// Gives all partitions the same assignment epoch.
 pub(crate) fn with_epoch(partitions: &Partitions, epoch: i32) -> Assigned {
     partitions.iter().map(|(topic, p)| (*topic, p.iter().map(|p| (*p, epoch)).collect())).collect()
 }

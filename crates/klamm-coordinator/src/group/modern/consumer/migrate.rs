@@ -1,6 +1,6 @@
-//! A classic group becomes a consumer group and the other way round, with its members in it
-//! (KIP-848 "online migration"; Kafka's `ConsumerGroup.fromClassicGroup`,
-//! `ClassicGroup.fromConsumerGroup` and the `validateOnline…` checks).
+//! Converts a non-empty group between the classic and consumer protocols (KIP-848 "online
+//! migration"; Kafka's `ConsumerGroup.fromClassicGroup`, `ClassicGroup.fromConsumerGroup` and the
+//! `validateOnline…` checks).
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
@@ -27,9 +27,8 @@ use crate::group::write::Wrote;
 use crate::host::Host;
 
 impl Shard {
-    /// The consumer group that a heartbeat is for, where there is none yet
-    /// (`getOrMaybeCreateConsumerGroup`): a new one, one in the place of a classic group without
-    /// members, or a classic group converted with its members.
+    /// Creates the consumer group for a heartbeat (`getOrMaybeCreateConsumerGroup`). It is a new
+    /// group, replaces an empty classic group, or is converted from a classic group with members.
     pub(super) fn make_consumer_group(
         &self,
         env: &Env<'_, '_>,
@@ -59,7 +58,7 @@ impl Shard {
         }
     }
 
-    /// A classic group is a consumer group from now on: whoever waits in it joins again.
+    /// Cleans up a classic group after its upgrade. Members with parked requests must rejoin.
     pub(super) fn end_classic(&mut self, env: &mut Env<'_, '_>, mut old: ClassicGroup) {
         let id = old.id().clone();
         env.cancel_timer(self.join_timer(&id));
@@ -73,9 +72,9 @@ impl Shard {
         self.schedule_consumer_sessions(env, &id, false);
     }
 
-    /// A heartbeat was refused. If it would have made a consumer group of a classic one, whoever
-    /// waits in the classic group joins again, as in Kafka (`convertToConsumerGroup` tells them
-    /// before it tries).
+    /// Handles a rejected heartbeat. If it would have upgraded a classic group, members with parked
+    /// requests must still rejoin, as in Kafka (`convertToConsumerGroup` completes those requests
+    /// before it converts the group).
     pub(super) fn after_refused_upgrade(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         if let Some(classic) = self.groups.classic_mut(id)
             && !classic.is(ClassicState::Empty)
@@ -85,8 +84,8 @@ impl Shard {
         }
     }
 
-    /// Whether a group goes back to the classic protocol once these members are gone: only classic
-    /// ones are left then.
+    /// Whether the group can be downgraded once `removed` are removed, because only classic members
+    /// remain.
     pub(super) fn may_downgrade(
         &self,
         env: &Env<'_, '_>,
@@ -101,7 +100,7 @@ impl Shard {
             && left <= env.config.max_size
     }
 
-    /// As [`Self::may_downgrade`], when a classic member takes the place of a static one.
+    /// Like [`Self::can_downgrade`], for a classic member that replaces a static member.
     pub(super) fn may_downgrade_replacing(
         &self,
         env: &Env<'_, '_>,
@@ -114,7 +113,7 @@ impl Shard {
             && group.members().len() <= env.config.max_size
     }
 
-    /// Removes members and makes the rest a classic group, which rebalances.
+    /// Removes members, downgrades the rest to a classic group, and starts a rebalance.
     pub(super) fn downgrade_without(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -138,8 +137,8 @@ impl Shard {
         self.install_classic(env, classic, ids, records, done, Some(cause))
     }
 
-    /// Writes a downgrade down, and puts the classic group in the consumer group's place. With a
-    /// cause it rebalances.
+    /// Writes the downgrade records and replaces the consumer group with the classic group. Starts
+    /// a rebalance if `rebalance` holds a cause.
     pub(super) fn install_classic(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -171,7 +170,7 @@ impl Shard {
     }
 }
 
-/// Says that a group speaks another protocol now.
+/// Traces the conversion of a group to another protocol.
 pub(super) fn note_conversion(
     env: &mut Env<'_, '_>,
     group: &StrBytes,
@@ -201,8 +200,8 @@ fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), Re
     }
 }
 
-/// Answers every JoinGroup and SyncGroup that waits in a classic group: its member is to join
-/// again.
+/// Fails all parked JoinGroup and SyncGroup requests of a classic group with
+/// `REBALANCE_IN_PROGRESS`, so that the members rejoin.
 fn send_back(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
     let members: Vec<StrBytes> = group.members().map(|member| member.id.clone()).collect();
     for member in members {
@@ -215,8 +214,8 @@ fn send_back(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
     }
 }
 
-/// The consumer group that a classic group becomes: everyone in the epoch of its generation, with
-/// what it has.
+/// Converts a classic group to a consumer group. Each member keeps its assignment, and the
+/// generation becomes its epoch.
 fn upgraded(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, Refusal> {
     let refuse = |why: &str| {
         let text = format!("Cannot upgrade classic group {} to consumer group because {why}.", classic.id());
@@ -267,12 +266,12 @@ fn first_protocol(member: &Member) -> Option<&StrBytes> {
     member.protocols.first().map(|protocol| &protocol.name)
 }
 
-/// Partitions by topic id; those of topics that do not exist are left out.
+/// Resolves topic names to ids, omitting unknown topics.
 pub(super) fn partition_ids(host: &dyn Host, named: Vec<(StrBytes, Vec<i32>)>) -> Partitions {
     partitions(named.into_iter().filter_map(|(topic, p)| Some((host.topic(&topic)?.id, p))))
 }
 
-/// Partitions by topic name, as a classic consumer is told of them.
+/// Resolves topic ids to names, as a classic consumer's assignment requires.
 pub(super) fn partition_names(host: &dyn Host, partitions: &Partitions) -> Vec<(StrBytes, Vec<i32>)> {
     let named: SortedMap<StrBytes, Vec<i32>> = partitions
         .iter()
@@ -282,7 +281,8 @@ pub(super) fn partition_names(host: &dyn Host, partitions: &Partitions) -> Vec<(
 }
 
 impl ConsumerGroup {
-    /// The records that make the group what it is (`createConsumerGroupRecords`).
+    /// Returns the records that create the group in its current state
+    /// (`createConsumerGroupRecords`).
     fn creation(&self) -> Vec<Record> {
         let mut records: Vec<ConsumerRecord> = self.members().map(ConsumerRecord::member).collect();
         records.push(ConsumerRecord::Epoch(Some((self.base.epoch, self.base.metadata_hash))));
@@ -297,8 +297,8 @@ impl ConsumerGroup {
     }
 }
 
-/// The classic group of these members, each with its target; `None` when a subscription is
-/// malformed, or they have no protocol in common.
+/// Builds a classic group from these members and their target assignments. Returns `None` if a
+/// subscription is malformed or the members have no protocol in common.
 pub(super) fn downgraded(
     env: &Env<'_, '_>,
     group: &ConsumerGroup,
@@ -343,7 +343,7 @@ pub(super) fn downgraded(
     Some(classic)
 }
 
-/// The record of a classic group with its members' assignments.
+/// Returns the record for a classic group, including its members' assignments.
 pub(super) fn classic_record(classic: &ClassicGroup) -> Record {
     let value = GroupValue::of(classic, |member| member.assignment.clone());
     Record::Group { group: classic.id().clone(), value: Some(value) }

@@ -1,5 +1,5 @@
-//! Groups of the consumer protocol (KIP-848; Kafka's `coordinator.group.modern.consumer` and the
-//! consumer half of `GroupMetadataManager`).
+//! Groups that use the consumer protocol (KIP-848; Kafka's `coordinator.group.modern.consumer` and
+//! the consumer group methods of `GroupMetadataManager`).
 
 pub(crate) mod assign;
 pub(crate) mod classic_member;

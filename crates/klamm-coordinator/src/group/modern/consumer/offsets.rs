@@ -1,4 +1,4 @@
-//! Who may commit and fetch offsets of a consumer group (Kafka's
+//! Validates offset commits and fetches for a consumer group (Kafka's
 //! `ConsumerGroup.validateOffsetCommit`, `validateOffsetFetch`).
 
 use klamm_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
@@ -8,9 +8,9 @@ use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
 
 impl ConsumerGroup {
-    /// Whether a commit is accepted. Since 4.3 a member that does not know its newest epoch yet may
-    /// commit for partitions that it has had since an older epoch (KIP-1251). Before 4.3 it must
-    /// send the newest epoch.
+    /// Validates an offset commit. Since 4.3 a member may commit with an older epoch, for
+    /// partitions that it already owned at that epoch (KIP-1251). Before 4.3 it must send its
+    /// current epoch.
     pub(crate) fn validate_offset_commit(
         &self,
         request: &OffsetCommitRequest,
@@ -19,7 +19,7 @@ impl ConsumerGroup {
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
     ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
-        // An administrator, or a consumer that manages its partitions itself.
+        // An admin client, or a consumer with manual assignment.
         if epoch < 0 && self.is_empty() {
             return Ok(());
         }
@@ -43,8 +43,8 @@ impl ConsumerGroup {
         Ok(())
     }
 
-    /// As [`Self::validate_offset_commit`], of a transaction's. It may come without a member, for
-    /// which its older versions have no room.
+    /// Like [`Self::validate_offset_commit`], for a transactional commit. The member id is
+    /// optional, because older request versions have no such field.
     pub(crate) fn validate_txn_offset_commit(
         &self,
         request: &TxnOffsetCommitRequest,
@@ -86,7 +86,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// Whether a fetch of offsets is answered. Without a member it is an administrator's.
+    /// Validates an offset fetch. A request without a member id comes from an admin client.
     pub(crate) fn validate_offset_fetch(
         &self,
         member: Option<&StrBytes>,
@@ -100,7 +100,7 @@ impl ConsumerGroup {
     }
 }
 
-/// What a member in another epoch is told.
+/// Returns the error for a member epoch mismatch.
 const fn stale(member: &ConsumerMember) -> ErrorCode {
     if member.is_classic() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch }
 }

@@ -1,38 +1,35 @@
-//! What classic consumers put into their subscriptions and assignments (Kafka's
-//! `ConsumerProtocol`). Every newer version begins like the older ones, so an unknown version is
-//! read as the newest known.
+//! The subscription and assignment formats of classic consumers (Kafka's `ConsumerProtocol`). Newer
+//! versions only append fields, so an unknown version is parsed as the latest known one.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_wire::StrBytes;
 
 use crate::copies::own;
 
-/// The newest version of both schemas.
+/// The latest version of both schemas.
 const NEWEST: i16 = 3;
 
 /// A consumer's subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Subscription {
-    /// The schema's version.
+    /// The schema version.
     pub(super) version: i16,
-    /// The topics.
     pub(super) topics: Vec<StrBytes>,
-    /// What the consumer has, since version 1.
+    /// The owned partitions, since version 1.
     pub(super) owned: Vec<(StrBytes, Vec<i32>)>,
-    /// Its rack, since version 3.
+    /// The consumer's rack, since version 3.
     pub(super) rack_id: Option<StrBytes>,
 }
 
-/// What an assignor gave a consumer.
+/// A consumer's assignment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Assignment {
-    /// The partitions.
     pub(super) partitions: Vec<(StrBytes, Vec<i32>)>,
-    /// Whether a custom assignor added something of its own.
+    /// Whether a custom assignor added user data.
     pub(super) has_user_data: bool,
 }
 
-/// Reads a subscription; `None` when it is malformed.
+/// Parses a subscription, or returns `None` if it is malformed.
 pub(super) fn subscription(mut bytes: Bytes) -> Option<Subscription> {
     let version = bytes.try_get_i16().ok().filter(|version| *version >= 0)?;
     let known = version.min(NEWEST);
@@ -46,7 +43,7 @@ pub(super) fn subscription(mut bytes: Bytes) -> Option<Subscription> {
     Some(Subscription { version, topics, owned, rack_id })
 }
 
-/// Reads an assignment; `None` when it is malformed.
+/// Parses an assignment, or returns `None` if it is malformed.
 pub(super) fn assignment(mut bytes: Bytes) -> Option<Assignment> {
     bytes.try_get_i16().ok().filter(|version| *version >= 0)?;
     let partitions = array(&mut bytes, topic_partitions)?;
@@ -54,7 +51,7 @@ pub(super) fn assignment(mut bytes: Bytes) -> Option<Assignment> {
     Some(Assignment { partitions, has_user_data })
 }
 
-/// Writes an assignment for a consumer whose subscription had this version.
+/// Serializes an assignment for a consumer whose subscription has this version.
 pub(super) fn write_assignment(version: i16, partitions: &[(StrBytes, Vec<i32>)]) -> Bytes {
     let mut out = BytesMut::new();
     let length = |length: usize| i32::try_from(length).unwrap_or(i32::MAX);
@@ -68,12 +65,12 @@ pub(super) fn write_assignment(version: i16, partitions: &[(StrBytes, Vec<i32>)]
             out.put_i32(*partition);
         }
     }
-    // No user data: null.
+    // Null user data.
     out.put_i32(-1);
     out.freeze()
 }
 
-/// The elements are read one by one: nothing is reserved for a length that the bytes do not have.
+/// Parses an array. It does not preallocate, because the length is untrusted.
 fn array<T>(bytes: &mut Bytes, read: impl Fn(&mut Bytes) -> Option<T>) -> Option<Vec<T>> {
     let count = usize::try_from(bytes.try_get_i32().ok()?).ok()?;
     let mut elements = Vec::new();
@@ -87,7 +84,7 @@ fn string(bytes: &mut Bytes) -> Option<StrBytes> {
     nullable_string(bytes)?
 }
 
-/// `None` outside when it is malformed, inside when it is null.
+/// Parses a nullable string. Returns `None` if it is malformed and `Some(None)` if it is null.
 fn nullable_string(bytes: &mut Bytes) -> Option<Option<StrBytes>> {
     let length = bytes.try_get_i16().ok()?;
     let Ok(length) = usize::try_from(length) else { return (length == -1).then_some(None) };
@@ -103,7 +100,7 @@ fn topic_partitions(bytes: &mut Bytes) -> Option<(StrBytes, Vec<i32>)> {
     Some((topic, partitions))
 }
 
-/// How long the user data is.
+/// Skips the user data and returns its length.
 fn user_data(bytes: &mut Bytes) -> Option<usize> {
     let length = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
     if bytes.remaining() < length {

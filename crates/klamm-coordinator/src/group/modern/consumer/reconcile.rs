@@ -1,8 +1,10 @@
-//! One step of a member towards its target (Kafka's `CurrentAssignmentBuilder`).
+//! Reconciles a member with its target assignment, one step at a time (Kafka's
+//! `CurrentAssignmentBuilder`).
 //!
-//! A member first gives up what it is not to have (`UNREVOKED_PARTITIONS`), in its old epoch; then
-//! it goes to the target's epoch and gets what is free; what others have not given up yet it waits
-//! for (`UNRELEASED_PARTITIONS`).
+//! The member first revokes the partitions that are not in its target, at its old epoch
+//! (`UNREVOKED_PARTITIONS`). It then moves to the target epoch and receives the partitions that
+//! have no owner. It waits for those that other members have not yet released
+//! (`UNRELEASED_PARTITIONS`).
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, Uuid};
@@ -11,31 +13,31 @@ use super::super::Partitions;
 use super::super::refusal::Refusal;
 use super::member::{Assigned, ConsumerMember, MemberState};
 
-/// What a member is reconciled with.
+/// The inputs of a reconciliation step.
 pub(crate) struct Reconciliation<'a> {
-    /// The target's epoch.
+    /// The target assignment epoch.
     pub(crate) target_epoch: i32,
-    /// What the member is to have.
+    /// The member's target assignment.
     pub(crate) target: &'a Partitions,
-    /// Ids of the topics that it subscribes to.
+    /// The ids of the member's subscribed topics.
     pub(crate) subscribed: &'a SortedSet<Uuid>,
-    /// Whether it changed its subscription just now.
+    /// Whether this request changed the member's subscription.
     pub(crate) subscription_changed: bool,
-    /// What it says it has; `None` when it did not say.
+    /// The partitions that the member reports as owned; `None` if the request omits them.
     pub(crate) owned: Option<&'a Partitions>,
-    /// Whether somebody has a partition.
+    /// Whether any member owns a partition.
     pub(crate) is_owned: &'a dyn Fn(&Uuid, i32) -> bool,
 }
 
 impl Reconciliation<'_> {
-    /// The member after this step; the same when it cannot move.
+    /// Returns the member after one step, or unchanged if it cannot make progress.
     pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, Refusal> {
         match member.state {
             MemberState::Stable if member.epoch != self.target_epoch => Ok(self.next(member, member.epoch)),
             MemberState::Stable if self.subscription_changed => Ok(self.drop_unsubscribed(member)),
             MemberState::Stable => Ok(member.clone()),
-            // Partitions count as given up once a heartbeat says what the member has, and they are
-            // not in it.
+            // Partitions count as revoked once a heartbeat reports the owned partitions without
+            // them.
             MemberState::UnrevokedPartitions if self.still_owns(&member.revoking) => {
                 Ok(if self.subscription_changed { self.drop_unsubscribed(member) } else { member.clone() })
             }
@@ -58,8 +60,8 @@ impl Reconciliation<'_> {
         })
     }
 
-    /// Takes away topics that the member does not subscribe to any more, without looking at the
-    /// target.
+    /// Revokes the topics that the member no longer subscribes to, regardless of the target
+    /// assignment.
     fn drop_unsubscribed(&self, member: &ConsumerMember) -> ConsumerMember {
         let (assigned, dropped): (Assigned, Assigned) = member
             .assigned
@@ -83,7 +85,7 @@ impl Reconciliation<'_> {
         updated
     }
 
-    /// The next state towards the target, from an epoch.
+    /// Computes the member's next state towards the target assignment, starting from `epoch`.
     fn next(&self, member: &ConsumerMember, epoch: i32) -> ConsumerMember {
         let mut assigned = Assigned::new();
         let mut revoking = Assigned::new();
@@ -92,7 +94,7 @@ impl Reconciliation<'_> {
         let topics: SortedSet<Uuid> = self.target.keys().chain(member.assigned.keys()).copied().collect();
         let (no_partitions, none_assigned) = (SortedSet::new(), SortedMap::new());
         for topic in topics {
-            // A topic that is not subscribed to any more is as if it were not in the target.
+            // Treat a topic that is no longer subscribed to as absent from the target.
             let target = match self.subscribed.contains(&topic) {
                 true => self.target.get(&topic).unwrap_or(&no_partitions),
                 false => &no_partitions,
@@ -103,7 +105,7 @@ impl Reconciliation<'_> {
             let own_revoking = member.revoking.get(&topic);
             let (free, taken): (SortedSet<i32>, SortedSet<i32>) =
                 target.iter().copied().filter(|p| !keeps.contains_key(p)).partition(|p| {
-                    // What the member itself is giving up is nobody else's.
+                    // A partition that this member is revoking has no other owner.
                     !(self.is_owned)(&topic, *p) || own_revoking.is_some_and(|own| own.contains_key(p))
                 });
             unreleased |= !taken.is_empty();

@@ -1,5 +1,5 @@
-//! The records of a consumer group, and how they lie in `__consumer_offsets` (the consumer half of
-//! Kafka's `GroupCoordinatorRecordHelpers`).
+//! Consumer group records and their serialization in `__consumer_offsets` (the consumer group
+//! methods of Kafka's `GroupCoordinatorRecordHelpers`).
 
 use bytes::Bytes;
 use klamm_sorted::SortedSet;
@@ -26,55 +26,53 @@ use crate::record::{read_value, write_value};
 /// A record of a consumer group. A value of `None` is a tombstone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ConsumerRecord {
-    /// The group's epoch and the hash of its topics.
+    /// The group epoch and metadata hash.
     Epoch(Option<(i32, i64)>),
-    /// The topics' metadata, as before 4.1: that it is there is all that counts.
+    /// The topic metadata written before 4.1. Only its presence matters.
     PartitionMetadata(Option<()>),
-    /// Who a member is and what it subscribes to.
+    /// A member's metadata and subscription.
     Member(StrBytes, Option<Box<ConsumerMember>>),
-    /// The target's epoch, and when it was computed.
+    /// The target assignment's epoch and timestamp.
     Target(Option<(i32, i64)>),
-    /// What a member is to have.
+    /// A member's target assignment.
     TargetMember(StrBytes, Option<Partitions>),
-    /// What a member has.
+    /// A member's current assignment.
     Current(StrBytes, Option<Box<CurrentAssignment>>),
-    /// What a regular expression stands for.
+    /// A resolved regular expression.
     Regex(StrBytes, Option<ResolvedRegex>),
 }
 
-/// What a regular expression stands for.
+/// The topics that a regular expression matches.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ResolvedRegex {
-    /// The topics.
     pub(crate) topics: SortedSet<StrBytes>,
-    /// The metadata offset at which they were looked up.
+    /// The metadata offset at which the expression was resolved.
     pub(crate) version: i64,
-    /// When they were looked up, in wall milliseconds.
+    /// The wall-clock time at which the expression was resolved, in milliseconds.
     pub(crate) timestamp_ms: i64,
 }
 
-/// What a member has, and in which epoch.
+/// A member's current assignment and epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CurrentAssignment {
-    /// Its epoch.
+    /// The member epoch.
     pub(crate) epoch: i32,
-    /// The epoch before.
+    /// The previous member epoch.
     pub(crate) previous_epoch: i32,
-    /// How far it is.
     pub(crate) state: MemberState,
-    /// What it has.
+    /// The assigned partitions.
     pub(crate) assigned: Assigned,
-    /// What it must give up.
+    /// The partitions pending revocation.
     pub(crate) revoking: Assigned,
 }
 
 impl ConsumerRecord {
-    /// Who a member is.
+    /// Creates a member's metadata record.
     pub(crate) fn member(member: &ConsumerMember) -> Self {
         Self::Member(member.id.clone(), Some(Box::new(member.clone())))
     }
 
-    /// What a member has.
+    /// Creates a member's current assignment record.
     pub(crate) fn current(member: &ConsumerMember) -> Self {
         let current = CurrentAssignment {
             epoch: member.epoch,
@@ -86,7 +84,7 @@ impl ConsumerRecord {
         Self::Current(member.id.clone(), Some(Box::new(current)))
     }
 
-    /// The tombstones of a member; their order matters.
+    /// Returns the tombstones for a member. Their order matters.
     pub(crate) fn remove_member(id: &StrBytes) -> [Self; 3] {
         [
             Self::Current(id.clone(), None),
@@ -95,7 +93,7 @@ impl ConsumerRecord {
         ]
     }
 
-    /// Key and value.
+    /// Serializes the record's key and value.
     pub(crate) fn encode(&self, group: &StrBytes) -> Result<(Bytes, Option<Bytes>), SchemaError> {
         let group_id = group.clone();
         Ok(match self {
@@ -158,8 +156,8 @@ impl ConsumerRecord {
         })
     }
 
-    /// The group and the record of a key and value; `None` for another kind of record, or a value
-    /// that cannot be read.
+    /// Deserializes a record and its group id. Returns `None` for another record type or a
+    /// malformed value.
     pub(crate) fn decode(key: GroupRecordKey, value: Option<&Bytes>) -> Option<(StrBytes, Self)> {
         Some(match key {
             GroupRecordKey::ConsumerGroupMetadata(key) => {
@@ -267,7 +265,8 @@ fn write_assigned(assigned: &Assigned) -> Vec<TopicPartitions> {
     topics.collect()
 }
 
-/// Records from before 4.3 have no epochs: the member's own stands for them.
+/// Converts stored partitions. Records from before 4.3 have no assignment epochs, so the member
+/// epoch is used instead.
 fn read_assigned(topics: Vec<TopicPartitions>, member_epoch: i32) -> Assigned {
     let read_topic = |topic: TopicPartitions| {
         let count = topic.partitions.len();

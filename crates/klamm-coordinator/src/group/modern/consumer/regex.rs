@@ -1,4 +1,4 @@
-//! Regular expressions that members subscribe to (Kafka's `TopicRegexResolver`,
+//! Regular expression subscriptions (Kafka's `TopicRegexResolver`,
 //! `maybeUpdateRegularExpressions`).
 
 use klamm_sorted::SortedSet;
@@ -13,10 +13,10 @@ use crate::group::env::Env;
 use crate::group::shard::Shard;
 use crate::pattern::compile;
 
-/// Expressions are resolved again after this many milliseconds at the earliest
+/// The minimum interval between resolutions, in milliseconds
 /// (`REGEX_BATCH_REFRESH_MIN_INTERVAL_MS`).
 const MIN_REFRESH_MS: i64 = 10_000;
-/// Whether an expression is one (`throwIfRegularExpressionIsInvalid`).
+/// Validates a regular expression (`throwIfRegularExpressionIsInvalid`).
 pub(super) fn check(expression: &StrBytes) -> Result<(), Refusal> {
     compile(expression).map(drop).map_err(|why| {
         let text = format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {why}.");
@@ -25,8 +25,8 @@ pub(super) fn check(expression: &StrBytes) -> Result<(), Refusal> {
 }
 
 impl Shard {
-    /// Looks up what the group's expressions stand for, if it is time: some are new, topics were
-    /// made, or it was long ago. All of them at once, so that the group rebalances once.
+    /// Resolves the group's regular expressions if one is new, a topic was created, or the refresh
+    /// interval has elapsed. All are resolved together, so that the group rebalances only once.
     pub(super) fn maybe_refresh_regexes(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.consumer(id) else { return };
         if group.regexes().is_empty() {

@@ -1,4 +1,4 @@
-//! What a record changes in a consumer group (the consumer half of Kafka's
+//! Applies records to a consumer group (the consumer group overloads of Kafka's
 //! `GroupMetadataManager.replay`).
 
 use klamm_wire::StrBytes;
@@ -10,8 +10,8 @@ use super::records::{ConsumerRecord, CurrentAssignment};
 use crate::group::groups::{Group, Groups};
 
 impl Groups {
-    /// Replays a record. Tombstones of what is not there change nothing; a record of a group that
-    /// is of another kind is left out, unless that group only held offsets.
+    /// Replays a record. A tombstone for something that does not exist has no effect. A record for
+    /// a group of another type is ignored, unless that group only stores offsets.
     pub(crate) fn replay_consumer(&mut self, id: &StrBytes, record: ConsumerRecord) {
         if record == ConsumerRecord::Epoch(None) {
             if self.consumer(id).is_some() {

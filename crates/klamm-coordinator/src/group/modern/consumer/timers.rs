@@ -1,4 +1,4 @@
-//! The deadlines of a consumer group's members.
+//! The timers of consumer group members.
 
 use klamm_wire::StrBytes;
 
@@ -8,7 +8,7 @@ use crate::group::env::Env;
 use crate::group::shard::Shard;
 
 impl Shard {
-    /// Starts (again) the time that a modern member may be silent.
+    /// Starts or restarts the session timer of a consumer, share or streams group member.
     pub(crate) fn set_member_session(
         &self,
         env: &mut Env<'_, '_>,
@@ -20,8 +20,8 @@ impl Shard {
         env.set_timer(GroupTimer::Session { partition: self.partition, group, member }, timeout_ms);
     }
 
-    /// A member that has partitions to give up has its rebalance timeout for it. Classic members
-    /// are timed by their next JoinGroup instead.
+    /// Sets the rebalance timer if the member has partitions to revoke, and cancels it otherwise.
+    /// Classic members use the JoinGroup timer instead.
     pub(super) fn set_rebalance_timer(
         &self,
         env: &mut Env<'_, '_>,
@@ -39,22 +39,22 @@ impl Shard {
         }
     }
 
-    /// The deadline by which a member must have given up the partitions that go to others.
+    /// Returns the timer key for a member's deadline to revoke partitions.
     pub(crate) fn rebalance_timer(&self, group: &StrBytes, member: &StrBytes) -> GroupTimer {
         GroupTimer::Rebalance { partition: self.partition, group: group.clone(), member: member.clone() }
     }
 
-    /// The deadline by which a classic member of a consumer group must send its next JoinGroup.
+    /// Returns the timer key for a classic member's deadline to send its next JoinGroup.
     pub(super) fn member_join_timer(&self, group: &StrBytes, member: &StrBytes) -> GroupTimer {
         GroupTimer::MemberJoin { partition: self.partition, group: group.clone(), member: member.clone() }
     }
 
-    /// The deadline by which a classic member of a consumer group must send its SyncGroup.
+    /// Returns the timer key for a classic member's deadline to send its SyncGroup.
     pub(super) fn member_sync_timer(&self, group: &StrBytes, member: &StrBytes) -> GroupTimer {
         GroupTimer::MemberSync { partition: self.partition, group: group.clone(), member: member.clone() }
     }
 
-    /// Ends all deadlines of a member.
+    /// Cancels all timers of a member.
     pub(crate) fn cancel_member_timers(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
         self.cancel_session(env, group, member);
         env.cancel_timer(self.rebalance_timer(group, member));
@@ -62,8 +62,8 @@ impl Shard {
         env.cancel_timer(self.member_sync_timer(group, member));
     }
 
-    /// Starts every member's deadlines. After loading all have the group's session timeout, as in
-    /// Kafka, classic members too until their next request.
+    /// Starts the timers of all members. After loading, every member gets the group's session
+    /// timeout, as in Kafka. That includes classic members until their next request.
     pub(crate) fn schedule_consumer_sessions(&self, env: &mut Env<'_, '_>, id: &StrBytes, loaded: bool) {
         let Some(group) = self.groups.consumer(id) else { return };
         let default_ms = env.consumer_session_timeout_ms(id);

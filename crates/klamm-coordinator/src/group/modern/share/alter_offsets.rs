@@ -1,6 +1,6 @@
-//! AlterShareGroupOffsets: has a group that nobody is in begin elsewhere
+//! AlterShareGroupOffsets: resets the start offsets of an empty share group
 //! (`GroupMetadataManager.alterShareGroupOffsets`, `GroupCoordinatorService.persisterInitialize`).
-//! A group that is not there is made.
+//! Creates the group if it does not exist.
 
 use klamm_node::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
@@ -30,7 +30,7 @@ use crate::share_coordinator::ask::Ask;
 use crate::share_coordinator::key::SharePartitionKey;
 
 impl GroupCoordinator {
-    /// AlterShareGroupOffsets.
+    /// Handles AlterShareGroupOffsets.
     pub fn alter_share_offsets(
         &mut self,
         host: &mut dyn Host,
@@ -96,7 +96,7 @@ impl Shard {
             })
             .collect();
         let mut records = Vec::new();
-        // A topic that is there makes the group, whichever partitions it has.
+        // Any existing topic creates the group, even if none of the requested partitions exist.
         if !known.is_empty() {
             records.push(Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) });
         }
@@ -105,8 +105,8 @@ impl Shard {
         let _ = self.write_consumer(env, &id, records, Done::ShareAsk { asked, asks }, "offsets are altered");
     }
 
-    /// The share coordinator has begun the partitions anew, or refused some of them: then none
-    /// counts as begun.
+    /// Handles the share coordinator's results. The partitions are marked as initialized only if
+    /// all of them succeeded.
     pub(crate) fn on_share_offsets_altered(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -127,7 +127,7 @@ fn refused(partition: i32) -> AlteredPartition {
         .with_error_message(Some(StrBytes::from_static_str(UNKNOWN_PARTITION)))
 }
 
-/// Answers for partitions of a topic; a topic that is named twice in a row keeps one entry.
+/// Adds partition results for a topic. Consecutive results for the same topic share one entry.
 fn answer_topic(
     topics: &mut Vec<AlteredTopic>,
     name: &StrBytes,

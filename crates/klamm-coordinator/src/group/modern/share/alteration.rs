@@ -1,4 +1,4 @@
-//! The answer to an AlterShareGroupOffsets.
+//! Builds the AlterShareGroupOffsets response.
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::alter_share_group_offsets_response::AlterShareGroupOffsetsResponseTopic as AlteredTopic;
@@ -9,24 +9,22 @@ use super::super::refusal::Refusal;
 use crate::share_coordinator::ask::Answer;
 use crate::share_coordinator::key::SharePartitionKey;
 
-/// An AlterShareGroupOffsets that is not answered yet.
+/// An AlterShareGroupOffsets request that is waiting for the share coordinator.
 #[derive(Debug, Clone)]
 pub(crate) struct OffsetsAlteration {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// Where the answer goes.
     pub(super) to: ReplyTo,
-    /// What it answers if the share coordinator has nothing against it.
+    /// The results to return if the share coordinator reports no error.
     pub(super) topics: Vec<AlteredTopic>,
 }
 
 impl OffsetsAlteration {
-    /// Nothing came of it.
+    /// Responds with a top-level error.
     pub(crate) fn refused(self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         refuse(ctx, self.to, error.into());
     }
 
-    /// The share coordinator has answered.
+    /// Merges the share coordinator's errors into the results and responds.
     pub(crate) fn answered(mut self, ctx: &mut Ctx<'_>, answers: &[(SharePartitionKey, Answer)]) {
         for (key, answer) in answers.iter().filter(|(_, answer)| answer.error != ErrorCode::None) {
             let topic = self.topics.iter_mut().filter(|topic| topic.topic_id == key.topic_id);
@@ -41,7 +39,7 @@ impl OffsetsAlteration {
     }
 }
 
-/// Answers that nothing is altered.
+/// Sends a response with a top-level error.
 pub(super) fn refuse(ctx: &mut Ctx<'_>, to: ReplyTo, refusal: Refusal) {
     let response = AlterShareGroupOffsetsResponse::default()
         .with_error_code(refusal.error.code())

@@ -1,6 +1,7 @@
-//! What the share coordinator is asked on behalf of a group, and who waits for its answer.
+//! Group operations that are waiting for the share coordinator.
 //!
-//! The broker carries these there and back. Nothing here acts on an answer.
+//! The broker holds these while its requests are in flight and returns them with the results, which
+//! are handled elsewhere.
 
 use klamm_node::Ctx;
 use klamm_wire::messages::GroupId;
@@ -17,33 +18,33 @@ use crate::group::gather::{GatherId, Gathers};
 use crate::share_coordinator::ask::{Answer, Ask};
 use crate::share_coordinator::key::SharePartitionKey;
 
-/// What the share coordinator is asked about a group's partitions.
+/// Requests to the share coordinator, one per share-partition.
 pub type Asks = Vec<(SharePartitionKey, Ask)>;
-/// What it answered.
+/// The share coordinator's results, one per share-partition.
 pub type Answers = Vec<(SharePartitionKey, Answer)>;
 
-/// What the share coordinator was asked for on behalf of a group: the broker gives it back with the
-/// answers.
+/// An opaque handle for the operation to resume. The broker returns it with the share coordinator's
+/// results.
 #[derive(Debug, Clone)]
 pub struct ShareAsked(pub(crate) AskedFor);
 
-/// See [`ShareAsked`].
+/// The operation behind a [`PersisterCallback`].
 #[derive(Debug, Clone)]
 pub(crate) enum AskedFor {
-    /// To keep state for partitions that the group reads.
+    /// Initializes the state of a group's subscribed partitions.
     Initialize(StrBytes),
-    /// To forget a group that is deleted.
+    /// Deletes the state of a group that is being deleted.
     Delete(ShareDeletion),
-    /// To tell where a group is.
+    /// Reads a group's start offsets.
     Offsets(OffsetsAsked),
-    /// To begin a group's partitions elsewhere.
+    /// Resets a group's start offsets.
     Alter(OffsetsAlteration),
-    /// To forget some topics of a group.
+    /// Deletes a group's state for some topics.
     DeleteOffsets(OffsetsDeletion),
 }
 
 impl AskedFor {
-    /// The group.
+    /// Returns the group id.
     pub(crate) const fn group(&self) -> &StrBytes {
         match self {
             Self::Initialize(group) => group,
@@ -54,11 +55,11 @@ impl AskedFor {
         }
     }
 
-    /// The share coordinator is not asked after all, or nobody can take its answer: whoever waits
-    /// for it is told why.
+    /// Fails the client's request, because the share coordinator was not called or this broker can
+    /// no longer handle its results.
     pub(crate) fn refused(self, gathers: &mut Gathers, ctx: &mut Ctx<'_>, error: ErrorCode) {
         match self {
-            // A member's next heartbeat asks again.
+            // The next heartbeat of a member retries.
             Self::Initialize(_) => {}
             Self::Delete(deletion) => {
                 let (gather, slot, result) = deletion.refused(error);
@@ -74,19 +75,17 @@ impl AskedFor {
     }
 }
 
-/// A share group's place in the answer of a DeleteGroups.
+/// A share group's pending entry in a DeleteGroups response.
 #[derive(Debug, Clone)]
 pub(crate) struct ShareDeletion {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// The answer.
     pub(super) gather: GatherId,
-    /// The place.
+    /// The index of the entry in the response.
     pub(super) slot: usize,
 }
 
 impl ShareDeletion {
-    /// The group's part of the answer, when it was not deleted.
+    /// Returns the entry for a group that could not be deleted.
     pub(crate) fn refused(self, error: ErrorCode) -> (GatherId, usize, DeletableGroupResult) {
         let result = DeletableGroupResult::default()
             .with_group_id(GroupId::from(self.group))
@@ -95,21 +94,19 @@ impl ShareDeletion {
     }
 }
 
-/// A group's place in the answer of a DescribeShareGroupOffsets.
+/// A group's pending entry in a DescribeShareGroupOffsets response.
 #[derive(Debug, Clone)]
 pub struct OffsetsAsked {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// The answer.
     pub(crate) gather: GatherId,
-    /// The place.
+    /// The index of the entry in the response.
     pub(crate) slot: usize,
-    /// Topics that do not exist.
+    /// The results for topics that do not exist.
     pub(crate) unknown: Vec<TopicOffsets>,
 }
 
 impl OffsetsAsked {
-    /// The group's part of the answer, when nothing can be told.
+    /// Returns the entry for a group whose offsets could not be read.
     pub(crate) fn refused(self, error: ErrorCode) -> GroupOffsets {
         GroupOffsets::default().with_group_id(GroupId::from(self.group)).with_error_code(error.code())
     }

@@ -1,4 +1,4 @@
-//! Having the share coordinator forget a group that is deleted
+//! Deletes a share group's state at the share coordinator
 //! (`GroupCoordinatorService.deleteShareGroups`,
 //! `GroupMetadataManager.shareGroupBuildPartitionDeleteRequest`).
 
@@ -19,8 +19,8 @@ use crate::share_coordinator::ask::Ask;
 use crate::share_coordinator::key::SharePartitionKey;
 
 impl Shard {
-    /// Begins to delete an empty share group for whose partitions there may be state. False for any
-    /// other group, which can be deleted at once.
+    /// Starts deleting an empty share group that may have share-partition state. Returns `false`
+    /// for any other group, which needs no call to the share coordinator.
     pub(crate) fn begins_share_deletion(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -33,8 +33,8 @@ impl Shard {
         if kept.is_empty() {
             return false;
         }
-        // Noted before anything is asked: another coordinator goes on with the deletion when the
-        // client asks it to.
+        // Persist the intent first, so that a new coordinator can resume the deletion when the
+        // client retries.
         let name = |topic| env.host.topic_name(topic).unwrap_or_default();
         let deleting = kept.keys().map(|topic| (*topic, name(*topic))).collect();
         let state = StateMetadata { deleting, ..StateMetadata::default() };
@@ -49,8 +49,8 @@ impl Shard {
         true
     }
 
-    /// The share coordinator has forgotten the group, which can go as well; or it could not, and
-    /// the group stays.
+    /// Deletes the group if the share coordinator deleted all of its state. Otherwise keeps the
+    /// group and reports the error.
     pub(crate) fn on_share_state_deleted(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -68,8 +68,8 @@ impl Shard {
     }
 }
 
-/// The partitions for which the share coordinator may have state: those that it was asked to keep,
-/// and those of topics that an earlier deletion did not get rid of.
+/// Returns the partitions that may have state at the share coordinator: those that are initialized
+/// or initializing, and those left over from an incomplete deletion.
 fn kept_partitions(group: &ShareGroup, host: &dyn Host) -> SortedMap<Uuid, SortedSet<i32>> {
     let mut kept: SortedMap<Uuid, SortedSet<i32>> = SortedMap::new();
     for (id, topic) in group.state.initialized.iter().chain(&group.state.initializing) {

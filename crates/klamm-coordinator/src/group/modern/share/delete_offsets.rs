@@ -1,6 +1,5 @@
-//! DeleteShareGroupOffsets: has the share coordinator forget topics of a group that nobody is in
-//! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`,
-//! `completeDeleteShareGroupOffsets`).
+//! DeleteShareGroupOffsets: deletes an empty share group's state for the given topics
+//! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`, `completeDeleteShareGroupOffsets`).
 
 use klamm_node::{Ctx, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
@@ -25,7 +24,7 @@ use crate::share_coordinator::ask::Ask;
 use crate::share_coordinator::key::SharePartitionKey;
 
 impl GroupCoordinator {
-    /// DeleteShareGroupOffsets.
+    /// Handles DeleteShareGroupOffsets.
     pub fn delete_share_offsets(
         &mut self,
         host: &mut dyn Host,
@@ -75,7 +74,7 @@ impl Shard {
             }
             let partitions: Vec<i32> = match state.initialized.remove(&found.id) {
                 Some(kept) => kept.partitions.into_iter().collect(),
-                // An earlier deletion did not get through.
+                // An earlier deletion did not complete.
                 None if state.deleting.contains_key(&found.id) => (0..found.partitions).collect(),
                 None => {
                     let message = StrBytes::from_static_str("There is no offset information to delete.");
@@ -88,14 +87,14 @@ impl Shard {
             state.deleting.insert(found.id, name.clone());
             deletion.topics.insert(found.id, name);
         }
-        // Noted before anything is asked: what the share coordinator does not forget now is asked
-        // for again when the client does.
+        // Persist the intent first, so that a client retry covers any state that the share
+        // coordinator fails to delete now.
         let record = Record::Share { group: id.clone(), record: ShareRecord::State(Some(state)) };
         let done = Done::ShareAsk { asked: ShareAsked(AskedFor::DeleteOffsets(deletion)), asks };
         let _ = self.write_consumer(env, &id, vec![record], done, "offsets are deleted");
     }
 
-    /// The share coordinator has forgotten topics of the group, all or some.
+    /// Handles the share coordinator's results, which may be a partial success.
     pub(crate) fn on_share_offsets_deleted(
         &mut self,
         env: &mut Env<'_, '_>,

@@ -1,4 +1,4 @@
-//! The answer to a DeleteShareGroupOffsets.
+//! Builds the DeleteShareGroupOffsets response.
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_sorted::SortedMap;
@@ -10,26 +10,24 @@ use super::super::refusal::Refusal;
 use crate::share_coordinator::ask::Answer;
 use crate::share_coordinator::key::SharePartitionKey;
 
-/// A DeleteShareGroupOffsets that is not answered yet.
+/// A DeleteShareGroupOffsets request that is waiting for the share coordinator.
 #[derive(Debug, Clone)]
 pub(crate) struct OffsetsDeletion {
-    /// The group.
     pub(crate) group: StrBytes,
-    /// Where the answer goes.
     pub(super) to: ReplyTo,
-    /// The topics that the share coordinator is asked to forget.
+    /// The topics whose state is being deleted.
     pub(super) topics: SortedMap<Uuid, StrBytes>,
-    /// Those that it is not asked about, or did not forget.
+    /// The results for topics that were rejected or could not be deleted.
     pub(super) refused: Vec<DeletedTopic>,
 }
 
 impl OffsetsDeletion {
-    /// Nothing came of it.
+    /// Responds with a top-level error.
     pub(crate) fn refused(self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         refuse(ctx, self.to, error.into());
     }
 
-    /// Takes out the topics that the share coordinator did not forget.
+    /// Moves the topics that the share coordinator failed to delete to the error results.
     pub(super) fn note(&mut self, answers: &[(SharePartitionKey, Answer)]) {
         for (key, answer) in answers.iter().filter(|(_, answer)| answer.error != ErrorCode::None) {
             if let Some(name) = self.topics.remove(&key.topic_id) {
@@ -39,27 +37,28 @@ impl OffsetsDeletion {
         }
     }
 
-    /// The answer, those that are forgotten first.
+    /// Builds the response, with the deleted topics first.
     fn answer(self) -> (ReplyTo, DeleteShareGroupOffsetsResponse) {
         let forgotten = self.topics.into_iter().map(|(id, name)| topic(name, id, ErrorCode::None, None));
         let topics = forgotten.chain(self.refused).collect();
         (self.to, DeleteShareGroupOffsetsResponse::default().with_responses(topics))
     }
 
-    /// The share coordinator has answered, but the group's coordinator is another one by now.
+    /// Handles the share coordinator's results when this broker is no longer the group's
+    /// coordinator.
     pub(crate) fn abandoned(mut self, ctx: &mut Ctx<'_>, answers: &[(SharePartitionKey, Answer)]) {
         self.note(answers);
         if self.topics.is_empty() { self.reply(ctx) } else { self.refused(ctx, ErrorCode::NotCoordinator) }
     }
 
-    /// Answers.
+    /// Sends the response.
     pub(crate) fn reply(self, ctx: &mut Ctx<'_>) {
         let (to, response) = self.answer();
         ctx.reply(to, ResponseKind::DeleteShareGroupOffsets(response));
     }
 }
 
-/// What is answered about a topic.
+/// Builds the result for a topic.
 pub(super) fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<StrBytes>) -> DeletedTopic {
     DeletedTopic::default()
         .with_topic_name(TopicName(name))
@@ -68,7 +67,7 @@ pub(super) fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<
         .with_error_message(message)
 }
 
-/// Answers that nothing is deleted.
+/// Sends a response with a top-level error.
 pub(super) fn refuse(ctx: &mut Ctx<'_>, to: ReplyTo, refusal: Refusal) {
     let response = DeleteShareGroupOffsetsResponse::default()
         .with_error_code(refusal.error.code())

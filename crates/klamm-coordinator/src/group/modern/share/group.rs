@@ -10,18 +10,16 @@ use super::member::{ShareMember, StateMetadata};
 use super::records::ShareRecord;
 use crate::group::records::Record;
 
-/// A share group.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ShareGroup {
-    /// What it has in common with other modern groups.
     pub(crate) base: ModernGroup,
     members: SortedMap<StrBytes, ShareMember>,
-    /// For which partitions state is kept.
+    /// The initialization state of the group's share-partitions.
     pub(crate) state: StateMetadata,
 }
 
 impl ShareGroup {
-    /// A group that no record knows yet.
+    /// Creates a group that has not been persisted yet.
     pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
         Self {
             base: ModernGroup::new(id, first_epoch),
@@ -30,32 +28,29 @@ impl ShareGroup {
         }
     }
 
-    /// The group's id.
     pub(crate) const fn id(&self) -> &StrBytes {
         &self.base.id
     }
 
-    /// Kafka's name of its state.
+    /// Returns Kafka's name for the group state.
     pub(crate) fn state_name(&self) -> &'static str {
         if self.members.is_empty() { "Empty" } else { "Stable" }
     }
 
-    /// Whether there are no members.
     pub(crate) fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 
-    /// The members, in order of their ids.
+    /// Returns the members, ordered by id.
     pub(crate) fn members(&self) -> impl ExactSizeIterator<Item = &ShareMember> {
         self.members.values()
     }
 
-    /// A member.
     pub(crate) fn member(&self, id: &StrBytes) -> Option<&ShareMember> {
         self.members.get(id)
     }
 
-    /// A member, or Kafka's words that there is none.
+    /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
     pub(crate) fn require(&self, id: &StrBytes) -> Result<&ShareMember, Refusal> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
@@ -63,17 +58,18 @@ impl ShareGroup {
         })
     }
 
-    /// Whether somebody reads a topic.
+    /// Whether any member is subscribed to a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
         self.base.subscriptions.contains(topic)
     }
 
-    /// One of the group's records.
+    /// Wraps a record with this group's id.
     pub(crate) fn record(&self, record: ShareRecord) -> Record {
         Record::Share { group: self.id().clone(), record }
     }
 
-    /// What the group would be subscribed to if a member became another (or came, or went).
+    /// Returns the group's subscriptions as they would be after adding, updating or removing one
+    /// member.
     pub(crate) fn subscriptions_with(
         &self,
         old: Option<&ShareMember>,
@@ -88,7 +84,7 @@ impl ShareGroup {
         subscriptions
     }
 
-    /// The records that delete the group.
+    /// Returns the tombstones that delete the group.
     pub(crate) fn tombstones(&self) -> Vec<Record> {
         let ids = || self.members.keys().cloned();
         let mut records = Vec::new();
@@ -101,14 +97,13 @@ impl ShareGroup {
         records.into_iter().map(|record| self.record(record)).collect()
     }
 
-    /// Replaces a member, or adds it.
+    /// Adds or replaces a member.
     pub(super) fn update(&mut self, member: ShareMember) {
         self.remove(&member.id.clone());
         self.base.subscriptions.names(&member.topics, Change::Add);
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member.
     pub(super) fn remove(&mut self, id: &StrBytes) {
         if let Some(old) = self.members.remove(id) {
             self.base.subscriptions.names(&old.topics, Change::Remove);
@@ -116,10 +111,10 @@ impl ShareGroup {
     }
 }
 
-/// Kafka's words for a group that has members.
+/// Kafka's error message for a non-empty group.
 pub(super) const NOT_EMPTY: &str = "The group is not empty.";
 
-/// Kafka's words for a group that is none, or not one of share consumers.
+/// Returns Kafka's error for a group that is missing or is not a share group.
 pub(crate) fn not_a_share_group(id: &StrBytes, exists: bool) -> Refusal {
     let text =
         if exists { format!("Group {id} is not a share group.") } else { format!("Group {id} not found.") };

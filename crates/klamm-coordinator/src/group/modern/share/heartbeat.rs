@@ -27,7 +27,7 @@ use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
-/// Checks the form of a request, before any group is looked at.
+/// Validates the request's fields, independently of any group state.
 pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Refusal> {
     let invalid = |text: &str| Err(Refusal::new(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
@@ -50,7 +50,8 @@ pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Refus
     Ok(())
 }
 
-/// A heartbeat in the coordinator's terms: what may be kept is a copy.
+/// A ShareGroupHeartbeat request in the coordinator's internal form. Fields that may be stored are
+/// copied.
 struct Beat {
     to: ReplyTo,
     group: StrBytes,
@@ -62,7 +63,7 @@ struct Beat {
     client_host: StrBytes,
 }
 
-/// What a heartbeat comes to.
+/// The planned effects of a heartbeat.
 struct Outcome {
     records: Vec<Record>,
     epoch: i32,
@@ -74,7 +75,7 @@ struct Outcome {
 }
 
 impl Shard {
-    /// A member's heartbeat.
+    /// Handles a ShareGroupHeartbeat.
     pub(crate) fn share_heartbeat(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -140,7 +141,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Works out what a heartbeat changes, without changing anything.
+    /// Computes the effects of a heartbeat without modifying any state.
     fn plan_share_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Outcome, Refusal> {
         let made;
         let group = match self.groups.group(&beat.group) {
@@ -237,7 +238,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Removes a member.
+    /// Removes a member and bumps the group epoch.
     fn fence_share_member(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -264,8 +265,8 @@ impl Shard {
         }
     }
 
-    /// A member has been silent for too long. True when the group is a share group, whether or not
-    /// it has the member.
+    /// Fences a member whose session has expired. Returns `true` if the group is a share group,
+    /// whether or not it has the member.
     pub(crate) fn fence_silent_share(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -284,7 +285,7 @@ impl Shard {
         self.set_member_session(env, group, member, timeout_ms);
     }
 
-    /// Starts the time that each member of a share group may be silent.
+    /// Starts the session timer of every member of a share group.
     pub(crate) fn schedule_share_sessions(&self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.share(id) else { return };
         for member in group.members() {
@@ -294,7 +295,7 @@ impl Shard {
 }
 
 impl ShareGroup {
-    /// Whether a partition can be assigned that is not (`initializedAssignmentPending`).
+    /// Whether an initialized partition is still unassigned (`initializedAssignmentPending`).
     fn has_pending_partitions(&self) -> bool {
         if self.is_empty() {
             return false;
@@ -311,8 +312,8 @@ impl ShareGroup {
     }
 }
 
-/// Computes the target of a newer epoch, if it is time. Returns the epoch of the target and the
-/// member's part of it.
+/// Computes a new target assignment if the group epoch is newer and the assignment interval has
+/// elapsed. Returns the target epoch and the member's target assignment.
 fn update_target(
     env: &Env<'_, '_>,
     group: &ShareGroup,
@@ -355,8 +356,8 @@ fn update_target(
     (epoch, own)
 }
 
-/// Whether a member may send the epoch that it sends. The epoch before is accepted: the answer with
-/// the new one may have been lost.
+/// Validates the member epoch of a heartbeat. The previous epoch is accepted, because the response
+/// with the new one may have been lost.
 fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), Refusal> {
     if epoch == 0 || epoch == member.epoch || epoch < member.epoch && epoch == member.previous_epoch {
         return Ok(());
@@ -385,7 +386,7 @@ fn assignment(assigned: &Partitions) -> Assignment {
     Assignment::default().with_topic_partitions(topics.collect())
 }
 
-/// A heartbeat's answer that is an error.
+/// Builds the error response to a heartbeat.
 pub(crate) fn error_response(refusal: Refusal) -> ShareGroupHeartbeatResponse {
     ShareGroupHeartbeatResponse::default()
         .with_error_code(refusal.error.code())

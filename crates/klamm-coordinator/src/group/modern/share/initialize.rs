@@ -1,4 +1,4 @@
-//! Having the share coordinator keep state for the partitions that a group reads (Kafka's
+//! Initializes share-partition state for a group's subscribed topics (Kafka's
 //! `maybeCreateInitializeShareGroupStateRequest`, `initializeShareGroupState`,
 //! `uninitializeShareGroupState`).
 
@@ -18,8 +18,8 @@ use crate::share_coordinator::key::SharePartitionKey;
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
 impl Shard {
-    /// Notes partitions that are subscribed to and have no state yet, and what to ask the share
-    /// coordinator for.
+    /// Marks subscribed partitions without state as initializing, and returns the requests for the
+    /// share coordinator.
     pub(super) fn plan_initialization(
         &self,
         env: &Env<'_, '_>,
@@ -46,7 +46,7 @@ impl Shard {
             if missing.is_empty() {
                 continue;
             }
-            // Partitions that a topic gets later are read from their beginning.
+            // Partitions added to a known topic start at offset 0.
             let is_known =
                 state.initialized.contains_key(&topic.id) || state.initializing.contains_key(&topic.id);
             let start_offset = if is_known { 0 } else { UNINITIALIZED_START_OFFSET };
@@ -67,8 +67,8 @@ impl Shard {
         Some(asks)
     }
 
-    /// The share coordinator has the partitions, or refused one of them: then all are asked for
-    /// again.
+    /// Marks the partitions as initialized. If any of them failed, none is marked, and all are
+    /// retried.
     pub(crate) fn on_share_state_initialized(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -91,7 +91,7 @@ impl Shard {
         self.write_share_state(env, id, next, Done::Nothing, "partitions were initialised");
     }
 
-    /// Topics are gone: so is their state (`maybeCleanupShareGroupState`).
+    /// Removes the state metadata of deleted topics (`maybeCleanupShareGroupState`).
     pub(crate) fn share_topics_deleted(&mut self, env: &mut Env<'_, '_>, deleted: &SortedSet<Uuid>) {
         let touched = |state: &StateMetadata| {
             let known =
@@ -112,7 +112,7 @@ impl Shard {
         }
     }
 
-    /// Writes for which partitions of a group state is kept.
+    /// Writes a group's share-partition state metadata.
     pub(super) fn write_share_state(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -126,7 +126,7 @@ impl Shard {
     }
 }
 
-/// Takes a partition out.
+/// Removes a partition, and its topic if no partitions remain.
 fn take(topics: &mut SortedMap<Uuid, TopicState>, key: &SharePartitionKey) {
     if let Some(topic) = topics.get_mut(&key.topic_id) {
         topic.partitions.remove(&key.partition);

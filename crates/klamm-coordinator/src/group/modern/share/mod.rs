@@ -1,5 +1,5 @@
-//! Groups of the share protocol (KIP-932): several members may read one partition, and none has to
-//! give anything up first.
+//! Share groups (KIP-932). Several members may consume the same partition, so partitions are never
+//! revoked before they are reassigned.
 
 pub(crate) mod alter_offsets;
 pub(crate) mod alteration;

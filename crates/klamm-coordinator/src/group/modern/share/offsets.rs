@@ -1,6 +1,6 @@
-//! DescribeShareGroupOffsets: where a group is in its partitions, as their share coordinators have
-//! it, and how far that is behind their ends (`GroupCoordinatorService.describeShareGroupOffsets`,
-//! `describeShareGroupAllOffsets`).
+//! DescribeShareGroupOffsets: reads a group's start offsets from the share coordinators and
+//! computes the lag
+//! (`GroupCoordinatorService.describeShareGroupOffsets`, `describeShareGroupAllOffsets`).
 
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
@@ -22,7 +22,7 @@ use crate::share_coordinator::key::SharePartitionKey;
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
 impl OffsetsAsked {
-    /// The group's part of the answer.
+    /// Builds the group's entry in the response.
     pub(crate) fn answer(self, host: &dyn Host, answers: &Answers, ends: &Ends) -> GroupOffsets {
         let mut topics: SortedMap<Uuid, Vec<PartitionOffset>> = SortedMap::new();
         for (key, answer) in answers {
@@ -42,8 +42,8 @@ impl OffsetsAsked {
     }
 }
 
-/// A partition's part of the answer. As in Kafka, an error of the share coordinator is not passed
-/// on: the partition has no start offset then.
+/// Builds a partition's entry in the response. As in Kafka, a share coordinator error is not
+/// propagated: the partition is reported without a start offset.
 fn describe(partition: i32, answer: &Answer, end: Option<Result<i64, ErrorCode>>) -> PartitionOffset {
     let described = PartitionOffset::default().with_partition_index(partition);
     if answer.error != ErrorCode::None {
@@ -59,14 +59,14 @@ fn describe(partition: i32, answer: &Answer, end: Option<Result<i64, ErrorCode>>
             known(described).with_lag(behind.wrapping_sub(answer.delivery_complete_count.into()))
         }
         Some(Err(error)) => {
-            let message = format!("Where the partition ends could not be found out: {error}.");
+            let message = format!("Failed to fetch the end offset of the partition: {error}.");
             described.with_error_code(error.code()).with_error_message(Some(StrBytes::from(message)))
         }
     }
 }
 
-/// The partitions whose lag can be computed. The group's start offset must be known, and how many
-/// records from there on are done with (`shouldComputeSharePartitionLag`).
+/// Returns the partitions whose lag can be computed, which requires a known start offset and
+/// delivery complete count (`shouldComputeSharePartitionLag`).
 pub(crate) fn with_lag(host: &dyn Host, answers: &Answers) -> SortedSet<TopicPartition> {
     let is_known = |answer: &Answer| {
         answer.error == ErrorCode::None
@@ -81,7 +81,8 @@ fn partition_name(host: &dyn Host, key: &SharePartitionKey) -> Option<TopicParti
     Some(TopicPartition::new(host.topic_name(key.topic_id)?, key.partition))
 }
 
-/// What to ask about the partitions that a client names, and the topics that do not exist.
+/// Returns the summary requests for the requested partitions, and the results for topics that do
+/// not exist.
 pub(crate) fn ask_about_topics(
     host: &dyn Host,
     group: &StrBytes,
@@ -108,8 +109,8 @@ pub(crate) fn ask_about_topics(
 }
 
 impl Shard {
-    /// What to ask about every partition that a group has state for; nothing where there is no such
-    /// group.
+    /// Returns the summary requests for all initialized partitions of a group; empty if the group
+    /// does not exist.
     pub(crate) fn ask_about_share_offsets(&self, host: &dyn Host, id: &StrBytes) -> Asks {
         let initialized = self.groups.share(id).into_iter().flat_map(|group| &group.state.initialized);
         initialized

@@ -1,4 +1,4 @@
-//! The records of a share group, and how they lie in `__consumer_offsets` (the share half of
+//! Share group records and their serialization in `__consumer_offsets` (the share group methods of
 //! Kafka's `GroupCoordinatorRecordHelpers`).
 
 use bytes::Bytes;
@@ -26,38 +26,38 @@ use crate::record::{read_value, write_value};
 /// A record of a share group. A value of `None` is a tombstone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ShareRecord {
-    /// The group's epoch and the hash of its topics.
+    /// The group epoch and metadata hash.
     Epoch(Option<(i32, i64)>),
-    /// Who a member is and what it subscribes to.
+    /// A member's metadata and subscription.
     Member(StrBytes, Option<Box<ShareMember>>),
-    /// The target's epoch, and when it was computed.
+    /// The target assignment's epoch and timestamp.
     Target(Option<(i32, i64)>),
-    /// What a member is to have.
+    /// A member's target assignment.
     TargetMember(StrBytes, Option<Partitions>),
-    /// What a member has.
+    /// A member's current assignment.
     Current(StrBytes, Option<CurrentAssignment>),
-    /// For which partitions the share coordinator keeps state.
+    /// The partitions that have state at the share coordinator.
     State(Option<StateMetadata>),
 }
 
-/// What a member has, and in which epoch.
+/// A member's current assignment and epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CurrentAssignment {
-    /// Its epoch.
+    /// The member epoch.
     pub(crate) epoch: i32,
-    /// The epoch before.
+    /// The previous member epoch.
     pub(crate) previous_epoch: i32,
-    /// What it has.
+    /// The assigned partitions.
     pub(crate) assigned: Partitions,
 }
 
 impl ShareRecord {
-    /// Who a member is.
+    /// Creates a member's metadata record.
     pub(crate) fn member(member: &ShareMember) -> Self {
         Self::Member(member.id.clone(), Some(Box::new(member.clone())))
     }
 
-    /// What a member has.
+    /// Creates a member's current assignment record.
     pub(crate) fn current(member: &ShareMember) -> Self {
         let current = CurrentAssignment {
             epoch: member.epoch,
@@ -67,7 +67,7 @@ impl ShareRecord {
         Self::Current(member.id.clone(), Some(current))
     }
 
-    /// The tombstones of a member; their order matters.
+    /// Returns the tombstones for a member. Their order matters.
     pub(crate) fn remove_member(id: &StrBytes) -> [Self; 3] {
         [
             Self::Current(id.clone(), None),
@@ -76,7 +76,7 @@ impl ShareRecord {
         ]
     }
 
-    /// Whether it is no tombstone.
+    /// Returns `false` for a tombstone.
     pub(crate) const fn has_value(&self) -> bool {
         match self {
             Self::Epoch(value) | Self::Target(value) => value.is_some(),
@@ -87,7 +87,7 @@ impl ShareRecord {
         }
     }
 
-    /// Key and value.
+    /// Serializes the record's key and value.
     pub(crate) fn encode(&self, group: &StrBytes) -> Result<(Bytes, Option<Bytes>), SchemaError> {
         let group_id = group.clone();
         Ok(match self {
@@ -157,8 +157,8 @@ impl ShareRecord {
         })
     }
 
-    /// The group and the record of a key and value; `None` for another kind of record, or a value
-    /// that cannot be read.
+    /// Deserializes a record and its group id. Returns `None` for another record type or a
+    /// malformed value.
     pub(crate) fn decode(key: GroupRecordKey, value: Option<&Bytes>) -> Option<(StrBytes, Self)> {
         Some(match key {
             GroupRecordKey::ShareGroupMetadata(key) => {
@@ -224,8 +224,8 @@ fn write_topics(topics: &SortedMap<Uuid, TopicState>) -> Vec<TopicPartitionsInfo
     topics.collect()
 }
 
-/// When it was noted is not written down: what was under way before a failover is asked for again
-/// at once.
+/// Converts stored topics. Timestamps are not persisted, so an initialization that was in flight
+/// before a failover is retried immediately.
 fn read_topics(topics: Vec<TopicPartitionsInfo>) -> SortedMap<Uuid, TopicState> {
     let topics = topics.into_iter().map(|topic| {
         let partitions = topic.partitions.into_iter().collect();

@@ -1,4 +1,4 @@
-//! What a record changes in a share group (the share half of Kafka's
+//! Applies records to a share group (the share group overloads of Kafka's
 //! `GroupMetadataManager.replay`).
 
 use klamm_wire::StrBytes;
@@ -10,7 +10,7 @@ use super::records::{CurrentAssignment, ShareRecord};
 use crate::group::groups::{Group, Groups};
 
 impl Groups {
-    /// A share group; `None` also for a group of another kind.
+    /// Returns a share group, or `None` if the group is missing or has another type.
     pub(crate) fn share(&self, id: &StrBytes) -> Option<&ShareGroup> {
         match self.group(id) {
             Some(Group::Share(group)) => Some(group),
@@ -18,7 +18,6 @@ impl Groups {
         }
     }
 
-    /// A share group, to change.
     pub(crate) fn share_mut(&mut self, id: &StrBytes) -> Option<&mut ShareGroup> {
         match self.group_mut(id) {
             Some(Group::Share(group)) => Some(group),
@@ -26,7 +25,7 @@ impl Groups {
         }
     }
 
-    /// Every share group.
+    /// Returns all share groups.
     pub(crate) fn shares(&self) -> impl Iterator<Item = &ShareGroup> {
         self.iter().filter_map(|(_, group)| match group {
             Group::Share(group) => Some(&**group),
@@ -34,8 +33,8 @@ impl Groups {
         })
     }
 
-    /// Replays a record. Tombstones of what is not there change nothing; a record of a group that
-    /// is of another kind is left out.
+    /// Replays a record. A tombstone for something that does not exist has no effect. A record for
+    /// a group of another type is ignored.
     pub(crate) fn replay_share(&mut self, id: &StrBytes, record: ShareRecord) {
         if record == ShareRecord::Epoch(None) {
             if self.share(id).is_some() {

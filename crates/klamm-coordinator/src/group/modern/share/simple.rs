@@ -1,5 +1,5 @@
-//! The assignor of share groups (Kafka's `SimpleAssignor`). A partition may go to several members,
-//! so that all members have about the same number. As few partitions as possible move.
+//! The share group assignor (Kafka's `SimpleAssignor`). It may assign a partition to several
+//! members to balance the load, and moves as few partitions as possible.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
@@ -7,13 +7,13 @@ use klamm_wire::{StrBytes, Uuid};
 use super::super::Partitions;
 use super::super::assignor::{Assignment, GroupSpec};
 
-/// Kafka's name of it.
+/// Kafka's name for the assignor.
 pub(crate) const NAME: &str = "simple";
 
 type TopicPartitionId = (Uuid, i32);
 
-/// Computes an assignment of the partitions that can be assigned. Where members subscribe to
-/// different topics, each topic is shared out on its own.
+/// Assigns the `assignable` partitions. If members have different subscriptions, each topic is
+/// assigned separately.
 pub(crate) fn assign(spec: &GroupSpec, assignable: &Partitions) -> Assignment {
     let mut assignment: Assignment =
         spec.members.iter().map(|member| (member.id.clone(), Partitions::new())).collect();
@@ -49,7 +49,7 @@ fn share_out(
     if members.is_empty() || partitions.is_empty() {
         return;
     }
-    // How many members each partition goes to, and how many partitions each member gets.
+    // Compute the number of members per partition and of partitions per member.
     let sharing = members.len().div_ceil(partitions.len());
     let total = sharing * partitions.len();
     let share = |member: usize| {
@@ -86,7 +86,7 @@ fn share_out(
     let mut next = 0;
     for (partition, readers) in &mut readers {
         let mut tried = 0;
-        // A partition that all who have room read already stays with fewer.
+        // A partition gets fewer members if all members below their quota already have it.
         while readers.len() < sharing && tried < open.len() {
             next %= open.len();
             let index = open[next];
@@ -145,9 +145,9 @@ mod tests {
         let (spec, assignable) =
             spec((0..5).map(|n| member(n, &[1], Partitions::new())).collect(), &[(1, 2)]);
         let assignment = assign(&spec, &assignable);
-        assert_eq!(sizes(&assignment).iter().sum::<usize>(), 6, "each goes to three");
+        assert_eq!(sizes(&assignment).iter().sum::<usize>(), 6, "each partition has three members");
         assert!(sizes(&assignment).iter().all(|size| (1..=2).contains(size)));
-        assert_eq!(sizes(&assign(&spec, &Partitions::new())), [0; 5], "nothing can be assigned yet");
+        assert_eq!(sizes(&assign(&spec, &Partitions::new())), [0; 5], "no partition is assignable yet");
     }
 
     proptest! {
@@ -178,9 +178,9 @@ mod tests {
                     }
                 }
             }
-            prop_assert_eq!(assign(&first, &assignable), before.clone(), "the same again");
+            prop_assert_eq!(assign(&first, &assignable), before.clone(), "the assignment is deterministic");
             if !odd && joining == 0 {
-                prop_assert_eq!(assign(&second, &assignable), before, "nobody moves without need");
+                prop_assert_eq!(assign(&second, &assignable), before, "an unchanged group keeps its assignment");
             }
         }
     }

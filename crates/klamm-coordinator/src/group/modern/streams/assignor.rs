@@ -1,40 +1,40 @@
-//! The sticky task assignor (Kafka's `StickyTaskAssignor` and `ProcessState`): a task stays where
-//! it was, or goes to where its state is, or to who has least to do.
+//! The sticky task assignor (Kafka's `StickyTaskAssignor` and `ProcessState`). A task goes to its
+//! previous owner if possible, then to a member that has its state, then to the least loaded
+//! member.
 //!
-//! Where several have equally little to do, the first by id gets the task; in Kafka the order of
-//! hash maps decides.
+//! Ties go to the first member by id, whereas Kafka uses hash map order.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use super::tasks::{Target, Task, Tasks};
 
-/// Kafka's name of the assignor.
+/// Kafka's name for the assignor.
 pub(crate) const NAME: &str = "sticky";
 
-/// A member, as far as the assignor is concerned.
+/// The assignor's input for one member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct MemberSpec {
-    /// The process that it runs in.
+    /// The process id.
     pub(super) process: StrBytes,
-    /// What it processes now.
+    /// The current active tasks.
     pub(super) active: Tasks,
-    /// Whose state it keeps a copy of now.
+    /// The current standby tasks.
     pub(super) standby: Tasks,
-    /// How far it has read the changelogs of tasks whose state it has on its disk.
+    /// The changelog offsets of the tasks for which the member has local state.
     pub(super) offsets: SortedMap<Task, i64>,
 }
 
-/// A subtopology, as far as the assignor is concerned.
+/// The assignor's input for one subtopology.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct SubtopologySpec {
-    /// How many tasks it has.
+    /// The number of tasks.
     pub(super) tasks: i32,
-    /// Whether it keeps state.
+    /// Whether the subtopology has state stores.
     pub(super) stateful: bool,
 }
 
-/// What each member is to have. Nobody gets anything where there are no members.
+/// Computes each member's target assignment. The result is empty if there are no members.
 pub(super) fn assign(
     members: &SortedMap<StrBytes, MemberSpec>,
     subtopologies: &SortedMap<StrBytes, SubtopologySpec>,
@@ -55,7 +55,7 @@ pub(super) fn assign(
     assignment.targets
 }
 
-/// How many tasks each of some members may still get.
+/// The task quota of the members that are not yet full.
 #[derive(Debug, Clone, Copy)]
 struct Quota {
     tasks: i64,
@@ -69,7 +69,8 @@ impl Quota {
         Self { tasks, members, each }
     }
 
-    /// A member has this many now: once it has its part, the rest is shared by the others.
+    /// Updates the quota for a member's new task count. Once the member is full, the remaining
+    /// tasks are divided among the others.
     const fn count(&mut self, has: i64) {
         if has == self.each {
             *self = Self::new(self.tasks - has, self.members - 1);
@@ -79,7 +80,7 @@ impl Quota {
 
 #[derive(Debug, Default)]
 struct Process {
-    /// How many tasks each member has.
+    /// The task count of each member.
     members: SortedMap<StrBytes, i64>,
     tasks: Tasks,
     count: i64,
@@ -90,21 +91,21 @@ impl Process {
         i64::try_from(self.members.len()).unwrap_or(i64::MAX)
     }
 
-    /// Tasks by member.
+    /// Returns the average number of tasks per member.
     fn load(&self) -> f64 {
         self.count as f64 / self.size() as f64
     }
 }
 
-/// A member and its process.
+/// A process id and a member id.
 type Place = (StrBytes, StrBytes);
 
 struct Assignment {
     processes: SortedMap<StrBytes, Process>,
     targets: SortedMap<StrBytes, Target>,
-    /// Who processed a task.
+    /// The previous owner of each active task.
     was_active: SortedMap<Task, Place>,
-    /// Who has state of a task, the best first.
+    /// The members that have state for each task, best candidate first.
     was_standby: SortedMap<Task, Vec<Place>>,
     active_quota: Quota,
     total_quota: Quota,
@@ -132,7 +133,7 @@ impl Assignment {
                 let read = spec.offsets.get(task).copied().unwrap_or(0);
                 candidates.entry(task.clone()).or_default().push((true, read, place()));
             }
-            // A member that was started anew has state on its disk, and no tasks yet.
+            // A restarted member has local state but no tasks yet.
             for (task, read) in spec.offsets.iter().filter(|(task, _)| !spec.standby.contains(*task)) {
                 candidates.entry(task.clone()).or_default().push((false, *read, place()));
             }
@@ -155,7 +156,8 @@ impl Assignment {
     }
 
     fn assign_active(&mut self, mut tasks: Vec<Task>) {
-        // By number first: tasks of one number were given out together.
+        // Sort by partition number first, because tasks with the same number were assigned
+        // together.
         tasks.sort_by(|(a, i), (b, j)| (i, a).cmp(&(j, b)));
         tasks.retain(|task| {
             let place = self.was_active.get(task).cloned();
@@ -174,7 +176,7 @@ impl Assignment {
         }
     }
 
-    /// Gives a task to a member that has not had its part yet.
+    /// Assigns an active task to a member if it is below its quota.
     fn take_active(&mut self, place: &Place, task: &Task) -> bool {
         if self.tasks_of(place) >= self.active_quota.each {
             return false;
@@ -205,7 +207,7 @@ impl Assignment {
         rest.sort_by(|(a, _), (b, _)| b.cmp(a));
         for (task, replicas) in rest {
             for _ in 0..replicas {
-                // Each process has one copy at most.
+                // A process gets at most one replica of a task.
                 let Some(place) = self.freest(Some(&task)) else { break };
                 let has = self.add(&place, task.clone(), false);
                 self.total_quota.count(has);
@@ -230,8 +232,9 @@ impl Assignment {
         self.processes.get(process).is_some_and(|process| process.tasks.contains(task))
     }
 
-    /// Of those that have state of a task, one with little to do
-    /// (`findPrevMemberWithLeastLoad`). A standby task cannot go where the task is.
+    /// Returns a lightly loaded member among those with state for a task
+    /// (`findPrevMemberWithLeastLoad`). A standby task cannot go to a process that already has the
+    /// task.
     fn least_loaded(&self, places: Option<&Vec<Place>>, standby: Option<&Task>) -> Option<Place> {
         let mut best: Option<(f64, i64, &Place)> = None;
         for place in places.into_iter().flatten() {
@@ -247,7 +250,8 @@ impl Assignment {
         best.map(|(.., place)| place.clone())
     }
 
-    /// The member with least to do of the process with least to do, among those without a task.
+    /// Returns the least loaded member of the least loaded process, skipping processes that have
+    /// the task `without`.
     fn freest(&self, without: Option<&Task>) -> Option<Place> {
         let free = self.processes.iter().filter(|(_, p)| without.is_none_or(|task| !p.tasks.contains(task)));
         let (id, process) = free.min_by(|(_, a), (_, b)| a.load().total_cmp(&b.load()))?;
@@ -255,7 +259,7 @@ impl Assignment {
         Some((id.clone(), member.clone()))
     }
 
-    /// Gives a task to a member. Returns how many it has.
+    /// Assigns a task to a member and returns the member's new task count.
     fn add(&mut self, (process, member): &Place, task: Task, is_active: bool) -> i64 {
         let target = self.targets.entry(member.clone()).or_default();
         let tasks = if is_active { &mut target.active } else { &mut target.standby };

@@ -1,4 +1,4 @@
-//! A heartbeat of a Kafka Streams member in the coordinator's terms: what may be kept is a copy.
+//! The coordinator's internal form of a StreamsGroupHeartbeat request.
 
 use klamm_node::{ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
@@ -14,7 +14,7 @@ use super::tasks::{Owned, Task, Tasks};
 use super::topology;
 use crate::copies::own;
 
-/// A heartbeat.
+/// A StreamsGroupHeartbeat request. Fields that may be stored are copied.
 #[derive(Debug, Clone)]
 pub(crate) struct Beat {
     pub(super) to: ReplyTo,
@@ -25,7 +25,7 @@ pub(crate) struct Beat {
     pub(super) endpoint_epoch: i32,
     pub(super) instance_id: Option<StrBytes>,
     pub(super) rack_id: Option<StrBytes>,
-    /// `None` leaves it as it is, as it does for what follows.
+    /// `None` means unchanged, here and in the following fields.
     pub(super) rebalance_timeout_ms: Option<i32>,
     pub(super) topology: Option<StreamsGroupTopologyValue>,
     pub(super) process_id: Option<StrBytes>,
@@ -40,10 +40,11 @@ pub(crate) struct Beat {
 }
 
 impl Beat {
-    /// Reads a request.
+    /// Converts a request.
     ///
     /// # Errors
-    /// When it tells two offsets of one task.
+    ///
+    /// Returns `INVALID_REQUEST` if the request reports two offsets for one task.
     pub(super) fn new(rc: &RequestContext, request: StreamsGroupHeartbeatRequest) -> Result<Self, Refusal> {
         let owned = match (request.active_tasks, request.standby_tasks, request.warmup_tasks) {
             (Some(active), Some(standby), Some(warmup)) => {
@@ -76,12 +77,11 @@ impl Beat {
         })
     }
 
-    /// Whether the member joins, perhaps again.
+    /// Whether the member is joining or rejoining.
     pub(super) const fn joins(&self) -> bool {
         self.epoch == 0
     }
 
-    /// Whether the member leaves.
     pub(super) const fn leaves(&self) -> bool {
         matches!(self.epoch, LEAVE_GROUP_MEMBER_EPOCH | LEAVE_GROUP_STATIC_MEMBER_EPOCH)
     }

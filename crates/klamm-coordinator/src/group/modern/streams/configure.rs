@@ -1,4 +1,4 @@
-//! How many tasks a topology has, and which topics it lacks (Kafka's `InternalTopicManager`,
+//! Computes a topology's task counts and missing internal topics (Kafka's `InternalTopicManager`,
 //! `RepartitionTopics`, `CopartitionedTopicsEnforcer` and `ChangelogTopics`).
 
 use klamm_sorted::{SortedMap, SortedSet};
@@ -12,19 +12,20 @@ use super::status::{INCORRECTLY_PARTITIONED_TOPICS, MISSING_INTERNAL_TOPICS, MIS
 use super::topology::StreamsTopology;
 use crate::host::Host;
 
-/// A topology over the topics that there are.
+/// A topology resolved against the existing topics.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Configured {
-    /// The subtopologies by id; `None` where the topics do not fit.
+    /// The subtopologies by id; `None` if source topics are missing or topics are incorrectly
+    /// partitioned.
     pub(crate) subtopologies: Option<SortedMap<StrBytes, ConfiguredSubtopology>>,
-    /// Topics of the application's own that are to be made.
+    /// The internal topics that must be created.
     pub(crate) missing: Vec<CreatableTopic>,
-    /// Why it cannot run: a status of the heartbeat, and words for it.
+    /// The heartbeat status code and detail, if the topology cannot run.
     pub(crate) trouble: Option<(i8, String)>,
 }
 
 impl Configured {
-    /// The subtopologies, if every topic is there.
+    /// Returns the subtopologies if all topics exist.
     pub(crate) fn ready(&self) -> Option<&SortedMap<StrBytes, ConfiguredSubtopology>> {
         self.subtopologies.as_ref().filter(|_| self.trouble.is_none())
     }
@@ -34,35 +35,35 @@ impl Configured {
     }
 }
 
-/// A subtopology over the topics that there are.
+/// A subtopology resolved against the existing topics.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConfiguredSubtopology {
-    /// How many tasks it has.
+    /// The number of tasks.
     pub(crate) tasks: i32,
-    /// The topics that it reads.
     pub(crate) source_topics: SortedSet<StrBytes>,
-    /// The application's own topics that it reads.
+    /// The repartition topics that it consumes.
     pub(crate) repartition_sources: SortedMap<StrBytes, TopicInfo>,
-    /// The application's own topics that it writes.
+    /// The repartition topics that it produces to.
     pub(crate) repartition_sinks: SortedSet<StrBytes>,
-    /// The changelogs of its state.
+    /// The changelog topics of its state stores.
     pub(crate) changelogs: SortedMap<StrBytes, TopicInfo>,
 }
 
-/// Why a topology cannot be configured.
+/// The reason that a topology cannot be configured.
 enum Failure {
-    /// The topics do not fit it, yet.
+    /// The existing topics do not match the topology yet.
     Topics(i8, String),
-    /// It makes no sense.
+    /// The topology is invalid.
     Topology(Refusal),
 }
 
 type Counts = SortedMap<StrBytes, i32>;
 
-/// Works out the tasks and the missing topics of a topology.
+/// Computes the task counts and missing internal topics of a topology.
 ///
 /// # Errors
-/// When no topics could make it run.
+///
+/// Returns an error if the topology is invalid regardless of which topics exist.
 pub(crate) fn configure(topology: &StreamsTopology, host: &dyn Host) -> Result<Configured, Refusal> {
     let configuration = Configuration { topology, host, counts: Counts::new() };
     match configuration.run() {
@@ -75,7 +76,7 @@ pub(crate) fn configure(topology: &StreamsTopology, host: &dyn Host) -> Result<C
 struct Configuration<'a> {
     topology: &'a StreamsTopology,
     host: &'a dyn Host,
-    /// Partitions of topics that may not be there yet.
+    /// The partition counts of internal topics, which may not exist yet.
     counts: Counts,
 }
 
@@ -106,7 +107,7 @@ impl Configuration<'_> {
         Err(Failure::Topics(MISSING_SOURCE_TOPICS, format!("Source topics {} are missing.", summary(&names))))
     }
 
-    /// The partitions of a topic: as many as it has, or is to have.
+    /// Returns a topic's actual partition count, or its planned count if it does not exist.
     fn count(&self, topic: &StrBytes) -> Option<i32> {
         self.host.topic(topic).map(|topic| topic.partitions).or_else(|| self.counts.get(topic).copied())
     }
@@ -115,8 +116,8 @@ impl Configuration<'_> {
         self.count(topic).ok_or_else(unexpected)
     }
 
-    /// How many partitions repartition topics are to have: as many as the topics that are read to
-    /// write them.
+    /// Computes the partition counts of repartition topics. Each gets the largest count among the
+    /// source topics of the subtopology that produces to it.
     fn repartition_counts(&self) -> Result<Counts, Failure> {
         let mut counts = Counts::new();
         for source in self.topology.subtopologies.values().flat_map(|s| &s.repartition_source_topics) {
@@ -163,7 +164,7 @@ impl Configuration<'_> {
         Ok(counts)
     }
 
-    /// Topics that are joined must have as many partitions each.
+    /// Ensures that co-partitioned topics have equal partition counts.
     fn enforce_copartitions(&mut self) -> Result<(), Failure> {
         let sources = || self.topology.subtopologies.values().flat_map(|s| &s.repartition_source_topics);
         let fixed: SortedSet<&StrBytes> = sources().filter(|t| t.partitions != 0).map(|t| &t.name).collect();
@@ -238,7 +239,7 @@ impl Configuration<'_> {
         Ok(inner)
     }
 
-    /// A changelog has a partition for each task.
+    /// Gives each changelog topic one partition per task.
     fn count_changelogs(&mut self) -> Result<(), Failure> {
         let mut counts = Counts::new();
         for (id, subtopology) in &self.topology.subtopologies {
@@ -251,7 +252,7 @@ impl Configuration<'_> {
         Ok(())
     }
 
-    /// As many tasks as the topic with the most partitions has of them.
+    /// Returns a subtopology's task count: the largest partition count among its source topics.
     fn tasks(&self, subtopology: &Subtopology) -> Result<Option<i32>, Failure> {
         let inner = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
         let counts = subtopology.source_topics.iter().chain(inner).map(|topic| self.count_or_fail(topic));
@@ -281,7 +282,7 @@ impl Configuration<'_> {
         })
     }
 
-    /// The application's own topics that are not there, in order of their names.
+    /// Returns the internal topics that do not exist, ordered by name.
     fn missing(
         &self,
         subtopologies: &SortedMap<StrBytes, ConfiguredSubtopology>,
@@ -327,12 +328,13 @@ fn invalid(text: impl Into<String>) -> Failure {
     Failure::Topology(Refusal::new(ErrorCode::StreamsInvalidTopology, text))
 }
 
-/// What Kafka meets with an exception that clients are not told about.
+/// Returns the error for cases in which Kafka throws an exception that clients see only as
+/// `UNKNOWN_SERVER_ERROR`.
 fn unexpected() -> Failure {
     Failure::Topology(ErrorCode::UnknownServerError.into())
 }
 
-/// The first three names, and how many there are besides.
+/// Formats the first three names and the number of remaining ones.
 fn summary(names: &[&StrBytes]) -> String {
     let shown: Vec<&str> = names.iter().take(3).map(|name| name.as_str()).collect();
     let more = names.len() - shown.len();

@@ -33,7 +33,8 @@ impl Shard {
     }
 }
 
-/// The topology with the numbers of its topics, or as it was told while topics are missing.
+/// Describes the topology with resolved partition counts, or as the members reported it while
+/// topics are missing.
 fn topology(group: &StreamsGroup) -> Option<Topology> {
     let told = group.topology.as_ref()?;
     let ready = group.memory.configured.as_ref().and_then(|configured| configured.ready());

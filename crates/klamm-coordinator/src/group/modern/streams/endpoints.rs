@@ -1,5 +1,6 @@
-//! Who can be asked for which state (Kafka's `EndpointToPartitionsManager`): members tell an
-//! address, and all of them learn which partitions are behind each.
+//! Builds the endpoint-to-partitions map for interactive queries (Kafka's
+//! `EndpointToPartitionsManager`). Members advertise an endpoint, and every member receives the
+//! partitions hosted at each one.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
@@ -13,7 +14,7 @@ use super::member::StreamsMember;
 use super::tasks::Task;
 use crate::host::Host;
 
-/// Each member with an address, and the partitions of its tasks.
+/// Returns the endpoint and task partitions of each member that has an endpoint.
 pub(super) fn endpoints<'m>(
     host: &dyn Host,
     configured: &Configured,
@@ -44,7 +45,7 @@ fn partitions<'t>(
         let sources: SortedSet<&StrBytes> =
             subtopology.source_topics.iter().chain(subtopology.repartition_sources.keys()).collect();
         for topic in sources {
-            // A topic with fewer partitions than there are tasks has none for the last ones.
+            // A topic with fewer partitions than tasks has no partition for the last tasks.
             if host.topic(topic).is_some_and(|topic| *number < topic.partitions) {
                 topics.entry(topic).or_default().push(*number);
             }

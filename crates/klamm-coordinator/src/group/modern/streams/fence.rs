@@ -1,5 +1,5 @@
-//! Members of streams groups that go: by leaving, by silence, or because they do not give tasks up
-//! in time (Kafka's `streamsGroupLeave`, `streamsGroupFenceMember`).
+//! Removes streams group members that leave, whose session expires, or that do not revoke tasks in
+//! time (Kafka's `streamsGroupLeave`, `streamsGroupFenceMember`).
 
 use klamm_node::config::group_resource::STREAMS_SESSION_TIMEOUT_MS;
 use klamm_wire::StrBytes;
@@ -19,11 +19,11 @@ use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
-/// After how long a member is looked at again whose going could not be written, in milliseconds.
+/// The backoff before retrying a member removal whose write failed, in milliseconds.
 const RETRY_MS: i32 = 500;
 
 impl Shard {
-    /// A member leaves with its heartbeat.
+    /// Handles a heartbeat with a leave epoch.
     pub(super) fn streams_leave(&mut self, env: &mut Env<'_, '_>, beat: &Beat) -> Result<(), Refusal> {
         let exists = self.groups.contains(&beat.group);
         let Some(group) = self.groups.streams_mut(&beat.group) else {
@@ -47,7 +47,7 @@ impl Shard {
             missing: Vec::new(),
         };
         if beat.instance_id.is_some() && beat.epoch == LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-            // It will be back: it keeps its tasks for its session timeout.
+            // The member will rejoin, so it keeps its tasks until its session expires.
             let mut leaving = member.clone();
             leaving.epoch = LEAVE_GROUP_STATIC_MEMBER_EPOCH;
             leaving.revoking = Held::default();
@@ -60,7 +60,7 @@ impl Shard {
         Ok(())
     }
 
-    /// Removes a member, and lets the others have what it had.
+    /// Removes a member and releases its tasks for reassignment.
     fn fence_streams_member(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -78,7 +78,8 @@ impl Shard {
         let epoch = group.at.epoch.saturating_add(1);
         records.push(group.record(StreamsRecord::Epoch(Some(GroupEpoch { epoch, ..group.at.clone() }))));
         if group.members().len() == 1 {
-            // Nobody is left to assign to: the next member does not have to wait.
+            // The group is now empty. Advance the target epoch, so that the next member does not
+            // have to wait.
             records.push(group.record(StreamsRecord::Target(Some((epoch, 0)))));
         }
         let wrote = self.write_consumer(env, id, records, done, cause);
@@ -88,8 +89,8 @@ impl Shard {
         wrote
     }
 
-    /// A member has been silent, or slow, for too long. True when the group is a streams group,
-    /// whether or not it has the member.
+    /// Fences a member after a timeout. Returns `true` if the group is a streams group, whether or
+    /// not it has the member.
     pub(crate) fn fence_silent_streams(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -106,7 +107,8 @@ impl Shard {
         true
     }
 
-    /// Raises a group's epoch although nothing changed. True when the group is a streams group.
+    /// Bumps the group epoch without any other change. Returns `true` if the group is a streams
+    /// group.
     pub(crate) fn raise_streams_epoch(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -120,13 +122,13 @@ impl Shard {
         true
     }
 
-    /// Whether a member still has tasks to give up.
+    /// Whether a member still has tasks to revoke.
     pub(crate) fn is_slow_streams_member(&self, id: &StrBytes, member: &StrBytes) -> bool {
         let member = self.groups.streams(id).and_then(|group| group.member(member));
         member.is_some_and(|member| member.state == TaskState::UnrevokedTasks)
     }
 
-    /// Starts (again) the time that a member may be silent.
+    /// Starts or restarts a member's session timer.
     pub(super) fn set_streams_session(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StrBytes) {
         let timeout_ms =
             env.of_group(group, STREAMS_SESSION_TIMEOUT_MS, env.config.streams.session_timeout_ms);

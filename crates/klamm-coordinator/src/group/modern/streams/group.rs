@@ -11,41 +11,39 @@ use super::tasks::{Held, Target, Task};
 use super::topology::StreamsTopology;
 use crate::group::records::Record;
 
-/// Which processes have which tasks, those included that are being given up.
+/// The processes that own each task, including tasks pending revocation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Owners {
-    /// Who processes a task.
+    /// The process id for each active task.
     pub(super) active: SortedMap<Task, StrBytes>,
-    /// Who has a copy of its state.
+    /// The process ids for each standby task.
     pub(super) standby: SortedMap<Task, SortedSet<StrBytes>>,
 }
 
-/// What is known of a group that is in no record.
+/// Group state that is not persisted.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct InMemory {
-    /// The topology over the topics that there are.
+    /// The topology resolved against the existing topics.
     pub(super) configured: Option<Configured>,
-    /// The metadata offset at which the topics were last compared, and the group's epoch then.
+    /// The metadata offset and group epoch at which the metadata hash was last checked.
     pub(super) checked: Option<(i64, i32)>,
-    /// Who asked for the end of the application.
+    /// The member that requested an application shutdown.
     pub(super) shutdown: Option<StrBytes>,
-    /// Grows when it changes who can be asked for which state.
+    /// Bumped whenever the endpoint-to-partitions map changes.
     pub(super) endpoint_epoch: i32,
-    /// How far members are in their changelogs.
+    /// The changelog offsets reported by each member.
     pub(super) offsets: SortedMap<StrBytes, TaskOffsets>,
 }
 
-/// A streams group.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct StreamsGroup {
     id: StrBytes,
-    /// Its epoch, and what that accounts for.
+    /// The group epoch and the metadata that it reflects.
     pub(crate) at: GroupEpoch,
-    /// The epoch of the target, and when it was computed, in wall milliseconds.
+    /// The target assignment's epoch and wall-clock timestamp in milliseconds.
     pub(crate) target: (i32, i64),
-    /// What each member is to have.
+    /// The target assignment of each member.
     pub(crate) targets: SortedMap<StrBytes, Target>,
-    /// What the application computes.
     pub(crate) topology: Option<StreamsTopology>,
     members: SortedMap<StrBytes, StreamsMember>,
     /// Member ids by group instance id.
@@ -55,7 +53,7 @@ pub(crate) struct StreamsGroup {
 }
 
 impl StreamsGroup {
-    /// A group that no record knows yet.
+    /// Creates a group that has not been persisted yet.
     pub(crate) fn new(id: StrBytes, first_epoch: i32) -> Self {
         Self {
             id,
@@ -70,12 +68,11 @@ impl StreamsGroup {
         }
     }
 
-    /// The group's id.
     pub(crate) const fn id(&self) -> &StrBytes {
         &self.id
     }
 
-    /// Kafka's name of its state, which follows from epochs and members.
+    /// Returns Kafka's name for the group state, derived from the epochs and members.
     pub(crate) fn state_name(&self) -> &'static str {
         let topology = self.topology.as_ref().map(|topology| topology.epoch);
         if self.members.is_empty() {
@@ -91,22 +88,20 @@ impl StreamsGroup {
         }
     }
 
-    /// Whether there are no members.
     pub(crate) fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
 
-    /// The members, in order of their ids.
+    /// Returns the members, ordered by id.
     pub(crate) fn members(&self) -> impl ExactSizeIterator<Item = &StreamsMember> {
         self.members.values()
     }
 
-    /// A member.
     pub(crate) fn member(&self, id: &StrBytes) -> Option<&StreamsMember> {
         self.members.get(id)
     }
 
-    /// A member, or Kafka's words that there is none.
+    /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
     pub(crate) fn require(&self, id: &StrBytes) -> Result<&StreamsMember, Refusal> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id);
@@ -114,27 +109,27 @@ impl StreamsGroup {
         })
     }
 
-    /// The member of a group instance id.
+    /// Returns the member with a group instance id.
     pub(crate) fn static_member(&self, instance_id: &StrBytes) -> Option<&StreamsMember> {
         self.members.get(self.static_members.get(instance_id)?)
     }
 
-    /// What a member is to have.
+    /// Returns a member's target assignment.
     pub(crate) fn target_of(&self, member: &StrBytes) -> Target {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
-    /// Whether somebody reads a topic.
+    /// Whether the group has members and its topology consumes the topic.
     pub(crate) fn is_subscribed_to(&self, topic: &StrBytes) -> bool {
         !self.is_empty() && self.topology.as_ref().is_some_and(|topology| topology.reader_of(topic).is_some())
     }
 
-    /// One of the group's records.
+    /// Wraps a record with this group's id.
     pub(crate) fn record(&self, record: StreamsRecord) -> Record {
         Record::Streams { group: self.id.clone(), record }
     }
 
-    /// The records that delete the group.
+    /// Returns the tombstones that delete the group.
     pub(crate) fn tombstones(&self) -> Vec<Record> {
         let ids = || self.members.keys().cloned();
         let mut records = Vec::new();
@@ -147,7 +142,7 @@ impl StreamsGroup {
         records.into_iter().map(|record| self.record(record)).collect()
     }
 
-    /// Replaces a member, or adds it.
+    /// Adds or replaces a member.
     pub(super) fn update_member(&mut self, member: StreamsMember) {
         self.take_member(&member.id);
         if let Some(instance) = &member.instance_id {
@@ -163,7 +158,6 @@ impl StreamsGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member.
     pub(super) fn remove_member(&mut self, id: &StrBytes) {
         self.take_member(id);
         self.memory.offsets.remove(id);
@@ -195,7 +189,7 @@ impl StreamsGroup {
     }
 }
 
-/// Kafka's words for a group that is none, or not one of Kafka Streams.
+/// Returns Kafka's error for a group that is missing or is not a streams group.
 pub(crate) fn not_a_streams_group(id: &StrBytes, exists: bool) -> Refusal {
     let text =
         if exists { format!("Group {id} is not a streams group.") } else { format!("Group {id} not found.") };

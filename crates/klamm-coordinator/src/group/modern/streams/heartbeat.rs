@@ -20,7 +20,7 @@ use crate::group::shard::Shard;
 use crate::group::write::Wrote;
 
 impl Shard {
-    /// A member's heartbeat.
+    /// Handles a StreamsGroupHeartbeat.
     pub(crate) fn streams_heartbeat(
         &mut self,
         env: &mut Env<'_, '_>,
@@ -73,7 +73,7 @@ impl Shard {
         Ok(())
     }
 
-    /// A member that has tasks to give up has its rebalance timeout for it.
+    /// Sets the rebalance timer if the member has tasks to revoke, and cancels it otherwise.
     fn time_revocation(&self, env: &mut Env<'_, '_>, group: &StrBytes, member: &StreamsMember) {
         let timer = self.rebalance_timer(group, &member.id);
         match member.state {
@@ -82,7 +82,7 @@ impl Shard {
         }
     }
 
-    /// Starts the deadlines of a group that was loaded.
+    /// Starts the member timers of a group that was just loaded.
     pub(crate) fn schedule_streams_sessions(&self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.streams(id) else { return };
         for member in group.members() {
@@ -93,8 +93,8 @@ impl Shard {
         }
     }
 
-    /// What a heartbeat comes to is written down: the topics that the application lacks are made,
-    /// and the answer says why the last attempt failed, if it did.
+    /// Completes a heartbeat once its records are committed. Requests the creation of missing
+    /// internal topics, and adds any errors from the last attempt to the response.
     pub(crate) fn finish_streams_heartbeat(
         env: &mut Env<'_, '_>,
         to: ReplyTo,
@@ -103,7 +103,7 @@ impl Shard {
         missing: Vec<CreatableTopic>,
     ) {
         if !missing.is_empty() {
-            // An error is told for as long as two heartbeats take.
+            // A creation error is reported for two heartbeat intervals.
             let interval_ms = env.streams_heartbeat_interval_ms(group);
             let failed = env.host.create_streams_topics(env.ctx, missing, interval_ms.saturating_mul(2));
             let mut statuses = response.status.iter_mut().flatten();
@@ -123,18 +123,19 @@ impl Shard {
 }
 
 impl Env<'_, '_> {
-    /// How often a member of a streams group sends heartbeats, in milliseconds.
+    /// Returns a streams group's heartbeat interval, in milliseconds.
     pub(super) fn streams_heartbeat_interval_ms(&self, group: &StrBytes) -> i32 {
         self.of_group(group, STREAMS_HEARTBEAT_INTERVAL_MS, self.config.streams.heartbeat_interval_ms)
     }
 
-    /// How long the first target of a streams group waits for more members, in milliseconds.
+    /// Returns the time that a streams group's first target assignment waits for more members, in
+    /// milliseconds.
     pub(super) fn streams_initial_delay_ms(&self, group: &StrBytes) -> i32 {
         use klamm_node::config::group_resource::STREAMS_INITIAL_REBALANCE_DELAY_MS;
         self.of_group(group, STREAMS_INITIAL_REBALANCE_DELAY_MS, self.config.streams.initial_delay_ms)
     }
 
-    /// What the assignments of a streams group are configured with.
+    /// Returns the settings that affect a streams group's assignment.
     pub(super) fn streams_assignment_configs(
         &self,
         group: &StrBytes,
@@ -190,7 +191,8 @@ fn response(env: &Env<'_, '_>, beat: &Beat, plan: &Plan) -> StreamsGroupHeartbea
         .with_warmup_tasks(Some(Vec::new()))
 }
 
-/// Says which topics the member may not create: then none is made.
+/// Adds a status for the topics that the client is not authorized to create. In that case no topic
+/// is created.
 fn tell_forbidden(response: &mut StreamsGroupHeartbeatResponse, topics: &[&str]) {
     let text = format!("Unauthorized to CREATE on topics {}.", topics.join(", "));
     let statuses = response.status.get_or_insert_default();
@@ -208,7 +210,7 @@ fn task_ids<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> Vec<TaskIds> {
     ids.collect()
 }
 
-/// A heartbeat's answer that is an error.
+/// Builds the error response to a heartbeat.
 pub(crate) fn error_response(refusal: Refusal) -> StreamsGroupHeartbeatResponse {
     StreamsGroupHeartbeatResponse::default()
         .with_error_code(refusal.error.code())

@@ -1,6 +1,7 @@
-//! Groups of Kafka Streams (KIP-1071; Kafka's `coordinator.group.streams` and the streams half of
-//! `GroupMetadataManager`). Members share tasks, not partitions: a task is a number of a
-//! subtopology, and reads the partitions of that number of the subtopology's topics.
+//! Streams groups (KIP-1071; Kafka's `coordinator.group.streams` and the streams methods of
+//! `GroupMetadataManager`). Members are assigned tasks instead of partitions. A task is a
+//! subtopology and a partition number, and consumes that partition of each of the subtopology's
+//! source topics.
 
 mod assignor;
 pub(crate) mod beat;

@@ -1,4 +1,4 @@
-//! Who may commit and fetch offsets of a streams group (Kafka's
+//! Validates offset commits and fetches for a streams group (Kafka's
 //! `StreamsGroup.validateOffsetCommit`, `validateOffsetFetch`).
 
 use klamm_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
@@ -8,8 +8,8 @@ use super::group::StreamsGroup;
 use super::member::StreamsMember;
 
 impl StreamsGroup {
-    /// Whether a commit is accepted. A member that does not know its newest epoch yet may commit
-    /// for tasks that it has had since an older epoch.
+    /// Validates an offset commit. A member may commit with an older epoch, for tasks that it
+    /// already owned at that epoch.
     pub(crate) fn validate_offset_commit(
         &self,
         request: &OffsetCommitRequest,
@@ -17,7 +17,7 @@ impl StreamsGroup {
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
     ) -> Result<(), ErrorCode> {
         let epoch = request.generation_id_or_member_epoch;
-        // An administrator, or a consumer that manages its partitions itself.
+        // An admin client, or a consumer with manual assignment.
         if epoch < 0 && self.is_empty() {
             return Ok(());
         }
@@ -32,8 +32,8 @@ impl StreamsGroup {
         self.validate_epoch(member, epoch, committed)
     }
 
-    /// As [`Self::validate_offset_commit`], of a transaction's. It may come without a member, for
-    /// which its older versions have no room.
+    /// Like [`Self::validate_offset_commit`], for a transactional commit. The member id is
+    /// optional, because older request versions have no such field.
     pub(crate) fn validate_txn_offset_commit(
         &self,
         request: &TxnOffsetCommitRequest,
@@ -75,7 +75,7 @@ impl StreamsGroup {
         Ok(())
     }
 
-    /// Whether a fetch of offsets is answered. Without a member it is an administrator's.
+    /// Validates an offset fetch. A request without a member id comes from an admin client.
     pub(crate) fn validate_offset_fetch(
         &self,
         member: Option<&StrBytes>,

@@ -1,5 +1,5 @@
-//! What a heartbeat changes in a streams group (Kafka's
-//! `GroupMetadataManager.streamsGroupHeartbeat`). Nothing is changed yet.
+//! Computes the effects of a heartbeat on a streams group, without modifying any state (Kafka's
+//! `GroupMetadataManager.streamsGroupHeartbeat`).
 
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -25,31 +25,31 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 
-/// What a heartbeat comes to.
+/// The planned effects of a heartbeat.
 pub(super) struct Plan {
-    /// What is to be written.
+    /// The records to write.
     pub(super) records: Vec<Record>,
-    /// The member as it was.
+    /// The member before the heartbeat.
     pub(super) before: StreamsMember,
-    /// The member as it will be.
+    /// The updated member.
     pub(super) member: StreamsMember,
-    /// Whether the member took a step.
+    /// Whether reconciliation changed the member.
     pub(super) reconciled: bool,
-    /// What the group will know beside its records; a group that this heartbeat makes keeps none of
-    /// it.
+    /// The group's new transient state; `None` if this heartbeat creates the group.
     pub(super) memory: Option<InMemory>,
-    /// What the answer says of the group.
+    /// The statuses for the response.
     pub(super) statuses: Vec<Status>,
-    /// Who can be asked for which state, if that changed, and the epoch of it.
+    /// The endpoint information epoch, and the endpoint-to-partitions map if the member's copy is
+    /// outdated.
     pub(super) endpoints: (i32, Option<Vec<EndpointToPartitions>>),
-    /// The application's own topics that are to be made.
+    /// The internal topics that must be created.
     pub(super) missing: Vec<CreatableTopic>,
-    /// Why the group's epoch grew, if it did.
+    /// The reason for the epoch bump, if there was one.
     pub(super) cause: &'static str,
 }
 
 impl Shard {
-    /// Works out what a heartbeat changes.
+    /// Computes the effects of a heartbeat.
     pub(super) fn plan_streams_beat(&self, env: &Env<'_, '_>, beat: &Beat) -> Result<Plan, Refusal> {
         let mut records = Vec::new();
         let found = self.groups.group(&beat.group);
@@ -197,7 +197,7 @@ impl Shard {
         })
     }
 
-    /// Whether the first target waits until more members had time to join.
+    /// Whether the initial rebalance delay is still deferring the first target assignment.
     fn waits_for_members(&self, env: &Env<'_, '_>, group: &StreamsGroup) -> bool {
         group.is_empty() && env.streams_initial_delay_ms(group.id()) > 0
             || env.host.has_timer(&self.initial_rebalance_timer(group.id()).into())
@@ -214,8 +214,8 @@ fn check_room(max: usize, group: &StreamsGroup, beat: &Beat) -> Result<(), Refus
     Err(Refusal::new(ErrorCode::GroupMaxSizeReached, text))
 }
 
-/// The member that a heartbeat is of: a known one in an epoch that fits, or a new one. A static
-/// member that comes back under a new id takes the place of its old one, which comes second.
+/// Returns the member that sent a heartbeat: an existing member with a valid epoch, or a new one.
+/// If a static member rejoins with a new id, also returns the id that it replaces.
 fn member_of_beat(
     group: &StreamsGroup,
     beat: &Beat,
@@ -253,7 +253,7 @@ fn member_of_beat(
     Ok((member, replaced))
 }
 
-/// The static member that a request names, if the request is that member's.
+/// Returns the static member with the request's instance id, if it has the request's member id.
 pub(super) fn require_static<'g>(
     group: &'g StreamsGroup,
     member: &StrBytes,
@@ -273,8 +273,8 @@ pub(super) fn require_static<'g>(
     Ok(existing)
 }
 
-/// Whether a member may send the epoch that it sends. The epoch before is accepted when the member
-/// reports no task but its own: the answer with the new epoch may have been lost.
+/// Validates the member epoch of a heartbeat. The previous epoch is accepted if the member reports
+/// only tasks that are assigned to it, because the response with the new epoch may have been lost.
 fn check_epoch(member: &StreamsMember, beat: &Beat) -> Result<(), Refusal> {
     let was_lost = beat.epoch == member.previous_epoch
         && beat.owned.as_ref().is_some_and(|owned| owned.is_within(&member.assigned));
@@ -301,7 +301,7 @@ fn updated_member(member: &StreamsMember, beat: &Beat) -> StreamsMember {
         rebalance_timeout_ms: beat.rebalance_timeout_ms.unwrap_or(member.rebalance_timeout_ms),
         topology_epoch: beat.topology.as_ref().map_or(member.topology_epoch, |topology| topology.epoch),
         process_id: beat.process_id.clone().unwrap_or_else(|| member.process_id.clone()),
-        // Whoever joins has told everything.
+        // A joining member sends all fields, so `None` means that it has no endpoint.
         endpoint: match &beat.endpoint {
             None if !beat.joins() => member.endpoint.clone(),
             told => told.clone(),
@@ -313,7 +313,7 @@ fn updated_member(member: &StreamsMember, beat: &Beat) -> StreamsMember {
     }
 }
 
-/// Whether a static member changed in a way that others are concerned by.
+/// Whether a change to a static member can affect the assignment.
 fn matters(old: &StreamsMember, new: &StreamsMember) -> bool {
     old.topology_epoch != new.topology_epoch
         || old.rack_id != new.rack_id
@@ -321,7 +321,7 @@ fn matters(old: &StreamsMember, new: &StreamsMember) -> bool {
         || old.process_id != new.process_id
 }
 
-/// The topology that the group is to have.
+/// Returns the group's topology after this heartbeat.
 fn updated_topology(
     group: &StreamsGroup,
     beat: &Beat,
@@ -343,7 +343,7 @@ fn updated_topology(
     }
 }
 
-/// Whether a member reports tasks only that there are.
+/// Checks that all tasks that a member reports exist in the topology.
 fn check_tasks(configured: &Configured, owned: Option<&Owned>) -> Result<(), Refusal> {
     let Some(subtopologies) = configured.ready() else { return Ok(()) };
     for (id, number) in owned.into_iter().flat_map(Owned::all) {
@@ -359,7 +359,7 @@ fn check_tasks(configured: &Configured, owned: Option<&Owned>) -> Result<(), Ref
     Ok(())
 }
 
-/// The key of the tags by which copies are spread among what assignments are configured with.
+/// The assignment config key for the client tags across which standby tasks are spread.
 pub(super) const RACK_AWARE_TAGS: &str = "rack.aware.assignment.tags";
 
 fn missing_tags(configs: &SortedMap<StrBytes, StrBytes>, member: &StreamsMember) -> Option<Status> {

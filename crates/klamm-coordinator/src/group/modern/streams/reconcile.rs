@@ -1,9 +1,11 @@
-//! One step of a member towards its target (Kafka's streams `CurrentAssignmentBuilder`).
+//! Reconciles a member with its target assignment, one step at a time (Kafka's streams
+//! `CurrentAssignmentBuilder`).
 //!
-//! A member first gives up what it is not to have (`UNREVOKED_TASKS`), in its old epoch; then it
-//! goes to the target's epoch and gets what is free; what others have not given up yet it waits for
-//! (`UNRELEASED_TASKS`). A copy of a task's state that is to become the task itself is kept until
-//! then, so that the state stays where it is.
+//! The member first revokes the tasks that are not in its target, at its old epoch
+//! (`UNREVOKED_TASKS`). It then moves to the target epoch and receives the tasks that have no
+//! owner. It waits for those that other members have not yet released (`UNRELEASED_TASKS`). A
+//! standby task that will be promoted to active stays assigned until then, which preserves its
+//! local state.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -13,20 +15,20 @@ use super::group::Owners;
 use super::member::{StreamsMember, TaskState};
 use super::tasks::{Held, Owned, Target, Task, Tasks};
 
-/// What a member is reconciled with.
+/// The inputs of a reconciliation step.
 pub(super) struct Reconciliation<'a> {
-    /// The target's epoch.
+    /// The target assignment epoch.
     pub(super) target_epoch: i32,
-    /// What the member is to have.
+    /// The member's target assignment.
     pub(super) target: &'a Target,
-    /// What it says it has; `None` when it did not say.
+    /// The tasks that the member reports as owned; `None` if the request omits them.
     pub(super) owned: Option<&'a Owned>,
-    /// Which processes have which tasks.
+    /// The processes that own each task.
     pub(super) owners: &'a Owners,
 }
 
 impl Reconciliation<'_> {
-    /// The member after this step; the same when it cannot move.
+    /// Returns the member after one step, or unchanged if it cannot make progress.
     pub(super) fn apply(&self, member: &StreamsMember) -> Result<StreamsMember, Refusal> {
         match member.state {
             TaskState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
@@ -41,12 +43,13 @@ impl Reconciliation<'_> {
         }
     }
 
-    /// Tasks count as given up once a heartbeat says what the member has, and they are not in it.
+    /// Whether the member still owns any of these tasks. They count as revoked once a heartbeat
+    /// reports the owned tasks without them.
     fn still_has(&self, revoking: &Held) -> bool {
         self.owned.is_none_or(|owned| owned.has_any_of(revoking))
     }
 
-    /// The next state towards the target, from an epoch.
+    /// Computes the member's next state towards the target assignment, starting from `epoch`.
     fn next(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
         let Target { active, standby } = self.target;
         let (kept, given): (SortedMap<Task, i32>, SortedMap<Task, i32>) = member
@@ -67,14 +70,14 @@ impl Reconciliation<'_> {
             .filter(|task| !kept_standby.contains(*task))
             .cloned()
             .partition(|task| !self.is_standby_taken(member, task));
-        // What was active here and is a copy from now on is told at once: the client turns one into
-        // the other.
+        // Assign an active task that is demoted to standby immediately: the client converts it in
+        // place.
         for task in member.assigned.active.keys() {
             if let Some(task) = free_standby.take(task) {
                 kept_standby.insert(task);
             }
         }
-        // A copy that becomes active is not given up.
+        // Do not revoke a standby task that is promoted to active.
         given_standby.retain(|task| !active.contains(task));
         let revoking = Held { active: given, standby: given_standby };
         let must_revoke = !revoking.is_empty() && self.still_has(&revoking);
@@ -110,7 +113,7 @@ impl Reconciliation<'_> {
             || self.copies_in(&member.process_id, task)
     }
 
-    /// Whether a member of a process has a copy of a task's state.
+    /// Whether any member of a process has the task as a standby.
     fn copies_in(&self, process: &StrBytes, task: &Task) -> bool {
         self.owners.standby.get(task).is_some_and(|processes| processes.contains(process))
     }

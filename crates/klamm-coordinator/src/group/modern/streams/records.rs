@@ -1,4 +1,4 @@
-//! The records of a streams group, and how they lie in `__consumer_offsets` (Kafka's
+//! Streams group records and their serialization in `__consumer_offsets` (Kafka's
 //! `StreamsCoordinatorRecordHelpers`).
 
 use bytes::Bytes;
@@ -24,55 +24,53 @@ use crate::record::{read_value, write_value};
 /// A record of a streams group. A value of `None` is a tombstone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum StreamsRecord {
-    /// The group's epoch, and what it accounts for.
+    /// The group epoch and the metadata that it reflects.
     Epoch(Option<GroupEpoch>),
-    /// What the application computes.
+    /// The application's topology.
     Topology(Option<StreamsGroupTopologyValue>),
-    /// Who a member is.
+    /// A member's metadata.
     Member(StrBytes, Option<Box<StreamsMember>>),
-    /// The target's epoch, and when it was computed.
+    /// The target assignment's epoch and timestamp.
     Target(Option<(i32, i64)>),
-    /// What a member is to have.
+    /// A member's target assignment.
     TargetMember(StrBytes, Option<Target>),
-    /// What a member has.
+    /// A member's current assignment.
     Current(StrBytes, Option<Box<CurrentTasks>>),
 }
 
-/// A group's epoch, and what it accounts for.
+/// A group epoch and the metadata that it reflects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct GroupEpoch {
-    /// The epoch.
     pub(crate) epoch: i32,
-    /// A hash over the topics.
+    /// The hash of the required topics' metadata.
     pub(crate) metadata_hash: i64,
-    /// The epoch of the topology that has all its topics; -1 for none.
+    /// The epoch of the topology whose topics all exist; -1 for none.
     pub(crate) validated_topology: i32,
-    /// What assignments are configured with.
+    /// The settings that affect the assignment.
     pub(crate) configs: SortedMap<StrBytes, StrBytes>,
 }
 
-/// What a member has, and in which epoch.
+/// A member's current assignment and epoch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CurrentTasks {
-    /// Its epoch.
+    /// The member epoch.
     pub(crate) epoch: i32,
-    /// The epoch before.
+    /// The previous member epoch.
     pub(crate) previous_epoch: i32,
-    /// How far it is.
     pub(crate) state: TaskState,
-    /// What it has.
+    /// The assigned tasks.
     pub(crate) assigned: Held,
-    /// What it must give up.
+    /// The tasks pending revocation.
     pub(crate) revoking: Held,
 }
 
 impl StreamsRecord {
-    /// Who a member is.
+    /// Creates a member's metadata record.
     pub(crate) fn member(member: &StreamsMember) -> Self {
         Self::Member(member.id.clone(), Some(Box::new(member.clone())))
     }
 
-    /// What a member has.
+    /// Creates a member's current assignment record.
     pub(crate) fn current(member: &StreamsMember) -> Self {
         let current = CurrentTasks {
             epoch: member.epoch,
@@ -84,7 +82,7 @@ impl StreamsRecord {
         Self::Current(member.id.clone(), Some(Box::new(current)))
     }
 
-    /// The tombstones of a member; their order matters.
+    /// Returns the tombstones for a member. Their order matters.
     pub(crate) fn remove_member(id: &StrBytes) -> [Self; 3] {
         [
             Self::Current(id.clone(), None),
@@ -93,7 +91,7 @@ impl StreamsRecord {
         ]
     }
 
-    /// Whether it is no tombstone.
+    /// Returns `false` for a tombstone.
     pub(crate) const fn has_value(&self) -> bool {
         match self {
             Self::Epoch(value) => value.is_some(),
@@ -105,7 +103,7 @@ impl StreamsRecord {
         }
     }
 
-    /// Key and value.
+    /// Serializes the record's key and value.
     pub(crate) fn encode(&self, group: &StrBytes) -> Result<(Bytes, Option<Bytes>), SchemaError> {
         let group_id = group.clone();
         Ok(match self {
@@ -161,8 +159,8 @@ impl StreamsRecord {
         })
     }
 
-    /// The group and the record of a key and value; `None` for another kind of record, or a value
-    /// that cannot be read.
+    /// Deserializes a record and its group id. Returns `None` for another record type or a
+    /// malformed value.
     pub(crate) fn decode(key: GroupRecordKey, value: Option<&Bytes>) -> Option<(StrBytes, Self)> {
         Some(match key {
             GroupRecordKey::StreamsGroupMetadata(key) => {
@@ -170,7 +168,7 @@ impl StreamsRecord {
                 (own(&key.group_id), Self::Epoch(value.map(read_epoch)))
             }
             GroupRecordKey::StreamsGroupTopology(key) => {
-                // Its texts stay slices, but of bytes of their own.
+                // Copy the value once, so that the decoded strings are slices of the copy.
                 let value = value.map(own_bytes);
                 (own(&key.group_id), Self::Topology(read_value(value.as_ref())?))
             }
@@ -216,7 +214,8 @@ impl StreamsRecord {
     }
 }
 
-/// No description of a topology is ever stored: that takes a plug-in of Kafka's.
+/// Builds the group metadata value. It never refers to a topology description, which in Kafka
+/// requires a plugin.
 fn epoch_value(value: &GroupEpoch) -> StreamsGroupMetadataValue {
     let configs = value
         .configs
@@ -294,7 +293,8 @@ fn write_standby(tasks: &Tasks) -> Vec<current::TaskIds> {
     grouped.collect()
 }
 
-/// Records from before 4.3 have no epochs: the member's own stands for them.
+/// Converts stored active tasks. Records from before 4.3 have no assignment epochs, so the member
+/// epoch is used instead.
 fn read_active(tasks: Vec<current::TaskIds>, member_epoch: i32) -> SortedMap<Task, i32> {
     let mut read = SortedMap::new();
     for ids in tasks {
@@ -309,7 +309,7 @@ fn read_standby(tasks: Vec<current::TaskIds>) -> Tasks {
     tasks.into_iter().flat_map(|ids| read_tasks(&ids.subtopology_id, ids.partitions)).collect()
 }
 
-/// The tasks of a subtopology, in memory of their own.
+/// Returns the tasks of a subtopology, with a copy of its id.
 pub(super) fn read_tasks(subtopology: &StrBytes, partitions: Vec<i32>) -> impl Iterator<Item = Task> + use<> {
     let subtopology = own(subtopology);
     partitions.into_iter().map(move |partition| (subtopology.clone(), partition))

@@ -1,4 +1,4 @@
-//! What a record changes in a streams group (the streams half of Kafka's
+//! Applies records to a streams group (the streams overloads of Kafka's
 //! `GroupMetadataManager.replay`).
 
 use klamm_wire::StrBytes;
@@ -12,7 +12,7 @@ use super::topology::StreamsTopology;
 use crate::group::groups::{Group, Groups};
 
 impl Groups {
-    /// A streams group; `None` also for a group of another kind.
+    /// Returns a streams group, or `None` if the group is missing or has another type.
     pub(crate) fn streams(&self, id: &StrBytes) -> Option<&StreamsGroup> {
         match self.group(id) {
             Some(Group::Streams(group)) => Some(group),
@@ -20,7 +20,6 @@ impl Groups {
         }
     }
 
-    /// A streams group, to change.
     pub(crate) fn streams_mut(&mut self, id: &StrBytes) -> Option<&mut StreamsGroup> {
         match self.group_mut(id) {
             Some(Group::Streams(group)) => Some(group),
@@ -28,8 +27,8 @@ impl Groups {
         }
     }
 
-    /// Replays a record. Tombstones of what is not there change nothing; a record of a group that
-    /// is of another kind is left out, unless that group only held offsets.
+    /// Replays a record. A tombstone for something that does not exist has no effect. A record for
+    /// a group of another type is ignored, unless that group only stores offsets.
     pub(crate) fn replay_streams(&mut self, id: &StrBytes, record: StreamsRecord) {
         if record == StreamsRecord::Epoch(None) {
             if self.streams(id).is_some() {

@@ -1,5 +1,5 @@
-//! The target of a streams group (Kafka's `maybeUpdateStreamsTargetAssignment` and the streams
-//! `TargetAssignmentBuilder`).
+//! The target assignment of a streams group (Kafka's `maybeUpdateStreamsTargetAssignment` and the
+//! streams `TargetAssignmentBuilder`).
 
 use klamm_node::config::group_resource::STREAMS_ASSIGNMENT_INTERVAL_MS;
 use klamm_sorted::SortedMap;
@@ -19,26 +19,26 @@ use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::timer::GroupTimer;
 
-/// The key of the number of copies among what assignments are configured with.
+/// The assignment config key for the number of standby replicas.
 pub(super) const NUM_STANDBY_REPLICAS: &str = "num.standby.replicas";
 
-/// A group whose target may have to be computed anew.
+/// The inputs for computing a group's target assignment.
 pub(super) struct Aim<'a> {
-    /// The group.
     pub(super) group: &'a StreamsGroup,
-    /// The epoch that the group is to have.
+    /// The new group epoch.
     pub(super) epoch: i32,
-    /// The topology over the topics that there are.
+    /// The topology resolved against the existing topics.
     pub(super) configured: &'a Configured,
-    /// What assignments are configured with.
+    /// The settings that affect the assignment.
     pub(super) configs: &'a SortedMap<StrBytes, StrBytes>,
-    /// How far members are in their changelogs.
+    /// The changelog offsets reported by each member.
     pub(super) offsets: &'a SortedMap<StrBytes, TaskOffsets>,
 }
 
 impl Aim<'_> {
-    /// Computes the target of a newer epoch, if it is time. Returns the epoch of the target and the
-    /// part of the member that asks. That member may be new, or have a new id.
+    /// Computes a new target assignment if the group epoch is newer and the assignment interval has
+    /// elapsed. Returns the target epoch and the target assignment of `member`, which may be new or
+    /// have a new id.
     pub(super) fn update(
         &self,
         env: &Env<'_, '_>,
@@ -95,7 +95,7 @@ impl Aim<'_> {
         (epoch, own)
     }
 
-    /// Nobody gets anything while topics are missing.
+    /// Runs the assignor. No tasks are assigned while topics are missing.
     fn assign(&self, members: &SortedMap<&StrBytes, &StreamsMember>) -> SortedMap<StrBytes, Target> {
         let Some(subtopologies) = self.configured.ready() else { return SortedMap::new() };
         let subtopologies = subtopologies.iter().map(|(id, subtopology)| {
@@ -118,15 +118,16 @@ impl Aim<'_> {
 }
 
 impl Shard {
-    /// The deadline until which the first target of a group waits for more members.
+    /// Returns the timer key for a group's initial rebalance delay.
     pub(crate) fn initial_rebalance_timer(&self, group: &StrBytes) -> GroupTimer {
         GroupTimer::InitialRebalance { partition: self.partition, group: group.clone() }
     }
 
-    /// A new group had its time to get more members.
+    /// Computes the first target assignment once the initial rebalance delay has elapsed.
     pub(crate) fn on_initial_rebalance(&mut self, env: &mut Env<'_, '_>, id: &StrBytes) {
         let Some(group) = self.groups.streams(id).filter(|group| !group.is_empty()) else { return };
-        // A group that was made by one heartbeat is configured by the next, which computes it too.
+        // The heartbeat that creates a group does not cache the configured topology. The next
+        // heartbeat does, and it also computes the assignment.
         let Some(configured) = &group.memory.configured else { return };
         let aim = Aim {
             group,

@@ -1,4 +1,4 @@
-//! What an application computes, as its members tell it (Kafka's `StreamsTopology`).
+//! The application topology that members report (Kafka's `StreamsTopology`).
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
@@ -10,23 +10,23 @@ use klamm_wire::messages::streams_group_heartbeat_request as request;
 
 use crate::copies::own;
 
-/// A topology: subtopologies, each with the topics that it reads and writes.
+/// A set of subtopologies, each with the topics that it consumes and produces to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct StreamsTopology {
-    /// Grows with each change of the application.
+    /// The topology epoch, bumped with each change to the application.
     pub(crate) epoch: i32,
     /// The subtopologies, by id.
     pub(crate) subtopologies: SortedMap<StrBytes, Subtopology>,
 }
 
 impl StreamsTopology {
-    /// The topology of a record. A subtopology that is there twice counts once.
+    /// Builds a topology from a record value. Duplicate subtopology ids count once.
     pub(crate) fn new(value: StreamsGroupTopologyValue) -> Self {
         let subtopologies = value.subtopologies.into_iter().map(|s| (s.subtopology_id.clone(), s));
         Self { epoch: value.epoch, subtopologies: subtopologies.collect() }
     }
 
-    /// Every topic that must be there for it to run, in order.
+    /// Returns all topics that must exist for the topology to run, sorted.
     pub(crate) fn required_topics(&self) -> SortedSet<&StrBytes> {
         let mut topics = SortedSet::new();
         for subtopology in self.subtopologies.values() {
@@ -37,9 +37,9 @@ impl StreamsTopology {
         topics
     }
 
-    /// The subtopology that reads a topic.
+    /// Returns the id of the subtopology that consumes a topic.
     pub(crate) fn reader_of(&self, topic: &StrBytes) -> Option<&StrBytes> {
-        // Where several read it, Kafka's map keeps the last one.
+        // If several subtopologies consume the topic, Kafka's map keeps the last one.
         let found = self.subtopologies.iter().rev().find(|(_, subtopology)| {
             subtopology.source_topics.contains(topic)
                 || subtopology.repartition_source_topics.iter().any(|source| source.name == *topic)
@@ -48,7 +48,7 @@ impl StreamsTopology {
     }
 }
 
-/// The record of a topology that came in a request.
+/// Converts the topology in a request to a record value.
 pub(crate) fn value(topology: &request::Topology) -> StreamsGroupTopologyValue {
     let names = |topics: &[klamm_wire::messages::TopicName]| topics.iter().map(|name| own(name)).collect();
     let subtopologies = topology.subtopologies.iter().map(|subtopology| Subtopology {

@@ -1,4 +1,4 @@
-//! What the records of streams groups say to people.
+//! Trace events for streams group records.
 
 use klamm_node::GroupEvent;
 use klamm_wire::StrBytes;
@@ -6,7 +6,7 @@ use klamm_wire::StrBytes;
 use super::records::{CurrentTasks, StreamsRecord};
 use super::tasks::Task;
 
-/// What a record says.
+/// Returns the trace event for a record, if it has one.
 pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: &'static str) -> Option<GroupEvent> {
     match record {
         StreamsRecord::Epoch(Some(at)) => {
@@ -35,7 +35,7 @@ pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: &'static str
     }
 }
 
-/// Tasks as Kafka Streams writes them: `0_1`.
+/// Formats tasks as Kafka Streams does: `0_1`.
 fn names<'t>(tasks: impl Iterator<Item = &'t Task>) -> Vec<String> {
     tasks.map(|(subtopology, partition)| format!("{subtopology}_{partition}")).collect()
 }

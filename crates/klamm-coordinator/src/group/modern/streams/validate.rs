@@ -1,4 +1,4 @@
-//! The form of a StreamsGroupHeartbeat, before any group is looked at (Kafka's
+//! Validates the fields of a StreamsGroupHeartbeat, independently of any group state (Kafka's
 //! `GroupCoordinatorService.throwIfStreamsGroupHeartbeatRequestIsInvalid`).
 
 use klamm_wire::messages::StreamsGroupHeartbeatRequest;
@@ -8,10 +8,11 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 use super::super::refusal::Refusal;
 
-/// Checks a request.
+/// Validates a request.
 ///
 /// # Errors
-/// What is wrong with it, in Kafka's words.
+///
+/// Returns Kafka's error and message for the first invalid field.
 pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusal> {
     let refuse = |is_wrong: bool, text: &str| match is_wrong {
         true => Err(Refusal::new(ErrorCode::InvalidRequest, text)),
@@ -53,7 +54,8 @@ pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Ref
     refuse(epoch != 0 && request.topology.is_some(), "Topology can only be provided when (re-)joining.")
 }
 
-/// A changelog has as many partitions as there are tasks.
+/// Rejects changelog topics with a fixed partition count, because it is derived from the number of
+/// tasks.
 fn validate_topology(topology: &Topology) -> Result<(), Refusal> {
     let mut changelogs = topology.subtopologies.iter().flat_map(|s| &s.state_changelog_topics);
     match changelogs.find(|topic| topic.partitions != 0) {

@@ -1,6 +1,6 @@
-//! What an append and a read cost on the memory disk: `cargo bench -p klamm-log`.
-#![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a program for a developer's eyes")]
-#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "it measures time")]
+//! Benchmarks for log appends and reads, mostly on the in-memory disk: `cargo bench -p klamm-log`.
+#![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark prints its results")]
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a benchmark measures real time")]
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -68,7 +68,7 @@ fn main() {
         at += 1;
         log.append_as_leader(&mut disk, batches, 0, NOW, AppendOrigin::Client).unwrap();
         if at % 1000 == 0 {
-            // The sequences begin again.
+            // Reset the producer state so that the sequence numbers can start over.
             log.truncate_fully_and_start_at(&mut disk, log.log_end_offset(), None, NOW).unwrap();
             log.on_time(&mut disk, i64::MAX).unwrap();
         }
@@ -77,13 +77,13 @@ fn main() {
     let (mut disk, mut follower_disk) = (MemoryDisk::new(), MemoryDisk::new());
     let (mut log, mut follower) = (open(&mut disk), open(&mut follower_disk));
     let one = batch(1, 100, None);
-    measure("append, read by a follower, appended there", ROUNDS, |_| {
+    measure("append and replicate to a follower", ROUNDS, |_| {
         log.append_as_leader(&mut disk, std::slice::from_ref(&one), 0, NOW, AppendOrigin::Client).unwrap();
         let data = log.read(&disk, follower.log_end_offset(), 1 << 20, FetchIsolation::LogEnd, true).unwrap();
         follower.append_as_follower(&mut follower_disk, &data.records, 0, NOW).unwrap();
     });
     let end = log.log_end_offset();
-    measure("read 64 KiB somewhere", ROUNDS, |n| {
+    measure("read 64 KiB at a random offset", ROUNDS, |n| {
         let offset = i64::from(n.wrapping_mul(2_654_435_761)) % end;
         black_box(log.read(&disk, offset, 1 << 16, FetchIsolation::LogEnd, true).unwrap());
     });

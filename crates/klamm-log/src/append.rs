@@ -1,4 +1,4 @@
-//! Appending as the partition's leader: checks, offsets, leader epoch.
+//! Leader appends: validation, offset assignment and the leader epoch.
 
 use bytes::Bytes;
 use klamm_wire::record::batch::RecordBatch;
@@ -16,11 +16,11 @@ use crate::segment::AppendedBatch;
 use crate::validate::validate;
 
 impl Log {
-    /// Appends batches as the partition's leader: checks them, gives them offsets, and writes the
-    /// leader epoch into them. Either all of them are appended or none.
+    /// Appends batches as the partition leader: validates them, assigns offsets and sets the leader
+    /// epoch. Either all batches are appended or none.
     ///
-    /// The records are not read. Small batches are copied; a large one only gets a new head of 61
-    /// bytes.
+    /// The records are not parsed. Small batches are copied; a large one only gets a new 61-byte
+    /// header.
     pub fn append_as_leader(
         &mut self,
         disk: &mut dyn Disk,
@@ -81,7 +81,7 @@ impl Log {
         }
         debug_assert!(
             info.first_offset == self.log_end_offset && info.last_offset >= info.first_offset,
-            "{}: a leader assigns the offsets after its log end {}, not {} to {}",
+            "{}: leader must assign offsets starting at the log end offset {}, but assigned {} to {}",
             self.dir,
             self.log_end_offset,
             info.first_offset,
@@ -103,13 +103,14 @@ impl Log {
         Ok(info)
     }
 
-    /// Begins to verify that the transaction's coordinator knows of this partition. The
-    /// transaction's first records are then appended with the guard. `None` when the transaction
-    /// is already open here: nothing is left to verify
+    /// Starts verifying that this partition was added to the producer's transaction. The
+    /// transaction's first records must then be appended with the returned guard. Returns `None` if
+    /// the transaction is already open on this partition and needs no verification
     /// (`UnifiedLog.maybeStartTransactionVerification`).
     ///
     /// # Errors
-    /// `INVALID_PRODUCER_EPOCH` for an epoch below the producer's last.
+    ///
+    /// Returns `INVALID_PRODUCER_EPOCH` if the epoch is below the producer's latest epoch.
     pub fn start_verification(
         &mut self,
         producer_id: i64,
@@ -121,12 +122,11 @@ impl Log {
         self.producers.start_verification(producer_id, sequence, producer_epoch, bumps_epoch, now_ms)
     }
 
-    /// Notes that a transaction has ended: in the transaction index if it was aborted, and for the
-    /// last stable offset.
+    /// Completes a transaction, so that the last stable offset can advance. An aborted transaction
+    /// is also added to the transaction index.
     pub(crate) fn complete_txn(&mut self, disk: &mut dyn Disk, txn: &CompletedTxn) -> Result<(), LogError> {
         if let Some(aborted) = self.producers.aborted(txn) {
-            let segment =
-                self.segments.last_mut().expect("a log has at least one segment from its making on");
+            let segment = self.segments.last_mut().expect("a log always has at least one segment");
             segment.append_aborted(disk, &self.dir, &aborted)?;
         }
         self.producers.complete(txn);
@@ -165,7 +165,8 @@ pub(crate) const fn appended_batch(header: &BatchHeader) -> AppendedBatch {
     }
 }
 
-/// A batch as its producer's state sees it; `marker` is asked for a control batch only.
+/// Extracts the fields of a batch that the producer state needs. Calls `marker` only for a control
+/// batch.
 pub(crate) fn producer_batch(
     header: &BatchHeader,
     marker: impl FnOnce() -> Option<EndTxnMarker>,
@@ -183,7 +184,7 @@ pub(crate) fn producer_batch(
     }
 }
 
-/// The transaction marker that a control batch holds, if any.
+/// Returns the transaction marker in a control batch, if any.
 pub(crate) fn read_marker(batch: &RecordBatch) -> Option<EndTxnMarker> {
     let records = batch.records(DECOMPRESSED_LIMIT).ok()?;
     let record = records.iter().next()?.ok()?;

@@ -1,5 +1,5 @@
-//! The small text files: a version line, a count, and one line an entry (`CheckpointFile`); and
-//! `key=value` properties.
+//! Checkpoint files (`CheckpointFile`) and `key=value` properties files. A checkpoint file has a
+//! version line, an entry count and one line per entry.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
@@ -9,15 +9,15 @@ use crate::error::LogError;
 use crate::leader_epoch_cache::{EpochEntry, LeaderEpochCache};
 use crate::names;
 
-/// High watermarks, a line a partition.
+/// High watermarks, one line per partition.
 pub(crate) const REPLICATION_OFFSETS: &str = "replication-offset-checkpoint";
 /// Recovery points.
 pub(crate) const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
-/// Log start offsets that are not the first segment's base offset.
+/// Log start offsets that differ from the first segment's base offset.
 pub(crate) const LOG_START_OFFSETS: &str = "log-start-offset-checkpoint";
-/// Where compaction has got to.
+/// The offset up to which each log has been compacted.
 pub(crate) const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
-/// The epochs of one log.
+/// The leader epochs of one log.
 pub(crate) const LEADER_EPOCHS: &str = "leader-epoch-checkpoint";
 /// The topic id of one log.
 pub(crate) const PARTITION_METADATA: &str = "partition.metadata";
@@ -29,12 +29,12 @@ fn corrupt(path: &str, message: impl Into<String>) -> LogError {
     LogError::Corrupt { path: path.to_owned(), message: message.into() }
 }
 
-/// The entry lines of a checkpoint; `None` when the file is absent.
+/// Returns the entry lines of a checkpoint file, or `None` if the file does not exist.
 fn read_lines(disk: &dyn Disk, path: &str) -> Result<Option<Vec<String>>, LogError> {
     let Some(bytes) = disk.read_file(path)? else { return Ok(None) };
     let text = String::from_utf8(bytes).map_err(|_| corrupt(path, "is not text"))?;
     let mut lines = text.lines();
-    // An empty file is what a crash may leave of one that was just created.
+    // A crash right after the file was created can leave it empty.
     let Some(version) = lines.next() else { return Ok(Some(Vec::new())) };
     if version.trim() != "0" {
         return Err(corrupt(path, format!("unrecognised version {version:?} of a checkpoint file")));
@@ -50,7 +50,7 @@ fn read_lines(disk: &dyn Disk, path: &str) -> Result<Option<Vec<String>>, LogErr
     Ok(Some(entries))
 }
 
-/// A checkpoint's text: `write` appends each entry's line, without its end.
+/// Formats a checkpoint file. `write` appends the line for one entry, without the newline.
 fn render<E>(entries: impl ExactSizeIterator<Item = E>, write: impl Fn(E, &mut String)) -> String {
     let mut text = String::with_capacity(8 + 16 * entries.len());
     text.push_str("0\n");
@@ -67,7 +67,7 @@ fn push_number(text: &mut String, number: i64) {
     text.push_str(names::decimal(number, &mut [0; 20]));
 }
 
-/// Reads an offset checkpoint (`OffsetCheckpointFile`); an absent file is empty.
+/// Reads an offset checkpoint (`OffsetCheckpointFile`). A missing file is treated as empty.
 pub(crate) fn read_offsets(disk: &dyn Disk, path: &str) -> Result<Offsets, LogError> {
     let mut offsets = Offsets::new();
     for line in read_lines(disk, path)?.unwrap_or_default() {
@@ -96,7 +96,7 @@ pub(crate) fn write_offsets(disk: &mut dyn Disk, path: &str, offsets: &Offsets) 
     Ok(disk.write_file(path, text.as_bytes())?)
 }
 
-/// Reads `leader-epoch-checkpoint` of the log in `dir` (`LeaderEpochCheckpointFile`).
+/// Reads `leader-epoch-checkpoint` from `dir` (`LeaderEpochCheckpointFile`).
 pub(crate) fn read_epochs(disk: &dyn Disk, dir: &str) -> Result<LeaderEpochCache, LogError> {
     let path = format!("{dir}/{LEADER_EPOCHS}");
     let mut entries = Vec::new();
@@ -122,7 +122,8 @@ pub(crate) fn write_epochs(
     Ok(disk.write_file(&names::in_dir(dir, LEADER_EPOCHS), text.as_bytes())?)
 }
 
-/// The topic id in `partition.metadata` of the log in `dir`; `None` when the file is absent.
+/// Reads the topic id from `partition.metadata` in `dir`. Returns `None` if the file does not
+/// exist.
 pub(crate) fn read_topic_id(disk: &dyn Disk, dir: &str) -> Result<Option<Uuid>, LogError> {
     let path = format!("{dir}/{PARTITION_METADATA}");
     let Some(bytes) = disk.read_file(&path)? else { return Ok(None) };
@@ -141,9 +142,10 @@ pub(crate) fn write_topic_id(disk: &mut dyn Disk, dir: &str, id: Uuid) -> Result
 
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-/// Kafka's text form of an id: URL-safe base64 without padding, 22 characters (`Uuid.toString`).
+/// Encodes a UUID as Kafka does: 22 characters of URL-safe base64 without padding
+/// (`Uuid.toString`).
 pub fn encode_uuid(id: Uuid) -> String {
-    // Eighteen bytes are 24 digits, of which two only hold what is padded here.
+    // 18 bytes encode to 24 digits. The last two contain only the padding added here.
     let (mut bytes, mut text) = ([0; 18], [0; 24]);
     bytes[..16].copy_from_slice(id.as_bytes());
     for (digits, group) in text.chunks_exact_mut(4).zip(bytes.chunks_exact(3)) {
@@ -155,7 +157,7 @@ pub fn encode_uuid(id: Uuid) -> String {
     std::str::from_utf8(&text[..22]).unwrap_or_default().to_owned()
 }
 
-/// Reads Kafka's text form of an id.
+/// Parses a UUID in Kafka's base64 format.
 pub fn decode_uuid(text: &str) -> Option<Uuid> {
     if text.len() != 22 {
         return None;
@@ -169,7 +171,7 @@ pub fn decode_uuid(text: &str) -> Option<Uuid> {
     Some(Uuid::from_u128(value))
 }
 
-/// Reads a Java properties file; an absent one is `None`.
+/// Reads a Java properties file. Returns `None` if the file does not exist.
 pub(crate) fn read_properties(
     disk: &dyn Disk,
     path: &str,

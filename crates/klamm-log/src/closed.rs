@@ -1,4 +1,4 @@
-//! Logs that are not open: listing them, and copying one to another node's disk.
+//! Lists logs that are not open, and copies such a log to another node's disk.
 
 use bytes::Bytes;
 use klamm_wire::Uuid;
@@ -12,25 +12,24 @@ use crate::names;
 /// A log that is not open.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClosedLog {
-    /// The topic's name.
     pub topic: String,
-    /// The partition's index.
     pub partition: i32,
-    /// The topic's id; `None` where it was not written down.
+    /// The topic id, or `None` if it is not stored on disk.
     pub topic_id: Option<Uuid>,
 }
 
-/// The logs of a log directory, ordered by the names of their directories. Logs that are deleted,
-/// set aside or being moved are left out.
+/// Lists the logs of a log directory, sorted by directory name. Skips deleted, stray and future
+/// logs.
 ///
 /// # Errors
-/// When the disk fails.
+///
+/// Returns an error if the disk fails.
 pub fn closed_logs(disk: &dyn Disk, dir: &str) -> Result<Vec<ClosedLog>, LogError> {
     let mut logs = Vec::new();
     for entry in disk.list(dir)?.into_iter().filter(|entry| entry.is_dir) {
         let Some((topic, partition)) = names::topic_partition_of(&entry.name) else { continue };
         let topic_id = match checkpoint::read_topic_id(disk, &names::in_dir(dir, &entry.name)) {
-            // As good as none.
+            // Treat a corrupt file as missing.
             Err(LogError::Corrupt { .. }) => None,
             id => id?,
         };
@@ -39,16 +38,17 @@ pub fn closed_logs(disk: &dyn Disk, dir: &str) -> Result<Vec<ClosedLog>, LogErro
     Ok(logs)
 }
 
-/// Copies a partition's log to another disk, where it replaces the log of the same partition. Both
-/// lie in the log directory `dir`. `beside` has files, by name, that the copy gets instead of the
-/// original's.
+/// Copies a partition's log to another disk, replacing any log of that partition there. Both logs
+/// are in the log directory `dir`. `overrides` lists files, by name, to write to the copy instead
+/// of the original's.
 ///
-/// The copy is durable before it replaces the old log. After an interruption the old log is there
-/// or none, and the call can be repeated. The next [`LogManager::open`](crate::LogManager::open)
-/// recovers the copy from its beginning.
+/// The copy is durable before it replaces the old log. An interruption leaves either the old log or
+/// none, and the call can be retried. The next [`LogManager::open`](crate::LogManager::open) runs
+/// recovery on the whole copy.
 ///
 /// # Errors
-/// When a disk fails.
+///
+/// Returns an error if a disk fails.
 pub fn carry_log(
     from: &dyn Disk,
     to: &mut dyn Disk,
@@ -88,8 +88,8 @@ pub fn carry_log(
     Ok(to.rename(&copy, &log)?)
 }
 
-/// Whether a file is copied. Indexes are rebuilt; the others are left over from interrupted
-/// writes.
+/// Returns whether a file is copied. Indexes are skipped because they are rebuilt, as are leftovers
+/// of interrupted writes.
 fn is_carried(name: &str) -> bool {
     ![names::INDEX, names::TIME_INDEX, names::DELETED, ".part", ".tmp"]
         .iter()
@@ -120,7 +120,7 @@ mod tests {
         LogManager::open(disk, LogManagerSettings::new("d"), 0, &mut |_| Arc::default()).unwrap()
     }
 
-    /// A disk with the log `t-0` of so many records, closed in order.
+    /// Returns a cleanly closed disk with `records` records in the log `t-0`.
     fn disk(records: usize) -> MemoryDisk {
         let mut disk = MemoryDisk::new();
         let (mut manager, _) = open(&mut disk);
@@ -144,7 +144,7 @@ mod tests {
         }
         assert_eq!(to.read_file("d/t-0/note").unwrap().unwrap(), b"new");
         let (manager, mut logs) = open(&mut to);
-        assert!(!manager.had_clean_shutdown(), "it is recovered");
+        assert!(!manager.had_clean_shutdown(), "the copy must be recovered");
         let log = logs.pop().unwrap().log;
         assert_eq!((log.log_end_offset(), log.latest_epoch(), logs.len()), (5, Some(3), 0));
         assert_eq!(

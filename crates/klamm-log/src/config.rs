@@ -4,12 +4,12 @@ use klamm_sorted::SortedMap;
 use klamm_wire::record::recode::Codec;
 use klamm_wire::{BatchHeader, Compression};
 
-/// Whether a record keeps its producer's timestamp (`message.timestamp.type`).
+/// The source of record timestamps (`message.timestamp.type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TimestampType {
-    /// The producer's.
+    /// The timestamp set by the producer.
     CreateTime,
-    /// The leader's wall clock at the append.
+    /// The leader's wall-clock time at append.
     LogAppendTime,
 }
 
@@ -74,7 +74,7 @@ pub struct LogConfig {
 }
 
 const HOUR_MS: i64 = 60 * 60 * 1000;
-/// The most bytes that Kafka's broker can have in one array.
+/// The maximum array size in Kafka's broker, in bytes.
 const LARGEST_ARRAY: u32 = i32::MAX as u32 - 8;
 
 impl Default for LogConfig {
@@ -111,19 +111,17 @@ impl Default for LogConfig {
     }
 }
 
-/// A value that a topic configuration key does not take.
+/// An invalid value for a topic configuration key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("Invalid value {value} for configuration {key}: {message}")]
 pub struct ConfigError {
-    /// The key.
     pub key: String,
-    /// The value.
     pub value: String,
-    /// Why not.
+    /// The reason the value is invalid.
     pub message: String,
 }
 
-/// Reads values out of a map, remembering the key for errors.
+/// Parses typed values from a configuration map. Errors include the key.
 struct Source<'a>(&'a SortedMap<String, String>);
 
 impl Source<'_> {
@@ -152,7 +150,7 @@ impl Source<'_> {
         self.number(key, default, least, i64::MAX)
     }
 
-    /// A Java `int` that is never negative.
+    /// Parses a non-negative Java `int`.
     fn size(&self, key: &str, default: u32, least: u32) -> Result<u32, ConfigError> {
         self.number(key, default, least, i32::MAX as u32)
     }
@@ -202,7 +200,7 @@ impl Source<'_> {
         }
     }
 
-    /// (compact, delete)
+    /// Returns whether `cleanup.policy` contains `compact` and `delete`, in that order.
     fn cleanup_policy(&self) -> Result<(bool, bool), ConfigError> {
         let key = "cleanup.policy";
         let Some(policies) = self.list(key) else { return Ok((false, true)) };
@@ -217,8 +215,8 @@ impl Source<'_> {
 }
 
 impl LogConfig {
-    /// What a client's batch has to be compressed with before it is stored; `None` where it may
-    /// stay as it came.
+    /// Returns the codec to recompress a client's batch with, or `None` if the batch can be stored
+    /// unchanged.
     pub fn codec_for(&self, header: &BatchHeader) -> Option<Codec> {
         let came = header.compression();
         let stays = |codec: &Codec| {
@@ -227,8 +225,8 @@ impl LogConfig {
         self.compression.filter(|codec| !stays(codec))
     }
 
-    /// Reads topic-level keys; absent ones get Kafka's defaults, and keys that are not a log's are
-    /// passed over.
+    /// Parses topic-level configuration. Missing keys get Kafka's defaults, and keys that do not
+    /// apply to a log are ignored.
     pub fn from_map(map: &SortedMap<String, String>) -> Result<Self, ConfigError> {
         let d = Self::default();
         let s = Source(map);
@@ -296,8 +294,8 @@ impl LogConfig {
         Ok(config)
     }
 
-    /// How long a segment may stay active: `segment.ms`, or `max.compaction.lag.ms` when a
-    /// compacted log has a shorter one.
+    /// Returns the maximum age of the active segment: `segment.ms`, or `max.compaction.lag.ms` if
+    /// the log is compacted and that is shorter.
     pub const fn max_segment_ms(&self) -> i64 {
         if self.compact && self.max_compaction_lag_ms > 0 && self.max_compaction_lag_ms < self.segment_ms {
             self.max_compaction_lag_ms

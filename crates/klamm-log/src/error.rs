@@ -1,32 +1,27 @@
-//! What can go wrong, by operation.
+//! The error types of log operations.
 
 use klamm_wire::ErrorCode;
 
 use crate::disk::DiskError;
 
-/// A failure of the storage itself: the log directory should go offline.
+/// A storage failure. The log directory should go offline.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
-    /// The disk refused.
+    /// A disk operation failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// A file does not hold what it must, and cannot be rebuilt.
+    /// A file is corrupt and cannot be rebuilt.
     #[error("{path}: {message}")]
-    Corrupt {
-        /// The file.
-        path: String,
-        /// What was wrong.
-        message: String,
-    },
-    /// The caller asked for something that cannot be, such as a negative offset.
+    Corrupt { path: String, message: String },
+    /// The caller passed an invalid argument, such as a negative offset.
     #[error("{0}")]
     Invalid(String),
 }
 
 impl LogError {
-    /// The code to answer a client with: `KAFKA_STORAGE_ERROR`, or `UNKNOWN_SERVER_ERROR` for a
-    /// caller's mistake.
+    /// Returns the error code for the response: `KAFKA_STORAGE_ERROR`, or `UNKNOWN_SERVER_ERROR`
+    /// for an invalid argument.
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::Disk(_) | Self::Corrupt { .. } => ErrorCode::KafkaStorageError,
@@ -35,32 +30,31 @@ impl LogError {
     }
 }
 
-/// What was wrong with one batch or record of a produce (`ProduceResponse.RecordError`, version 8
-/// and later).
+/// A validation error for one batch or record of a Produce request (`ProduceResponse.RecordError`,
+/// version 8 and later).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecordIssue {
-    /// Index of the record, counted over the partition's records in the request.
+    /// The index of the record among the partition's records in the request.
     pub batch_index: i32,
-    /// What was wrong.
     pub message: String,
 }
 
-/// Why nothing was appended.
+/// The error of a failed append.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct AppendError {
-    /// The code to answer with.
+    /// The error code for the response.
     pub code: ErrorCode,
-    /// Words for a person; goes into the response's `error_message`.
+    /// The `error_message` for the response.
     pub message: String,
-    /// The records at fault, where that is known.
+    /// The invalid records, if known.
     pub record_issues: Vec<RecordIssue>,
-    /// The storage failure behind it, when there is one: the log directory should go offline.
+    /// The underlying storage failure, if any. If set, the log directory should go offline.
     pub storage: Option<Box<LogError>>,
 }
 
 impl AppendError {
-    /// A refusal with a code and a reason.
+    /// Creates an error that has no record errors and no storage failure.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, message: message.into(), record_issues: Vec::new(), storage: None }
     }
@@ -78,24 +72,22 @@ impl From<DiskError> for AppendError {
     }
 }
 
-/// Why nothing was read.
+/// The error of a failed read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReadError {
     /// The offset is before the log start offset or after the log end offset.
     #[error("offset {offset} is out of range {log_start_offset}..={log_end_offset}")]
     OffsetOutOfRange {
-        /// What was asked for.
+        /// The requested offset.
         offset: i64,
-        /// First offset of the log.
         log_start_offset: i64,
-        /// Offset after the last record.
         log_end_offset: i64,
     },
-    /// A record is larger than `max.decompressed.message.bytes` lets one be.
+    /// A record exceeds `max.decompressed.message.bytes`.
     #[error("Invalid record size: {size} exceeds the configured maximum record size of {limit}.")]
     RecordTooLarge {
-        /// Its size, in bytes.
+        /// The record size in bytes.
         size: u32,
         /// The limit, in bytes.
         limit: u32,
@@ -112,7 +104,7 @@ impl From<DiskError> for ReadError {
 }
 
 impl ReadError {
-    /// The code to answer with.
+    /// Returns the error code for the response.
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,

@@ -1,4 +1,4 @@
-//! Appending as a follower: the leader's batches, as they came.
+//! Follower appends (`UnifiedLog.appendAsFollower`): the leader's batches are stored unchanged.
 
 use bytes::{Bytes, BytesMut};
 use klamm_wire::record::batch::{HEADER_LEN, RecordBatch};
@@ -10,22 +10,22 @@ use crate::error::{AppendError, LogError};
 use crate::log::{Log, LogAppendInfo};
 use crate::origin::AppendOrigin;
 
-/// A batch in what a leader sent.
+/// A batch received from the leader.
 #[derive(Debug, Clone, Copy)]
 struct Received {
     header: BatchHeader,
-    /// Where it begins, counted over all slices.
+    /// The batch's byte position across all slices.
     start: usize,
 }
 
 impl Log {
-    /// Appends batches that a leader sent, unchanged. Slices may cut a batch anywhere. The last
-    /// batch is left out if it is not whole.
+    /// Appends the leader's batches unchanged. A batch can span slices. An incomplete last batch is
+    /// ignored.
     ///
-    /// The append ends before a batch whose leader epoch is above `leader_epoch`: the fetch was
-    /// sent before the sender lost its leadership (KAFKA-18723). An empty log may be given a batch
-    /// that begins before the log's end, because the leader's log start offset may lie within a
-    /// batch. The log then begins where that batch does.
+    /// The append stops before a batch whose leader epoch is above `leader_epoch`, because the
+    /// fetch was then sent before the sender lost leadership (KAFKA-18723). An empty log accepts a
+    /// batch that starts before its log end offset, because the leader's log start offset can be
+    /// inside a batch. The log then starts at that batch's base offset.
     pub fn append_as_follower(
         &mut self,
         disk: &mut dyn Disk,
@@ -60,7 +60,7 @@ impl Log {
         info.records = info.last_offset + 1 - info.first_offset;
         debug_assert!(
             info.first_offset >= self.log_end_offset,
-            "{}: a follower appends {} below its log end {}",
+            "{}: follower appends at offset {}, below its log end offset {}",
             self.dir,
             info.first_offset,
             self.log_end_offset
@@ -78,7 +78,7 @@ impl Log {
         Ok(info)
     }
 
-    /// Finds the whole batches in `records` and checks that they follow one another.
+    /// Finds the complete batches in `records` and checks that their offsets increase.
     fn receive(&self, records: &[Bytes], leader_epoch: i32) -> Result<Vec<Received>, AppendError> {
         let total: usize = records.iter().map(Bytes::len).sum();
         let mut slices = Slices::new(records);
@@ -129,7 +129,7 @@ impl Log {
         Ok(())
     }
 
-    /// Appends batches that lie one after another in `records` to one segment.
+    /// Appends consecutive batches from `records` to one segment.
     fn write_received(
         &mut self,
         disk: &mut dyn Disk,
@@ -160,13 +160,13 @@ impl Log {
         Ok(())
     }
 
-    /// Notes a batch that is already in the log in the producers' state.
+    /// Updates the producer state with a batch that is already in the log.
     pub(crate) fn take_in(
         &mut self,
         disk: &mut dyn Disk,
         batch: &crate::producer_state::ProducerBatch,
     ) -> Result<(), LogError> {
-        // The leader has checked these batches: a follower refuses none.
+        // The leader has validated these batches, so a follower never rejects one.
         if let Ok(prepared) = self.producers.prepare(batch, AppendOrigin::Replication.into(), &[])
             && let Some(txn) = self.producers.commit(prepared)
         {
@@ -187,10 +187,10 @@ fn unexpected_offset(info: &LogAppendInfo, log_end_offset: i64) -> AppendError {
     )
 }
 
-/// Walks over several slices as if they were one.
+/// A cursor over several slices that treats them as one buffer.
 struct Slices<'a> {
     parts: &'a [Bytes],
-    /// Where in the first part the walk stands.
+    /// The position in the first slice.
     at: usize,
 }
 
@@ -199,7 +199,7 @@ impl<'a> Slices<'a> {
         Self { parts, at: 0 }
     }
 
-    /// The header of the batch that begins here; `None` when fewer bytes are left.
+    /// Returns the batch header at the cursor, or `None` if too few bytes remain.
     fn header(&self) -> Option<BatchHeader> {
         let first = self.parts.first()?;
         if let Some(header) = BatchHeader::read(&first[self.at..]) {
@@ -234,7 +234,7 @@ impl<'a> Slices<'a> {
     }
 }
 
-/// The `len` bytes from `start` on, as slices of the slices.
+/// Returns the `len` bytes at `start` as subslices, without copying.
 fn cut(records: &[Bytes], start: usize, len: usize) -> Vec<Bytes> {
     let mut out = Vec::with_capacity(records.len());
     let (mut skip, mut left) = (start, len);
@@ -254,8 +254,8 @@ fn cut(records: &[Bytes], start: usize, len: usize) -> Vec<Bytes> {
     out
 }
 
-/// One batch in one piece. This copies the batch, so it is done only for control batches and where
-/// CRCs are checked.
+/// Copies one batch into a contiguous buffer. Because of the copy, this is used only for control
+/// batches and CRC verification.
 fn gather(records: &[Bytes], start: usize, size: usize, header: BatchHeader) -> RecordBatch {
     let mut bytes = BytesMut::with_capacity(size);
     for part in cut(records, start, size) {

@@ -1,4 +1,4 @@
-//! The headers of a log's batches, for code that compares logs.
+//! Reads a log's batch headers, for code that compares logs.
 
 use klamm_wire::record::batch::BatchHeader;
 
@@ -7,10 +7,12 @@ use crate::error::LogError;
 use crate::log::Log;
 
 impl Log {
-    /// The header of every batch that reaches `from` or beyond, oldest first. No record is read.
+    /// Returns the header of every batch whose last offset is `>= from`, in offset order. Records
+    /// are not read.
     ///
     /// # Errors
-    /// When the disk cannot be read.
+    ///
+    /// Returns an error if the disk cannot be read.
     pub fn headers(&self, disk: &dyn Disk, from: i64) -> Result<Vec<BatchHeader>, LogError> {
         let mut headers = Vec::new();
         let first = self.floor_segment(from).unwrap_or(0);

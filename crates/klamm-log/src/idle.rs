@@ -1,11 +1,11 @@
-//! When a log that nobody uses has something to do next. Times are of the wall clock, in
-//! milliseconds. A time may be too early, never too late.
+//! Computes when an idle log next has scheduled work. Times are wall-clock milliseconds. A returned
+//! time can be too early, but never too late.
 
 use crate::log::Log;
 use crate::segment::Segment;
 
 impl Log {
-    /// When [`Log::on_time`] might do something; `None` for never.
+    /// Returns the earliest time at which [`Log::on_time`] may have work, or `None` for never.
     pub fn next_on_time_ms(&self) -> Option<i64> {
         let flush = self.config.flush_ms;
         let flush = (flush < i64::MAX).then(|| self.last_flush_ms.saturating_add(flush));
@@ -13,9 +13,10 @@ impl Log {
         [flush, producers, self.next_deletion_ms()].into_iter().flatten().min()
     }
 
-    /// When [`Log::delete_old_segments`] might do something; `None` for never.
+    /// Returns the earliest time at which [`Log::delete_old_segments`] may have work, or `None` for
+    /// never.
     pub fn next_retention_ms(&self) -> Option<i64> {
-        // From the oldest segment on: where that one stays, all stay.
+        // Retention deletes from the oldest segment, so only that one matters.
         let segment = self.segments.first()?;
         let next = self.segments.get(1).map(|segment| segment.base_offset);
         if self.high_watermark < next.unwrap_or(self.log_end_offset) {
@@ -37,8 +38,8 @@ impl Log {
         (retention >= 0).then(|| segment.largest_timestamp().saturating_add(retention).saturating_add(1))
     }
 
-    /// When this log may become due to be compacted that is not now; `None` for never. Now is
-    /// [`Log::cleanable`]'s to say.
+    /// Returns the next time after `now_ms` at which compaction may become due, or `None` for
+    /// never. Use [`Log::cleanable`] to check whether it is due now.
     pub fn next_cleaning_ms(&self, now_ms: i64) -> Option<i64> {
         if !self.config.compact {
             return None;

@@ -1,48 +1,49 @@
-//! What must hold of a log after each change, by Kafka's rules.
+//! Kafka's log invariants, checked after each change.
 //!
-//! A debug build stops at the first rule that is broken, and its message names the rule. Each
-//! check looks at a few numbers only: [`Log::verify`] is the one that reads the whole log.
+//! A debug build panics at the first violation, with a message that names the invariant. These
+//! checks only compare a few numbers; [`Log::verify`] reads the whole log.
 
 use crate::log::Log;
 
 impl Log {
-    /// Stops a debug build when the log's offsets, segments or epochs contradict each other.
+    /// Panics in debug builds if the log's offsets or segments are inconsistent.
     pub(crate) fn assert_sound(&self) {
         let (start, end, high_watermark) = (self.log_start_offset, self.log_end_offset, self.high_watermark);
         debug_assert!(
             start <= high_watermark && high_watermark <= end,
-            "{}: the high watermark {high_watermark} is not between log start {start} and log end {end}",
+            "{}: high watermark {high_watermark} is not between log start offset {start} and log end \
+             offset {end}",
             self.dir
         );
         let stable = self.last_stable_offset();
         debug_assert!(
             start <= stable && stable <= high_watermark,
-            "{}: the last stable offset {stable} is not between log start {start} and high watermark \
-             {high_watermark}",
+            "{}: last stable offset {stable} is not between log start offset {start} and high \
+             watermark {high_watermark}",
             self.dir
         );
         debug_assert!(
             self.recovery_point <= end,
-            "{}: the recovery point {} is above the log end {end}",
+            "{}: recovery point {} is above log end offset {end}",
             self.dir,
             self.recovery_point
         );
         debug_assert!(
             self.producers.map_end_offset() <= end,
-            "{}: the producers' state reaches to {}, above the log end {end}",
+            "{}: producer state end offset {} is above log end offset {end}",
             self.dir,
             self.producers.map_end_offset()
         );
         let (first, active) = (self.segments[0].base_offset, self.active().base_offset);
         debug_assert!(
             first <= start && active <= end,
-            "{}: segments from {first} to {active} do not hold the offsets {start} to {end}",
+            "{}: segments with base offsets {first} to {active} do not cover offsets {start} to {end}",
             self.dir
         );
         if let [.., before, _] = &self.segments[..] {
             debug_assert!(
                 before.base_offset < active,
-                "{}: the active segment {active} does not begin after the one before it",
+                "{}: active segment's base offset {active} is not above the previous segment's",
                 self.dir
             );
         }

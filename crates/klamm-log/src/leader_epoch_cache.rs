@@ -1,21 +1,21 @@
-//! Which leader epoch begins at which offset (`LeaderEpochFileCache`, KIP-101 and KIP-279).
+//! The leader epoch cache, which maps each leader epoch to its start offset
+//! (`LeaderEpochFileCache`, KIP-101 and KIP-279).
 
-/// The first offset that a leader epoch wrote.
+/// A leader epoch and its start offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EpochEntry {
-    /// The leader epoch.
     pub epoch: i32,
-    /// The first offset written in it.
+    /// The first offset written in this epoch.
     pub start_offset: i64,
 }
 
-/// Where an epoch ends.
+/// The end offset of a leader epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EpochEndOffset {
-    /// The largest epoch of the log that is not above the one asked for. Where the log begins
-    /// later, the one asked for.
+    /// The largest epoch in the log that is not above the requested one, or the requested epoch if
+    /// the log has only later epochs.
     pub epoch: i32,
-    /// The offset after its last record.
+    /// The offset after the epoch's last record.
     pub end_offset: i64,
 }
 
@@ -26,8 +26,7 @@ pub struct LeaderEpochCache {
 }
 
 impl LeaderEpochCache {
-    /// A cache of entries as a checkpoint held them; entries that contradict a later one are
-    /// dropped.
+    /// Creates a cache from checkpoint entries. Entries that conflict with a later one are dropped.
     pub fn from_entries(entries: impl IntoIterator<Item = EpochEntry>) -> Self {
         let mut cache = Self::default();
         for entry in entries {
@@ -36,13 +35,13 @@ impl LeaderEpochCache {
         cache
     }
 
-    /// The entries, oldest first.
+    /// Returns the entries, oldest first.
     pub fn entries(&self) -> &[EpochEntry] {
         &self.entries
     }
 
-    /// Notes that `epoch` begins at `start_offset`, and drops entries that contradict that. False
-    /// when nothing changed.
+    /// Records that `epoch` starts at `start_offset` and removes conflicting entries. Returns
+    /// `false` if nothing changed.
     pub fn assign(&mut self, epoch: i32, start_offset: i64) -> bool {
         if epoch < 0 || start_offset < 0 {
             return false;
@@ -61,8 +60,8 @@ impl LeaderEpochCache {
         true
     }
 
-    /// Stops a debug build where an epoch does not begin after the one before it. Each change
-    /// touches one end of the cache, so both ends are looked at.
+    /// Panics in debug builds if epochs or start offsets are not strictly increasing. Every change
+    /// affects one end of the cache, so only the two ends are checked.
     fn assert_growing(&self) {
         let grows = |pair: &[EpochEntry]| match pair {
             [before, after] => before.epoch < after.epoch && before.start_offset < after.start_offset,
@@ -72,33 +71,31 @@ impl LeaderEpochCache {
         debug_assert!(
             grows(entries.get(..2).unwrap_or_default())
                 && grows(entries.len().checked_sub(2).map_or(&[], |at| &entries[at..])),
-            "leader epochs and their start offsets grow: {entries:?}"
+            "leader epochs and start offsets must be strictly increasing: {entries:?}"
         );
     }
 
-    /// The latest epoch that has records assigned to it.
+    /// Returns the latest epoch in the cache.
     pub fn latest_epoch(&self) -> Option<i32> {
         self.latest_entry().map(|e| e.epoch)
     }
 
-    /// The latest entry.
     pub fn latest_entry(&self) -> Option<EpochEntry> {
         self.entries.last().copied()
     }
 
-    /// The earliest entry.
     pub fn earliest_entry(&self) -> Option<EpochEntry> {
         self.entries.first().copied()
     }
 
-    /// The largest epoch below `epoch`.
+    /// Returns the largest epoch below `epoch`.
     pub fn previous_epoch(&self, epoch: i32) -> Option<i32> {
         let at = self.entries.partition_point(|e| e.epoch < epoch);
         at.checked_sub(1).map(|i| self.entries[i].epoch)
     }
 
-    /// Where `epoch` ends in a log that ends at `log_end_offset`; `None` when the log cannot know
-    /// (`UNDEFINED_EPOCH`: a negative epoch, or one above every known one).
+    /// Returns the end offset of `epoch` in a log that ends at `log_end_offset`. Returns `None`
+    /// (`UNDEFINED_EPOCH`) if the epoch is negative or above all known epochs.
     pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<EpochEndOffset> {
         if epoch < 0 {
             return None;
@@ -112,13 +109,13 @@ impl LeaderEpochCache {
         Some(EpochEndOffset { epoch: floor, end_offset: higher.start_offset })
     }
 
-    /// The epoch that wrote `offset`.
+    /// Returns the epoch in which `offset` was written.
     pub fn epoch_for_offset(&self, offset: i64) -> Option<i32> {
         let above = self.entries.partition_point(|e| e.start_offset <= offset);
         above.checked_sub(1).map(|i| self.entries[i].epoch)
     }
 
-    /// Drops entries that begin at or after `end_offset`. False when nothing changed.
+    /// Removes the entries that start at or after `end_offset`. Returns `false` if nothing changed.
     pub fn truncate_from_end(&mut self, end_offset: i64) -> bool {
         let keep = self.entries.partition_point(|e| e.start_offset < end_offset);
         let changed = keep < self.entries.len();
@@ -126,8 +123,8 @@ impl LeaderEpochCache {
         changed
     }
 
-    /// Moves the log's start to `start_offset`: drops epochs that end before it, and lets the
-    /// epoch that contains it begin there. False when nothing changed.
+    /// Removes the epochs that end before `start_offset`, and moves the start of the epoch that
+    /// contains it to `start_offset`. Returns `false` if nothing changed.
     pub fn truncate_from_start(&mut self, start_offset: i64) -> bool {
         let above = self.entries.partition_point(|e| e.start_offset <= start_offset);
         let Some(containing) = above.checked_sub(1) else { return false };
@@ -140,7 +137,7 @@ impl LeaderEpochCache {
         true
     }
 
-    /// Forgets everything. False when there was nothing.
+    /// Removes all entries. Returns `false` if the cache was already empty.
     pub fn clear(&mut self) -> bool {
         let changed = !self.entries.is_empty();
         self.entries.clear();

@@ -1,16 +1,16 @@
-//! The storage engine: Kafka's log segments, byte for byte, on a [`Disk`]. It has no clock, no
-//! thread and no randomness of its own.
+//! The storage engine: log segments in Kafka's exact on-disk format, stored on a [`Disk`]. It uses
+//! no clock, threads or randomness of its own.
 //!
-//! A [`Log`] is one replica of one partition: its segments and their indexes, the cache of leader
-//! epochs, and what is known of producers. A log owns no file. The disk is passed to each call, so
-//! a node can be copied as plain values. [`LogManager`] looks after a whole log directory:
-//! checkpoints, the mark of a clean shutdown, deleted logs.
+//! A [`Log`] is one replica of one partition: its segments and their indexes, the leader epoch
+//! cache and the producer state. A log owns no OS files. The disk is passed to each call, so a node
+//! can be cloned as a plain value. [`LogManager`] manages a whole log directory: checkpoints, the
+//! clean shutdown marker and deleted logs.
 //!
-//! The crate knows nothing of brokers, clients or the network.
+//! The crate does not depend on brokers, clients or the network.
 //!
-//! Where to begin: [`disk`] (what a file is), then `segment` and `index`, then `log` (the state of
-//! one log). The files `append`, `follow`, `read`, `truncate`, `roll`, `retention`, `recovery` and
-//! `cleaner` each have one thing that a log does.
+//! Start reading at [`disk`] (the file abstraction), then `segment` and `index`, then `log` (the
+//! state of one log). The modules `append`, `append_as_follower`, `read`, `truncate`, `roll`,
+//! `retention`, `recovery` and `cleaner` each implement one log operation.
 
 mod append;
 pub mod checkpoint;

@@ -1,6 +1,7 @@
-//! One replica's log (`UnifiedLog`): its state, and the answers that follow from that state alone.
+//! One replica's log (`UnifiedLog`): its state and the accessors for it.
 //!
-//! What changes a log lies in files of its own, which name this one. This file names none of them.
+//! The operations that modify a log are in separate modules, which depend on this one. This module
+//! does not depend on them.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,57 +18,56 @@ use crate::pages::Pages;
 use crate::producer_state::{ActiveProducer, ProducerState};
 use crate::segment::{Segment, SegmentInfo};
 
-/// How far a reader may read (`FetchIsolation`).
+/// The upper bound of a read (`FetchIsolation`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FetchIsolation {
-    /// Up to the log end offset: followers.
+    /// Up to the log end offset. Used for followers.
     LogEnd,
-    /// Below the high watermark: consumers.
+    /// Up to the high watermark. Used for consumers.
     HighWatermark,
-    /// Below the last stable offset: consumers with `isolation.level=read_committed`.
+    /// Up to the last stable offset. Used for consumers with `isolation.level=read_committed`.
     TxnCommitted,
 }
 
-/// What an append did.
+/// The result of an append.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogAppendInfo {
     /// Offset of the first record.
     pub first_offset: i64,
     /// Offset of the last record.
     pub last_offset: i64,
-    /// The time that the records got under `LogAppendTime`, in milliseconds; -1 under
+    /// The timestamp assigned to the records with `LogAppendTime`, in milliseconds, or -1 with
     /// `CreateTime`.
     pub log_append_time: i64,
-    /// First offset of the log.
     pub log_start_offset: i64,
-    /// Largest timestamp appended, in milliseconds; -1 for none.
+    /// The largest appended timestamp in milliseconds, or -1 if there is none.
     pub max_timestamp: i64,
     /// Bytes appended.
     pub bytes: usize,
-    /// Offsets appended.
+    /// The number of offsets appended.
     pub records: i64,
-    /// Whether an idempotent producer sent a batch a second time. Then nothing was appended, and
-    /// the offsets are those of the first time.
+    /// Whether the batch is a duplicate from an idempotent producer. If so, nothing was appended
+    /// and the offsets are those of the original batch.
     pub duplicate: bool,
 }
 
-/// What a read found.
+/// The result of a read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct FetchData {
-    /// Batches as consecutive slices. The first batch may begin before the offset that was asked
-    /// for. [`Log::fetch`] may have cut the last one.
+    /// The batches, as consecutive slices. The first batch can start before the requested offset.
+    /// [`Log::fetch`] can return a partial last batch.
     pub records: Vec<Bytes>,
-    /// Size of the slices together, in bytes.
+    /// The total size of the slices in bytes.
     pub size: usize,
-    /// Aborted transactions that overlap the batches; filled under
-    /// [`FetchIsolation::TxnCommitted`] only.
+    /// Aborted transactions that overlap the batches. Set only for
+    /// [`FetchIsolation::TxnCommitted`].
     pub aborted_transactions: Vec<AbortedTxn>,
-    /// Whether nothing was read because the first batch is longer than what was asked for
+    /// Whether nothing was read because the first batch exceeds the requested size
     /// (`FetchDataInfo.firstEntryIncomplete`).
     pub is_too_long: bool,
 }
 
-/// A log's offsets at one moment.
+/// A snapshot of a log's offsets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogOffsets {
     /// First offset of the log.
@@ -80,17 +80,18 @@ pub struct LogOffsets {
     pub last_stable_offset: i64,
 }
 
-/// What every log of a node shares in settings.
+/// Settings shared by all logs of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogLimits {
     /// `producer.id.expiration.ms`
     pub producer_id_expiration_ms: i64,
-    /// `transaction.max.timeout.ms`: an open transaction this old, and five minutes more, is late.
+    /// `transaction.max.timeout.ms`. A transaction that is open for this long plus five minutes is
+    /// late.
     pub max_transaction_timeout_ms: i64,
-    /// `transaction.partition.verification.enable`: whether records that begin a transaction here
-    /// need a guard.
+    /// `transaction.partition.verification.enable`: whether a transaction's first records on a
+    /// partition need a verification guard.
     pub transaction_verification: bool,
-    /// Seed of `segment.jitter.ms`.
+    /// The random seed for `segment.jitter.ms`.
     pub seed: u64,
 }
 
@@ -111,7 +112,7 @@ pub struct Log {
     pub(crate) dir: Arc<str>,
     pub(crate) config: Arc<LogConfig>,
     pub(crate) limits: LogLimits,
-    /// By base offset; the last is the active one. Never empty.
+    /// Sorted by base offset and never empty. The last one is the active segment.
     pub(crate) segments: Vec<Segment>,
     pub(crate) leader_epochs: LeaderEpochCache,
     pub(crate) producers: ProducerState,
@@ -124,18 +125,18 @@ pub struct Log {
     pub(crate) flushes: Vec<PendingFlush>,
     /// Offsets of the producer snapshots on disk, ascending.
     pub(crate) snapshots: Vec<i64>,
-    /// Files that wait to be removed: when, and their paths.
+    /// Files scheduled for deletion: the deletion time and the paths.
     pub(crate) deletions: VecDeque<(i64, Vec<String>)>,
-    /// First offset that compaction has not looked at.
+    /// The first dirty offset.
     pub(crate) cleaner_checkpoint: Option<i64>,
-    /// The compaction under way.
+    /// The compaction in progress.
     pub(crate) cleaning: Option<Box<CleaningJob>>,
     pub(crate) verify_crcs: bool,
-    /// Where it writes as the leader.
+    /// The arena for batches appended as leader.
     pub(crate) pages: Pages,
 }
 
-/// Fsyncs under way, and the offset that is durable when they are done.
+/// Fsyncs in progress, and the offset up to which the log is durable once they complete.
 #[derive(Debug, Clone)]
 pub(crate) struct PendingFlush {
     pub(crate) waiting: Vec<FlushId>,
@@ -143,27 +144,26 @@ pub(crate) struct PendingFlush {
 }
 
 impl Log {
-    /// The directory of the log, relative to the disk's root: `logs/topic-0`.
+    /// Returns the log's directory relative to the disk's root, such as `logs/topic-0`.
     pub fn dir(&self) -> &str {
         &self.dir
     }
 
-    /// The topic and partition that its directory is named after.
+    /// Parses the topic and partition from the directory name.
     pub(crate) fn topic_partition(&self) -> Option<(String, i32)> {
         crate::names::topic_partition_of(self.dir.rsplit('/').next().unwrap_or_default())
     }
 
-    /// First offset that compaction has not looked at; `None` before the first compaction.
+    /// Returns the first dirty offset, or `None` before the first compaction.
     pub const fn cleaner_checkpoint(&self) -> Option<i64> {
         self.cleaner_checkpoint
     }
 
-    /// The configuration in force.
     pub const fn config(&self) -> &Arc<LogConfig> {
         &self.config
     }
 
-    /// Takes a new configuration.
+    /// Applies a new configuration.
     pub fn update_config(&mut self, config: Arc<LogConfig>) {
         if config.segment_index_bytes != self.config.segment_index_bytes {
             let active = self.active_mut();
@@ -173,12 +173,13 @@ impl Log {
         self.config = config;
     }
 
-    /// Takes what the node's logs share in settings.
+    /// Updates the settings shared by all logs of the node.
     pub const fn set_limits(&mut self, limits: LogLimits) {
         self.limits = limits;
     }
 
-    /// Takes over from `other` what is not in its records, before this log replaces it.
+    /// Copies the state that is not derived from records from `other`, which this log is about to
+    /// replace.
     pub fn adopt(&mut self, other: &Self) {
         self.cleaner_checkpoint = other.cleaner_checkpoint;
         self.limits = other.limits;
@@ -186,7 +187,7 @@ impl Log {
         self.update_high_watermark(other.high_watermark);
     }
 
-    /// Closes the log's files without a flush: the log is of no use any more.
+    /// Closes the log's files without flushing. The log must not be used afterwards.
     pub fn give_up(&mut self, disk: &mut dyn Disk) {
         let _ = self.abort_cleaning(disk);
         for segment in &self.segments {
@@ -194,33 +195,34 @@ impl Log {
         }
     }
 
-    /// Whether a follower checks the CRCs of what its leader sends. It does not by default:
-    /// between two nodes of one world no byte can change, unless a fault does it.
+    /// Sets whether a follower verifies the CRCs of fetched batches. Off by default, because within
+    /// one world only an injected fault can corrupt data between nodes.
     pub const fn set_verify_crcs(&mut self, verify: bool) {
         self.verify_crcs = verify;
     }
 
-    /// First offset of the log.
+    /// Returns the first offset of the log.
     pub const fn log_start_offset(&self) -> i64 {
         self.log_start_offset
     }
 
-    /// Offset after the last record.
+    /// Returns the offset after the last record.
     pub const fn log_end_offset(&self) -> i64 {
         self.log_end_offset
     }
 
-    /// Whether the log holds no record.
+    /// Returns whether the log contains no records.
     pub const fn is_empty(&self) -> bool {
         self.log_start_offset == self.log_end_offset
     }
 
-    /// First offset that is not known to be committed.
+    /// Returns the first offset that is not known to be committed.
     pub const fn high_watermark(&self) -> i64 {
         self.high_watermark
     }
 
-    /// First offset of an open transaction or the high watermark, whichever is smaller.
+    /// Returns the first offset of the earliest open transaction or the high watermark, whichever
+    /// is smaller.
     pub const fn last_stable_offset(&self) -> i64 {
         match self.first_unstable_offset {
             Some(offset) if offset < self.high_watermark => offset,
@@ -228,13 +230,13 @@ impl Log {
         }
     }
 
-    /// First offset of the earliest transaction that is open, or whose marker is not below the
-    /// high watermark.
+    /// Returns the first offset of the earliest transaction that is open or whose marker is not
+    /// below the high watermark.
     pub const fn first_unstable_offset(&self) -> Option<i64> {
         self.first_unstable_offset
     }
 
-    /// All offsets at once.
+    /// Returns a snapshot of the log's offsets.
     pub const fn offsets(&self) -> LogOffsets {
         LogOffsets {
             log_start_offset: self.log_start_offset,
@@ -244,8 +246,8 @@ impl Log {
         }
     }
 
-    /// Sets the high watermark to `offset`, or to the nearest offset within the log, and returns
-    /// it. The high watermark may go back: a follower takes that of its leader.
+    /// Sets the high watermark to `offset`, clamped to the log's range, and returns it. The high
+    /// watermark can decrease, because a follower adopts its leader's.
     pub fn update_high_watermark(&mut self, offset: i64) -> i64 {
         self.high_watermark =
             offset.clamp(self.log_start_offset, self.log_end_offset.max(self.log_start_offset));
@@ -271,22 +273,22 @@ impl Log {
         self.first_unstable_offset = first.map(|offset| offset.max(self.log_start_offset));
     }
 
-    /// The leader epochs of the log.
     pub const fn leader_epochs(&self) -> &LeaderEpochCache {
         &self.leader_epochs
     }
 
-    /// The latest leader epoch that has records or was assigned.
+    /// Returns the latest leader epoch that has records or was assigned.
     pub fn latest_epoch(&self) -> Option<i32> {
         self.leader_epochs.latest_epoch()
     }
 
-    /// Where a leader epoch ends in this log.
+    /// Returns the end offset of a leader epoch in this log.
     pub fn end_offset_for_epoch(&self, epoch: i32) -> Option<EpochEndOffset> {
         self.leader_epochs.end_offset_for(epoch, self.log_end_offset)
     }
 
-    /// Notes that `epoch` begins at `start_offset`: a new leader does so before its first append.
+    /// Records that `epoch` starts at `start_offset`. A new leader calls this before its first
+    /// append.
     pub fn assign_epoch_start_offset(
         &mut self,
         disk: &mut dyn Disk,
@@ -303,43 +305,43 @@ impl Log {
         crate::checkpoint::write_epochs(disk, &self.dir, &self.leader_epochs)
     }
 
-    /// The producers known to the log, by id.
+    /// Returns the producers known to the log, sorted by id.
     pub fn active_producers(&self) -> Vec<ActiveProducer> {
         self.producers.active()
     }
 
-    /// Whether a transaction is late: it has been open for longer than the largest timeout and
-    /// five minutes (`hasLateTransaction`).
+    /// Returns whether a transaction has been open for longer than the maximum transaction timeout
+    /// plus five minutes (`hasLateTransaction`).
     pub fn has_late_transaction(&self, now_ms: i64) -> bool {
         const BUFFER_MS: i64 = 5 * 60 * 1000;
         let late = self.limits.max_transaction_timeout_ms.saturating_add(BUFFER_MS);
         self.producers.oldest_txn_timestamp().is_some_and(|t| t > 0 && now_ms.saturating_sub(t) > late)
     }
 
-    /// Size of all segments, in bytes.
+    /// Returns the total size of the segments in bytes.
     pub fn size(&self) -> u64 {
         self.segments.iter().map(Segment::size).sum()
     }
 
-    /// The segments, oldest first.
+    /// Returns the segments, oldest first.
     pub fn segments(&self) -> Vec<SegmentInfo> {
         self.segments.iter().map(Segment::info).collect()
     }
 
     pub(crate) fn active(&self) -> &Segment {
-        self.segments.last().expect("a log has at least one segment from its making on")
+        self.segments.last().expect("a log always has at least one segment")
     }
 
     pub(crate) fn active_mut(&mut self) -> &mut Segment {
-        self.segments.last_mut().expect("a log has at least one segment from its making on")
+        self.segments.last_mut().expect("a log always has at least one segment")
     }
 
-    /// Index of the segment that would hold `offset`: the last whose base offset is not above it.
+    /// Returns the index of the last segment whose base offset is `<= offset`.
     pub(crate) fn floor_segment(&self, offset: i64) -> Option<usize> {
         self.segments.partition_point(|s| s.base_offset <= offset).checked_sub(1)
     }
 
-    /// The jitter of a segment, the same whenever it is opened.
+    /// Returns a segment's roll jitter, which is the same each time the segment is opened.
     pub(crate) fn roll_jitter_ms(&self, base_offset: i64) -> i64 {
         roll_jitter_ms(&self.config, self.limits.seed, &self.dir, base_offset)
     }
@@ -350,8 +352,8 @@ pub(crate) fn roll_jitter_ms(config: &LogConfig, seed: u64, dir: &str, base_offs
     if most <= 0 {
         return 0;
     }
-    // FNV-1a over the directory and the offset: the jitter differs between segments, and is the
-    // same in every run.
+    // Hash the directory, offset and seed with FNV-1a, so that the jitter differs between segments
+    // but is deterministic.
     let bytes = dir.bytes().chain(base_offset.to_be_bytes()).chain(seed.to_be_bytes());
     let hash =
         bytes.fold(0xcbf2_9ce4_8422_2325_u64, |h, b| (h ^ u64::from(b)).wrapping_mul(0x0000_0100_0000_01b3));

@@ -1,4 +1,4 @@
-//! What stands around the logs of a log directory (`LogManager`).
+//! Manages a log directory (`LogManager`): loading, checkpoints, deletion and clean shutdown.
 
 use std::collections::VecDeque;
 use std::hash::Hasher;
@@ -19,41 +19,41 @@ use crate::recovery::OpenLog;
 pub(crate) const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 const META_PROPERTIES: &str = "meta.properties";
 
-/// How a log directory is run.
+/// The settings of a log directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogManagerSettings {
     /// The log directory, relative to the disk's root.
     pub dir: String,
-    /// What every log in it shares.
+    /// Settings shared by all logs of the directory.
     pub limits: LogLimits,
-    /// Whether the logs are opened before it is known how their topics are configured: each may be
-    /// compacted then.
+    /// Whether the logs are opened before their topic configurations are known. If so, any log may
+    /// be a compacted one.
     pub topics_unknown: bool,
 }
 
 impl LogManagerSettings {
-    /// Kafka's defaults for the log directory `dir`.
+    /// Returns Kafka's default settings for the log directory `dir`.
     pub fn new(dir: impl Into<String>) -> Self {
         Self { dir: dir.into(), limits: LogLimits::default(), topics_unknown: false }
     }
 }
 
-/// `meta.properties`: whose directory it is (version 1, KRaft).
+/// The contents of `meta.properties` (version 1, KRaft), which identify the directory and its
+/// owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MetaProperties {
-    /// The cluster's id.
     pub cluster_id: String,
-    /// The node's id.
     pub node_id: i32,
-    /// The directory's own id (KIP-858).
+    /// The directory id (KIP-858).
     pub directory_id: Uuid,
 }
 
 impl MetaProperties {
-    /// Reads the file in the log directory `dir`; `None` when it was not written yet.
+    /// Reads `meta.properties` in the log directory `dir`. Returns `None` if it does not exist.
     ///
     /// # Errors
-    /// When the disk fails, and when the file lacks one of them.
+    ///
+    /// Returns an error if the disk fails or a required property is missing.
     pub fn read(disk: &dyn Disk, dir: &str) -> Result<Option<Self>, LogError> {
         let path = names::in_dir(dir, META_PROPERTIES);
         let Some(properties) = checkpoint::read_properties(disk, &path)? else { return Ok(None) };
@@ -73,43 +73,41 @@ impl MetaProperties {
     }
 }
 
-/// A log found when a directory was loaded.
+/// A log loaded from a log directory.
 #[derive(Debug, Clone)]
 pub struct LoadedLog {
-    /// The topic's name.
     pub topic: String,
-    /// The partition's index.
     pub partition: i32,
-    /// The topic's id, from `partition.metadata`.
+    /// The topic id from `partition.metadata`.
     pub topic_id: Option<Uuid>,
-    /// The log, with the high watermark of the checkpoint.
+    /// The log, with its checkpointed high watermark.
     pub log: Log,
-    /// Whether it is a future log: one that is to take the place of the partition's log in another
-    /// directory.
+    /// Whether this is a future log, which will replace the partition's log in another directory.
     pub is_future: bool,
 }
 
-/// One log directory of a node. Each log belongs to its partition; the manager keeps what they
-/// share.
+/// One log directory of a node. Each log is owned by its partition; the manager owns the shared
+/// state.
 #[derive(Debug, Clone)]
 pub struct LogManager {
     settings: LogManagerSettings,
     clean_shutdown: bool,
     previous_broker_epoch: Option<i64>,
-    /// Directories of deleted logs: when they were deleted, and their paths.
+    /// Directories of deleted logs that await removal: the deletion time and the path.
     deletions: VecDeque<(i64, String)>,
-    /// How many directories were given a name of their own.
+    /// A counter for unique directory names.
     named: u64,
     cleaner_offsets: Offsets,
-    /// What `recovery-point-offset-checkpoint` and `log-start-offset-checkpoint` were last written
-    /// from.
+    /// A hash of the state last written to `recovery-point-offset-checkpoint` and
+    /// `log-start-offset-checkpoint`.
     checkpointed: Option<u64>,
 }
 
 impl LogManager {
-    /// Opens a log directory, creating it when absent, and loads every log in it: after an unclean
-    /// stop each is recovered from its recovery point. `config` gives each topic's configuration;
-    /// that a topic is compacted must be known here, or [`LogManagerSettings::topics_unknown`].
+    /// Opens a log directory, creating it if needed, and loads all its logs. After an unclean
+    /// shutdown each log is recovered from its recovery point. `config` returns a topic's
+    /// configuration. It must show whether the topic is compacted, unless
+    /// [`LogManagerSettings::topics_unknown`] is set.
     pub fn open(
         disk: &mut dyn Disk,
         settings: LogManagerSettings,
@@ -130,7 +128,7 @@ impl LogManager {
         if let Some(bytes) = disk.read_file(&mark)? {
             manager.clean_shutdown = true;
             manager.previous_broker_epoch = broker_epoch_in(&bytes);
-            // Whatever happens from here on is unclean until the next `close`.
+            // From here until the next `close`, a shutdown counts as unclean.
             disk.delete(&mark)?;
         }
         let logs = manager.load_logs(disk, now_ms, config)?;
@@ -148,7 +146,7 @@ impl LogManager {
         config: &mut dyn FnMut(&str) -> Arc<LogConfig>,
     ) -> Result<Vec<LoadedLog>, LogError> {
         let offsets = |disk: &dyn Disk, name: &str| match checkpoint::read_offsets(disk, &self.path(name)) {
-            // Without a checkpoint the logs are recovered from their beginning.
+            // Without a checkpoint the logs are recovered from the start.
             Err(LogError::Corrupt { .. }) => Ok(Offsets::new()),
             offsets => offsets,
         };
@@ -166,8 +164,7 @@ impl LogManager {
             let future = names::future_partition_of(&entry.name);
             let is_future = future.is_some();
             let Some(key) = future.or_else(|| names::topic_partition_of(&entry.name)) else { continue };
-            // The checkpoints are those of logs that are in use: a future log is recovered from
-            // its beginning.
+            // The checkpoints cover only current logs, so a future log is recovered from the start.
             let at = |offsets: &Offsets| match is_future {
                 true => 0,
                 false => offsets.get(&key).copied().unwrap_or(0),
@@ -188,23 +185,22 @@ impl LogManager {
         Ok(logs)
     }
 
-    /// The directory's settings.
     pub const fn settings(&self) -> &LogManagerSettings {
         &self.settings
     }
 
-    /// Whether the directory was last closed by [`close`](Self::close).
+    /// Returns whether the directory was last closed by [`close`](Self::close).
     pub const fn had_clean_shutdown(&self) -> bool {
         self.clean_shutdown
     }
 
-    /// The broker epoch of the last clean shutdown, as `.kafka_cleanshutdown` holds it (KIP-966);
-    /// `None` after an unclean one.
+    /// Returns the broker epoch stored in `.kafka_cleanshutdown` (KIP-966), or `None` after an
+    /// unclean shutdown.
     pub const fn previous_broker_epoch(&self) -> Option<i64> {
         self.previous_broker_epoch
     }
 
-    /// `meta.properties`; `None` when it was not written yet.
+    /// Reads `meta.properties`. Returns `None` if it does not exist.
     pub fn meta_properties(&self, disk: &dyn Disk) -> Result<Option<MetaProperties>, LogError> {
         MetaProperties::read(disk, &self.settings.dir)
     }
@@ -220,12 +216,12 @@ impl LogManager {
         Ok(disk.write_file(&self.path(META_PROPERTIES), text.as_bytes())?)
     }
 
-    /// The directory of a partition's log.
+    /// Returns the directory of a partition's log.
     pub fn log_dir(&self, topic: &str, partition: i32) -> String {
         names::partition_dir(&self.settings.dir, topic, partition)
     }
 
-    /// Creates the log of a partition that has none, with its `partition.metadata`.
+    /// Creates a partition's log and its `partition.metadata`.
     pub fn create_log(
         &mut self,
         disk: &mut dyn Disk,
@@ -246,10 +242,11 @@ impl LogManager {
         Log::open(disk, &dir, config, self.settings.limits, OpenLog::default(), now_ms)
     }
 
-    /// Creates a future log of a partition whose log is in another directory.
+    /// Creates a future log for a partition whose current log is in another directory.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn create_future_log(
         &mut self,
         disk: &mut dyn Disk,
@@ -268,10 +265,11 @@ impl LogManager {
         Log::open(disk, &dir, config, self.settings.limits, OpenLog::default(), now_ms)
     }
 
-    /// Makes a future log the partition's log: its directory gets the partition's name.
+    /// Promotes a future log to the partition's current log by renaming its directory.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn promote_log(
         &mut self,
         disk: &mut dyn Disk,
@@ -285,32 +283,33 @@ impl LogManager {
         Ok(())
     }
 
-    /// A part of a directory's name that no other has. Kafka draws a UUID; the names need only
-    /// differ.
+    /// Returns a unique id for a directory name. Kafka uses a random UUID, but only uniqueness
+    /// matters.
     fn unique(&mut self, now_ms: i64) -> String {
         self.named += 1;
         format!("{now_ms:016x}{:016x}", self.named)
     }
 
-    /// Deletes a log: its directory is renamed with `-delete` at once, and removed by
-    /// [`on_time`](Self::on_time) when its time has come.
+    /// Deletes a log. Its directory is renamed with the `-delete` suffix immediately, and removed
+    /// by [`on_time`](Self::on_time) after the deletion delay.
     pub fn delete_log(&mut self, disk: &mut dyn Disk, log: Log, now_ms: i64) -> Result<(), LogError> {
         let to = self.put_away(disk, log, now_ms, names::DELETE_DIR)?;
         self.deletions.push_back((now_ms, to));
         Ok(())
     }
 
-    /// Sets a log aside that the metadata does not know: renames its directory with `-stray` and
-    /// leaves it to a person (`LogManager.loadLog`). Returns its new path, relative to the disk's
-    /// root.
+    /// Marks a log that is not in the cluster metadata as stray: renames its directory with the
+    /// `-stray` suffix and leaves it for an operator (`LogManager.loadLog`). Returns the new path,
+    /// relative to the disk's root.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn set_aside(&mut self, disk: &mut dyn Disk, log: Log, now_ms: i64) -> Result<String, LogError> {
         self.put_away(disk, log, now_ms, names::STRAY_DIR)
     }
 
-    /// Closes a log and gives its directory a name that ends with `suffix`.
+    /// Closes a log and renames its directory to a unique name that ends with `suffix`.
     fn put_away(
         &mut self,
         disk: &mut dyn Disk,
@@ -327,7 +326,7 @@ impl LogManager {
         }
         let unique = self.unique(now_ms);
         let base = log.dir.rsplit('/').next().unwrap_or_default();
-        // File names end at 255 bytes.
+        // File names are limited to 255 bytes.
         let room = 255 - unique.len() - suffix.len() - 1;
         let to = match names::topic_partition_of(base) {
             Some((topic, partition)) => {
@@ -341,9 +340,9 @@ impl LogManager {
         Ok(to)
     }
 
-    /// Removes the logs that were deleted `delay_ms` ago; returns the wall time of the next
-    /// removal. The delay is the broker's `log.segment.delete.delay.ms` as it is now, whatever the
-    /// topics had (`LogManager.deleteLogs`).
+    /// Removes the logs that were deleted at least `delay_ms` ago, and returns the wall-clock time
+    /// of the next removal. The delay is the broker's current `log.segment.delete.delay.ms`,
+    /// regardless of topic configuration (`LogManager.deleteLogs`).
     pub fn on_time(
         &mut self,
         disk: &mut dyn Disk,
@@ -369,8 +368,8 @@ impl LogManager {
         checkpoint::write_offsets(disk, &self.path(checkpoint::REPLICATION_OFFSETS), offsets)
     }
 
-    /// Writes `recovery-point-offset-checkpoint` and `log-start-offset-checkpoint` of these logs
-    /// (all of the directory).
+    /// Writes `recovery-point-offset-checkpoint` and `log-start-offset-checkpoint`. `logs` must be
+    /// all logs of the directory.
     pub fn checkpoint_logs(
         &mut self,
         disk: &mut dyn Disk,
@@ -393,14 +392,15 @@ impl LogManager {
         Ok(())
     }
 
-    /// Whether [`LogManager::checkpoint_logs`] would write of these logs what is written already.
+    /// Returns whether the files that [`LogManager::checkpoint_logs`] writes are already up to date
+    /// for these logs.
     pub fn is_checkpointed<'a>(&self, logs: impl Iterator<Item = &'a Log>) -> bool {
         let mut hasher = FxHasher::default();
         logs.for_each(|log| note_checkpointed(log, &mut hasher));
         self.checkpointed == Some(hasher.finish())
     }
 
-    /// Notes how an fsync ended, on the disk and in the log that asked for it.
+    /// Passes the outcome of an fsync to the disk and to the log that requested it.
     pub fn on_flushed(
         &mut self,
         disk: &mut dyn Disk,
@@ -416,11 +416,12 @@ impl LogManager {
         }
     }
 
-    /// Writes `cleaner-offset-checkpoint`: how far each of these logs (all of the directory) was
-    /// compacted.
+    /// Writes `cleaner-offset-checkpoint` with the offset up to which each log is compacted. `logs`
+    /// must be all logs of the directory.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn checkpoint_cleaner(
         &mut self,
         disk: &mut dyn Disk,
@@ -435,8 +436,8 @@ impl LogManager {
         Ok(())
     }
 
-    /// Ends a process in order: flushes every log, writes snapshots, checkpoints and
-    /// `.kafka_cleanshutdown`.
+    /// Performs a clean shutdown: flushes every log, then writes producer snapshots, checkpoints
+    /// and `.kafka_cleanshutdown`.
     pub fn close(
         &mut self,
         disk: &mut dyn Disk,
@@ -454,8 +455,8 @@ impl LogManager {
     }
 }
 
-/// The broker epoch in `.kafka_cleanshutdown`, a flat JSON object that Kafka or
-/// [`LogManager::close`] wrote.
+/// Parses the broker epoch from `.kafka_cleanshutdown`, a flat JSON object written by Kafka or
+/// [`LogManager::close`].
 fn broker_epoch_in(bytes: &[u8]) -> Option<i64> {
     let text = std::str::from_utf8(bytes).ok()?;
     let (_, rest) = text.split_once("\"brokerEpoch\"")?;
@@ -464,7 +465,7 @@ fn broker_epoch_in(bytes: &[u8]) -> Option<i64> {
     number[..end].parse().ok().filter(|epoch| *epoch >= 0)
 }
 
-/// Takes in what a checkpoint says of a log.
+/// Hashes the checkpointed state of a log.
 fn note_checkpointed(log: &Log, hasher: &mut FxHasher) {
     hasher.write(log.dir.as_bytes());
     hasher.write_i64(log.recovery_point);

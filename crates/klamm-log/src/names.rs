@@ -1,6 +1,6 @@
-//! How files and directories are named (`LogFileUtils`, `LocalLog`).
+//! File and directory names (`LogFileUtils`, `LocalLog`).
 
-/// Batches.
+/// The log file, which contains the record batches.
 pub(crate) const LOG: &str = ".log";
 /// The offset index.
 pub(crate) const INDEX: &str = ".index";
@@ -8,24 +8,24 @@ pub(crate) const INDEX: &str = ".index";
 pub(crate) const TIME_INDEX: &str = ".timeindex";
 /// The index of aborted transactions.
 pub(crate) const TXN_INDEX: &str = ".txnindex";
-/// Producer state.
+/// A producer state snapshot.
 pub(crate) const SNAPSHOT: &str = ".snapshot";
-/// A file that waits to be removed.
+/// A file scheduled for deletion.
 pub(crate) const DELETED: &str = ".deleted";
 /// A segment that compaction is writing.
 pub(crate) const CLEANED: &str = ".cleaned";
-/// A compacted segment that is about to take its place.
+/// A compacted segment that is about to replace its source segments.
 pub(crate) const SWAP: &str = ".swap";
-/// A partition's directory that waits to be removed.
+/// A partition directory scheduled for deletion.
 pub(crate) const DELETE_DIR: &str = "-delete";
-/// The directory of a log that the metadata does not know (`LogFileUtils.STRAY_DIR_SUFFIX`).
+/// The directory of a log that is not in the cluster metadata (`LogFileUtils.STRAY_DIR_SUFFIX`).
 pub(crate) const STRAY_DIR: &str = "-stray";
 
-/// A log that is to take the place of one in another log directory
+/// The directory of a future log, which will replace a log in another log directory
 /// (`UnifiedLog.FUTURE_DIR_SUFFIX`).
 const FUTURE_DIR: &str = "-future";
 
-/// The files of a segment, transaction index included.
+/// The suffixes of all files of a segment, including the transaction index.
 pub(crate) const SEGMENT_FILES: [&str; 4] = [LOG, INDEX, TIME_INDEX, TXN_INDEX];
 
 /// `dir/00000000000000000042.log`
@@ -33,7 +33,7 @@ pub(crate) fn file(dir: &str, offset: i64, suffix: &str) -> String {
     let mut path = String::with_capacity(dir.len() + 1 + 20 + suffix.len());
     path.push_str(dir);
     path.push_str("/00000000000000000000");
-    // Without the formatter: a new partition has many files.
+    // Avoid `format!`, which is slow: each new partition needs several file names.
     let mut digits = [0; 20];
     let digits = decimal(offset, &mut digits);
     path.truncate(path.len() - digits.len());
@@ -53,8 +53,8 @@ pub(crate) fn partition_dir(dir: &str, topic: &str, partition: i32) -> String {
     [dir, "/", topic, "-", decimal(partition.into(), &mut digits)].concat()
 }
 
-/// A number as text, in the buffer: what the formatter does, for paths and lines that are written
-/// by the thousand.
+/// Formats a number into `buffer`. Faster than `format!`, for paths and lines that are written by
+/// the thousand.
 pub(crate) fn decimal(number: i64, buffer: &mut [u8; 20]) -> &str {
     let (mut left, mut at) = (number.unsigned_abs(), buffer.len());
     while left > 0 || at == buffer.len() {
@@ -69,7 +69,8 @@ pub(crate) fn decimal(number: i64, buffer: &mut [u8; 20]) -> &str {
     std::str::from_utf8(&buffer[at..]).unwrap_or_default()
 }
 
-/// The offset in a file name; `None` when it does not begin with twenty digits and a dot.
+/// Parses the offset from a file name. Returns `None` unless the name starts with 20 digits and a
+/// dot.
 pub(crate) fn offset_of(name: &str) -> Option<i64> {
     let (digits, rest) = name.split_at_checked(20)?;
     if !rest.starts_with('.') || !digits.bytes().all(|b| b.is_ascii_digit()) {
@@ -78,18 +79,18 @@ pub(crate) fn offset_of(name: &str) -> Option<i64> {
     digits.parse().ok()
 }
 
-/// The name of the directory of a future log: `topic-0.<unique>-future`.
+/// Returns the directory name of a future log: `topic-0.<unique>-future`.
 pub(crate) fn future_dir(topic: &str, partition: i32, unique: &str) -> String {
     format!("{topic}-{partition}.{unique}{FUTURE_DIR}")
 }
 
-/// The topic and partition in the directory name of a future log.
+/// Parses the topic and partition from the directory name of a future log.
 pub(crate) fn future_partition_of(name: &str) -> Option<(String, i32)> {
     let (of, _) = name.strip_suffix(FUTURE_DIR)?.rsplit_once('.')?;
     topic_partition_of(of)
 }
 
-/// The topic and partition in a directory name `topic-0`.
+/// Parses the topic and partition from a directory name such as `topic-0`.
 pub(crate) fn topic_partition_of(name: &str) -> Option<(String, i32)> {
     let (topic, partition) = name.rsplit_once('-')?;
     let digits = !partition.is_empty() && partition.bytes().all(|b| b.is_ascii_digit());

@@ -1,31 +1,29 @@
-//! Who appends to a log, and what that lets through.
+//! The origin of an append, which determines how it is validated.
 
 use crate::producer_state::VerificationGuard;
 
-/// Who appends, which decides what is checked (`AppendOrigin`).
+/// The origin of an append, which determines how it is validated (`AppendOrigin`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AppendOrigin {
-    /// A client: everything.
+    /// A client. All validation applies.
     Client,
-    /// The group or transaction coordinator: markers are allowed.
+    /// The group or transaction coordinator. Transaction markers are allowed.
     Coordinator,
-    /// The leader of a Raft quorum. It may write control batches, and decides about sizes and
+    /// The leader of a Raft quorum. It can write control batches, and is responsible for sizes and
     /// timestamps itself.
     Raft,
-    /// The leader of this partition: the batches are taken as they are.
+    /// Replication from the partition leader. Batches are appended unchanged.
     Replication,
 }
 
-/// Who appends, and what is known of the transaction. An [`AppendOrigin`] alone can be converted
-/// into it.
+/// The origin of an append and its transaction context. Can be converted from an [`AppendOrigin`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AppendAs {
-    /// Who appends.
     pub origin: AppendOrigin,
-    /// The proof that the transaction's coordinator knows of this partition.
+    /// Proof that the partition was added to the transaction.
     pub guard: Option<VerificationGuard>,
-    /// The `transaction.version` that a marker is written under. From 2 on its epoch is above that
-    /// of the records.
+    /// The `transaction.version` of a marker. From version 2 on, the marker's producer epoch is
+    /// above that of the transaction's records.
     pub transaction_version: i16,
 }
 

@@ -1,30 +1,31 @@
-//! Where a leader writes what it stamps: small batches whole, and the heads of large ones.
+//! An arena for the bytes that a leader rewrites on append: small batches, and the headers of large
+//! ones.
 //!
-//! A slice of a request keeps the whole buffer in memory that the request was read into. For a
-//! large batch that is little more than the batch. A small one is copied, so that a log costs what
-//! it stores, however the records came.
+//! A slice of a request keeps the request's whole read buffer alive. For a large batch that is
+//! little more than the batch itself. A small batch is copied, so that a log's memory use matches
+//! its size regardless of how the records arrived.
 
 use bytes::{Bytes, BytesMut};
 use klamm_wire::record::batch::RecordBatch;
 
-/// A batch below this size is copied, in bytes. It is half of the least that a connection reads
-/// into.
+/// Batches below this size in bytes are copied. It is half of a connection's smallest read buffer.
 const SMALL: usize = 8 << 10;
-/// The size of a log's first pages, and of its largest, in bytes.
+/// The minimum and maximum page size in bytes.
 const PAGE: (usize, usize) = (1 << 10, 64 << 10);
-/// A new page is begun only for a batch that fits into it so many times: little of it stays empty.
+/// A new page is allocated only for a batch that fits in it this many times, which limits wasted
+/// space.
 const PIECES: usize = 8;
 
-/// Memory that many batches share.
+/// Memory pages shared by many batches.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Pages {
-    /// What is left of the newest page.
+    /// The unused part of the newest page.
     room: BytesMut,
 }
 
 impl Pages {
-    /// The slices of `batch` with a new base offset and leader epoch. A leader changes nothing
-    /// else. Pages grow with the bytes that the segment has `stored`.
+    /// Returns the slices of `batch` with a new base offset and leader epoch, the only fields that
+    /// a leader changes. The page size grows with `stored`, the size of the segment.
     pub(crate) fn stamp(
         &mut self,
         batch: &RecordBatch,

@@ -1,4 +1,4 @@
-//! Reading batches, and looking up offsets by time.
+//! Reads batches and looks up offsets by timestamp.
 
 use klamm_wire::record::batch::{HEADER_LEN, RecordBatch};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
@@ -13,9 +13,9 @@ use crate::segment::{LastBatch, Segment};
 use crate::timestamp::{TimestampOffset, special_timestamp};
 
 impl Log {
-    /// Reads whole batches, at most `max_bytes` together, beginning with the batch that contains
-    /// `offset`. With `min_one_batch` the first batch is read even if it is larger. A read stays
-    /// within one segment, and below the offset up to which `isolation` lets it see.
+    /// Reads up to `max_bytes` of complete batches, starting with the batch that contains `offset`.
+    /// With `min_one_batch`, the first batch is returned even if it is larger. A read stays within
+    /// one segment and below the upper bound set by `isolation`.
     pub fn read(
         &self,
         disk: &dyn Disk,
@@ -27,8 +27,8 @@ impl Log {
         self.read_until(disk, offset, max_bytes, isolation, min_one_batch, LastBatch::Whole)
     }
 
-    /// As [`read`](Self::read), for the answer to a fetch: the last batch may be cut where
-    /// `max_bytes` ends. The first batch is never cut. Where it does not fit, nothing is read.
+    /// Like [`read`](Self::read), but for a Fetch response: the last batch can be truncated at
+    /// `max_bytes`. The first batch is never truncated; if it does not fit, nothing is read.
     pub fn fetch(
         &self,
         disk: &dyn Disk,
@@ -73,8 +73,8 @@ impl Log {
                 data.is_too_long = data.size == 0 && max_bytes > 0;
                 if isolation == FetchIsolation::TxnCommitted && !data.is_too_long {
                     // The bound comes from the index, not from the batches
-                    // (`LocalLog.addAbortedTransactions`). A reader passes over aborted
-                    // transactions of batches that it was not sent.
+                    // (`LocalLog.addAbortedTransactions`). A consumer ignores aborted transactions
+                    // for batches that it did not receive.
                     let end = read.position + read.size as u64;
                     let bound = segment.offset_index.lookup_behind(disk, end)?.unwrap_or_else(|| {
                         self.segments.get(at + 1).map_or(self.log_end_offset, |next| next.base_offset)
@@ -87,9 +87,10 @@ impl Log {
         Ok(FetchData::default())
     }
 
-    /// How many bytes a read from `offset` could return. No record is read for it. `None` tells a
-    /// waiting reader to stop waiting: the offset lies above what `isolation` lets it see, below
-    /// the log start, or in an older segment (`LogOffsetMetadata.onOlderSegment`).
+    /// Returns the number of bytes that a read from `offset` could return, without reading records.
+    /// Returns `None` if a delayed fetch should complete now: the offset is above the bound set by
+    /// `isolation`, below the log start offset, or in an older segment
+    /// (`LogOffsetMetadata.onOlderSegment`).
     pub fn available(
         &self,
         disk: &dyn Disk,
@@ -114,7 +115,7 @@ impl Log {
         }
     }
 
-    /// Where a reader must stop.
+    /// Returns the exclusive upper bound of a read.
     fn upper_bound(&self, isolation: FetchIsolation) -> i64 {
         match isolation {
             FetchIsolation::LogEnd => self.log_end_offset,
@@ -123,7 +124,7 @@ impl Log {
         }
     }
 
-    /// Aborted transactions with records in `start_offset..upper_offset`.
+    /// Returns the aborted transactions with records in `start_offset..upper_offset`.
     pub fn aborted_transactions(
         &self,
         disk: &dyn Disk,
@@ -140,9 +141,9 @@ impl Log {
         Ok(out)
     }
 
-    /// The first record at or after a timestamp, or what a [`special_timestamp`] stands for.
-    /// `None` when there is no such record. `LATEST` gives the log end offset: the caller lowers
-    /// it to what a reader may see.
+    /// Returns the first record at or after a timestamp, or the offset for a [`special_timestamp`].
+    /// Returns `None` if there is no such record. `LATEST` returns the log end offset, which the
+    /// caller must limit according to the isolation level.
     pub fn fetch_offset_by_timestamp(
         &self,
         disk: &dyn Disk,
@@ -169,7 +170,7 @@ impl Log {
     }
 
     fn offset_of_max_timestamp(&self, disk: &dyn Disk) -> Result<Option<TimestampOffset>, ReadError> {
-        // Of equal timestamps Kafka takes the first.
+        // If several segments have the same maximum timestamp, Kafka uses the first.
         let largest = self.segments.iter().rev().max_by_key(|s| s.max_timestamp());
         let Some(segment) = largest.filter(|s| s.max_timestamp() >= 0) else { return Ok(None) };
         let target = segment.max_timestamp();
@@ -177,8 +178,8 @@ impl Log {
         self.first_record_at(disk, segment, span.position, i64::MIN, |t| t == target)
     }
 
-    /// `LogSegment.findOffsetByTimestamp`: the first record from the log start on whose timestamp
-    /// is not below `timestamp`.
+    /// Returns the first record at or after the log start offset whose timestamp is `>= timestamp`
+    /// (`LogSegment.findOffsetByTimestamp`).
     fn find_timestamp(
         &self,
         disk: &dyn Disk,
@@ -201,13 +202,13 @@ impl Log {
             if record.is_some() {
                 return Ok(record);
             }
-            // The batch's matching records lie before the start offset.
+            // The batch's matching records are below the start offset.
             position = at + size;
         }
     }
 
-    /// The first record of the batch at `position` that lies at or above `start_offset` and has a
-    /// timestamp that matches.
+    /// Returns the first record of the batch at `position` whose offset is `>= start_offset` and
+    /// whose timestamp matches.
     fn first_record_at(
         &self,
         disk: &dyn Disk,
@@ -232,8 +233,8 @@ impl Log {
     }
 }
 
-/// Refuses a record that is larger than `max.decompressed.message.bytes`. Records that are not
-/// compressed are not checked.
+/// Rejects a record that is larger than `max.decompressed.message.bytes`. Uncompressed records are
+/// not checked.
 pub(crate) fn check_size(config: &LogConfig, header: &BatchHeader, size: u32) -> Result<(), ReadError> {
     let limit = config.max_decompressed_message_bytes;
     if size <= limit || header.compression() == Some(Compression::None) {
@@ -242,7 +243,7 @@ pub(crate) fn check_size(config: &LogConfig, header: &BatchHeader, size: u32) ->
     Err(ReadError::RecordTooLarge { size, limit })
 }
 
-/// A record's timestamp, in milliseconds.
+/// Returns a record's timestamp in milliseconds.
 pub(crate) const fn timestamp_of(header: &BatchHeader, record: &Record<'_>) -> i64 {
     if header.is_log_append_time() {
         header.max_timestamp
@@ -251,8 +252,8 @@ pub(crate) const fn timestamp_of(header: &BatchHeader, record: &Record<'_>) -> i
     }
 }
 
-/// The batch at `position` of a segment; its body is one slice (copied only if the disk holds it
-/// in several).
+/// Reads the batch at `position` in a segment. The body is one slice, and is copied only if the
+/// disk stores it in several.
 pub(crate) fn read_batch(
     disk: &dyn Disk,
     segment: &Segment,

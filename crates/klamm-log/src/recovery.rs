@@ -1,4 +1,4 @@
-//! Opening a log, and repairing it after an unclean stop (`LogLoader`).
+//! Opens a log and recovers it after an unclean shutdown (`LogLoader`).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,29 +19,27 @@ use crate::producer_state::{CompletedTxn, ProducerState, read_snapshot};
 use crate::read::read_batch;
 use crate::segment::Segment;
 
-/// What the checkpoints of a log directory say of a log, and how the node stopped.
+/// The checkpointed state of a log, and whether the last shutdown was clean.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct OpenLog {
-    /// Whether the node stopped in order: then nothing needs to be recovered.
+    /// Whether the last shutdown was clean. If so, recovery is skipped.
     pub clean_shutdown: bool,
-    /// Everything below it was flushed.
+    /// The offset below which everything was flushed.
     pub recovery_point: i64,
-    /// First offset of the log.
     pub log_start_offset: i64,
-    /// First offset that was not known to be committed.
     pub high_watermark: i64,
-    /// First offset that compaction had not looked at.
+    /// The first dirty offset.
     pub cleaner_offset: Option<i64>,
-    /// Whether the log may have been compacted although its configuration does not say so.
-    /// Recovery then accepts holes between segments, as Kafka's always does
+    /// Whether the log may have been compacted even though its configuration does not enable
+    /// compaction. Recovery then accepts offset gaps between segments, as Kafka's always does
     /// (`LogLoader.recoverLog`).
     pub may_be_compacted: bool,
 }
 
 impl Log {
-    /// Opens the log in the directory `dir`, which is created if it is absent. After an unclean
-    /// stop every batch above the recovery point is read, and the log is cut at the first bad one.
-    /// Indexes that cannot be right are built anew.
+    /// Opens the log at `dir`, creating the directory if needed. After an unclean shutdown, every
+    /// batch above the recovery point is validated and the log is truncated at the first invalid
+    /// one. Corrupt indexes are rebuilt.
     pub fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -56,7 +54,7 @@ impl Log {
         Ok(log)
     }
 
-    /// Makes a log in a directory in which nothing can be.
+    /// Creates a log in a directory that is known to be empty.
     pub(crate) fn create(
         disk: &mut dyn Disk,
         dir: Arc<str>,
@@ -66,7 +64,7 @@ impl Log {
     ) -> Result<Self, LogError> {
         let mut log = Self::empty(dir, config, limits, OpenLog::default(), now_ms);
         let jitter = roll_jitter_ms(&log.config, limits.seed, &log.dir, 0);
-        // Room for one: many a log never has a second.
+        // Allocate for one segment only, because many logs never roll.
         log.segments = vec![Segment::create(disk, &log.dir, 0, &log.config, jitter, now_ms)?];
         Ok(log)
     }
@@ -104,7 +102,7 @@ impl Log {
     fn load(&mut self, disk: &mut dyn Disk, options: OpenLog, now_ms: i64) -> Result<(), LogError> {
         let fresh = disk.list(&self.dir)?.iter().all(|entry| !entry.name.ends_with(names::LOG));
         self.leader_epochs = match checkpoint::read_epochs(disk, &self.dir) {
-            // The epochs are in the batches too.
+            // The epochs can be recovered from the batches.
             Err(LogError::Corrupt { .. }) => LeaderEpochCache::default(),
             epochs => epochs?,
         };
@@ -160,8 +158,8 @@ impl Log {
         Ok(Segment::open(disk, &self.dir, base_offset, suffix, &self.config, jitter, now_ms)?)
     }
 
-    /// Removes files that a crash left behind. Completes a compaction that had renamed its
-    /// segments to swap files.
+    /// Removes temporary files left by a crash, and completes a compaction that had already renamed
+    /// its segments to `.swap`.
     fn finish_swaps(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         let files: Vec<String> =
             disk.list(&self.dir)?.into_iter().filter(|e| !e.is_dir).map(|e| e.name).collect();
@@ -181,7 +179,8 @@ impl Log {
         let mut replaced: Option<(i64, i64)> = None;
         let mut swaps = Vec::new();
         for (offset, name) in ending(names::SWAP) {
-            // A cleaned file beside or below it: the swap had not begun for all of the group.
+            // A `.cleaned` file at or below this offset means that the group was only partly
+            // renamed to `.swap`.
             if offset >= first_cleaned {
                 disk.delete(&path(name))?;
                 continue;
@@ -249,8 +248,8 @@ impl Log {
         let first = self.floor_segment(self.recovery_point).unwrap_or(0);
         for at in first..self.segments.len() {
             let cut = self.recover_segment(disk, at, now_ms)?;
-            // After a power failure the end of one segment may be missing while the next one is
-            // there. Compaction leaves such holes too.
+            // After a power loss the end of a segment can be missing even though the next segment
+            // exists. Compaction also leaves such gaps.
             let hole = match self.segments.get(at + 1) {
                 Some(next) if !may_be_compacted => self.segments[at].next_offset(disk)? != next.base_offset,
                 _ => false,
@@ -264,16 +263,17 @@ impl Log {
         Ok(())
     }
 
-    /// Reads a segment batch by batch, rebuilding its indexes, the producers' state and the
-    /// epochs; cuts it at the first bad batch. Returns how many bytes went.
+    /// Validates a segment batch by batch, rebuilding its indexes, the producer state and the
+    /// leader epochs. Truncates it at the first invalid batch and returns the number of bytes
+    /// removed.
     fn recover_segment(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> Result<u64, LogError> {
         let base = self.segments[at].base_offset;
         let later = self.segments.split_off(at);
         self.rebuild_producer_state(disk, base, false, now_ms)?;
         self.segments.extend(later);
         let size = self.segments[at].size();
-        // Batches are read through a copy that knows the whole file. The segment itself counts the
-        // good batches only.
+        // Read through a clone that keeps the full file size. The segment itself counts only the
+        // valid batches.
         let whole = self.segments[at].clone();
         self.segments[at].begin_recovery(disk)?;
         let mut position = 0;
@@ -300,8 +300,7 @@ impl Log {
         Ok(cut)
     }
 
-    /// Takes a batch of a segment whose transaction index is being rebuilt into the producers'
-    /// state.
+    /// Applies a batch to the producer state while rebuilding the segment's transaction index.
     fn recover_producer(
         &mut self,
         disk: &mut dyn Disk,
@@ -317,8 +316,8 @@ impl Log {
         Ok(())
     }
 
-    /// Keeps the snapshots at segments' beginnings, and the newest one if it lies above all of
-    /// them.
+    /// Removes all snapshots except those at segment base offsets, and the newest one if it is
+    /// above the last base offset.
     fn remove_stray_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), LogError> {
         let bases: Vec<i64> = self.segments.iter().map(|s| s.base_offset).collect();
         let newest = self.snapshots.last().copied().filter(|s| bases.last().is_some_and(|last| s > last));
@@ -327,8 +326,8 @@ impl Log {
         })?)
     }
 
-    /// Rebuilds the producers' state as of `last_offset`: from the newest snapshot that is not
-    /// above it, and the batches after that snapshot.
+    /// Rebuilds the producer state up to `last_offset` from the newest snapshot at or below it and
+    /// the batches after that snapshot.
     pub(crate) fn rebuild_producer_state(
         &mut self,
         disk: &mut dyn Disk,
@@ -373,8 +372,8 @@ impl Log {
         Ok(())
     }
 
-    /// Loads the newest snapshot that can be read. Without one, nothing is known of producers at
-    /// the log start offset.
+    /// Loads the newest valid snapshot. If there is none, resets the producer state to empty at the
+    /// log start offset.
     fn load_snapshot(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         while let Some(offset) = self.snapshots.last().copied() {
             let bytes = disk.read_file(&names::file(&self.dir, offset, names::SNAPSHOT))?;
@@ -388,7 +387,7 @@ impl Log {
         Ok(())
     }
 
-    /// Takes the batches of `from..to` in one segment into the producers' state.
+    /// Applies one segment's batches at offsets `from..to` to the producer state.
     fn take_in_segment(&mut self, disk: &dyn Disk, at: usize, from: i64, to: i64) -> Result<(), LogError> {
         let segment = &self.segments[at];
         let Some(first) = segment.find(disk, from)? else { return Ok(()) };
@@ -416,8 +415,8 @@ impl Log {
     }
 }
 
-/// Notes a batch that is in the log in the producers' state, without checking it. The transaction
-/// that the batch ends is returned, and stays open until the caller completes it.
+/// Applies a batch that is already in the log to the producer state, without validation. Returns
+/// the transaction that the batch ends, which stays open until the caller completes it.
 fn take_in_quietly(producers: &mut ProducerState, batch: &RecordBatch) -> Option<CompletedTxn> {
     if !batch.header.has_producer_id() {
         return None;

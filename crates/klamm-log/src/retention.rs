@@ -1,4 +1,4 @@
-//! Retention: deleting old segments, and later their files.
+//! Retention: deletes old segments, and their files after a delay.
 
 use crate::disk::{Disk, DiskError};
 use crate::error::LogError;
@@ -6,30 +6,29 @@ use crate::log::Log;
 use crate::names;
 use crate::segment::Segment;
 
-/// How many segments retention deleted, by what let them go.
+/// The number of segments deleted by retention, by reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct DeletedSegments {
-    /// They lay below the log start offset.
+    /// Segments below the log start offset.
     pub by_log_start: usize,
-    /// `retention.bytes`.
+    /// Segments deleted because of `retention.bytes`.
     pub by_size: usize,
-    /// `retention.ms`.
+    /// Segments deleted because of `retention.ms`.
     pub by_time: usize,
 }
 
 impl DeletedSegments {
-    /// All of them.
     pub const fn total(self) -> usize {
         self.by_log_start + self.by_size + self.by_time
     }
 }
 
 impl Log {
-    /// Deletes segments that are too old, too much, or below the log start offset. Returns how
-    /// many went.
+    /// Deletes segments that exceed the retention time or size, or are below the log start offset.
+    /// Returns how many were deleted.
     ///
-    /// Only segments below the high watermark are deleted. If all are, a new empty segment takes
-    /// their place. Nothing is deleted while the log is being compacted.
+    /// Only segments below the high watermark are deleted. If all segments are deleted, a new empty
+    /// one is rolled. Nothing is deleted while the log is being compacted.
     pub fn delete_old_segments(
         &mut self,
         disk: &mut dyn Disk,
@@ -64,8 +63,8 @@ impl Log {
         Ok(deleted)
     }
 
-    /// Deletes segments, the oldest first, until `gone` says no. It is given a segment and the
-    /// next one's base offset.
+    /// Deletes segments, oldest first, while `should_delete` returns `true`. It receives a segment
+    /// and the next segment's base offset.
     fn delete_while(
         &mut self,
         disk: &mut dyn Disk,
@@ -91,14 +90,15 @@ impl Log {
         let rest = self.segments.split_off(count);
         let old = std::mem::replace(&mut self.segments, rest);
         let first = self.segments[0].base_offset;
-        // Below the high watermark, as every deleted segment is: this cannot be refused.
+        // This cannot fail the high watermark check, because every deleted segment is below the
+        // high watermark.
         let _ = self.maybe_increment_log_start_offset(disk, first);
         self.delete_segments_later(disk, &old, now_ms)?;
         Ok(count)
     }
 
-    /// Renames the files of segments that have left the log. They are removed after
-    /// `file.delete.delay.ms`.
+    /// Renames the files of segments that were removed from the log, and schedules their deletion
+    /// after `file.delete.delay.ms`.
     pub(crate) fn delete_segments_later(
         &mut self,
         disk: &mut dyn Disk,
@@ -110,25 +110,26 @@ impl Log {
             segment.close(disk);
             files.extend(segment.rename(disk, &self.dir, "", names::DELETED)?);
             let base = segment.base_offset;
-            // A compacted segment has the base offset of the first segment that it replaces. That
-            // segment's snapshot serves it too.
+            // A compacted segment has the same base offset as the first segment that it replaces,
+            // and still needs that segment's snapshot.
             if self.segments.iter().all(|kept| kept.base_offset != base) {
                 self.remove_snapshots(disk, |offset| offset == base)?;
             }
         }
         if !files.is_empty() {
             let due = now_ms.saturating_add(self.config.file_delete_delay_ms);
-            // Those that were deleted under a longer delay may still be waiting.
+            // Keep the queue sorted: earlier deletions may have been scheduled with a longer delay.
             let at = self.deletions.partition_point(|(other, _)| *other <= due);
             self.deletions.insert(at, (due, files));
         }
         Ok(())
     }
 
-    /// Removes files whose segments were deleted `file.delete.delay.ms` ago.
+    /// Removes the files of segments that were deleted at least `file.delete.delay.ms` ago.
     ///
     /// # Errors
-    /// When the disk fails.
+    ///
+    /// Returns an error if the disk fails.
     pub fn remove_deleted_segments(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         while let Some((due, _)) = self.deletions.front()
             && *due <= now_ms
@@ -140,9 +141,9 @@ impl Log {
         Ok(())
     }
 
-    /// [Removes files](Self::remove_deleted_segments) of deleted segments, and forgets producers
-    /// silent for `producer.id.expiration.ms` (Kafka looks every ten minutes). Flushes what has
-    /// waited for `flush.ms`.
+    /// Runs periodic maintenance: [removes the files](Self::remove_deleted_segments) of deleted
+    /// segments, expires producers inactive for `producer.id.expiration.ms` (Kafka checks every ten
+    /// minutes), and flushes if `flush.ms` has elapsed.
     pub fn on_time(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.remove_deleted_segments(disk, now_ms)?;
         self.producers.expire(now_ms, self.limits.producer_id_expiration_ms);
@@ -152,7 +153,8 @@ impl Log {
         Ok(())
     }
 
-    /// When files of deleted segments are due to be removed, in milliseconds.
+    /// Returns the next time at which files of deleted segments are due for removal, in
+    /// milliseconds.
     pub fn next_deletion_ms(&self) -> Option<i64> {
         self.deletions.front().map(|(due, _)| *due)
     }

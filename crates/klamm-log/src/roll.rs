@@ -1,5 +1,4 @@
-//! Starting a new segment, and what belongs to that: a snapshot of the producers' state, and a
-//! flush.
+//! Segment rolling, and the producer snapshot and flush that accompany it.
 
 use crate::disk::{Disk, DiskError, FlushOutcome, FlushState};
 use crate::error::LogError;
@@ -9,7 +8,8 @@ use crate::producer_state::write_snapshot;
 use crate::segment::Segment;
 
 impl Log {
-    /// Starts a new active segment if the current one cannot or should not take these batches.
+    /// Rolls a new active segment if these batches cannot or should not be appended to the current
+    /// one.
     pub(crate) fn maybe_roll(
         &mut self,
         disk: &mut dyn Disk,
@@ -26,7 +26,7 @@ impl Log {
         Ok(())
     }
 
-    /// Starts a new active segment at the log end offset. An active segment that is empty stays.
+    /// Rolls a new active segment at the log end offset, unless the active segment is empty.
     pub fn roll(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.roll_at(disk, self.log_end_offset, now_ms)
     }
@@ -42,14 +42,14 @@ impl Log {
         }
         let jitter = self.roll_jitter_ms(offset);
         self.segments.push(Segment::open(disk, &self.dir, offset, "", &self.config, jitter, now_ms)?);
-        // A snapshot at each segment's beginning lets a segment be recovered without those before
-        // it.
+        // With a snapshot at each base offset, a segment can be recovered without reading earlier
+        // segments.
         self.producers.set_map_end_offset(offset);
         self.take_snapshot(disk)?;
         self.flush_up_to(disk, offset, now_ms)
     }
 
-    /// Writes a snapshot of the producers' state, unless one of the same offset is on the disk.
+    /// Writes a producer state snapshot, unless one already exists at or above the current offset.
     pub(crate) fn take_snapshot(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         let offset = self.producers.map_end_offset();
         if self.snapshots.last().is_some_and(|last| *last >= offset) {
@@ -60,7 +60,7 @@ impl Log {
         Ok(())
     }
 
-    /// Removes the producer snapshots for which `gone` holds.
+    /// Removes the producer snapshots whose offset satisfies `should_remove`.
     pub(crate) fn remove_snapshots(
         &mut self,
         disk: &mut dyn Disk,
@@ -73,8 +73,8 @@ impl Log {
         Ok(())
     }
 
-    /// Asks the disk to make everything below the log end offset durable. The recovery point moves
-    /// once it is.
+    /// Requests a flush of everything below the log end offset. The recovery point advances when it
+    /// completes.
     pub fn flush(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.flush_up_to(disk, self.log_end_offset, now_ms)
     }
@@ -100,17 +100,17 @@ impl Log {
         Ok(())
     }
 
-    /// Whether fsyncs of this log are under way.
+    /// Returns whether this log has fsyncs in progress.
     pub const fn is_flushing(&self) -> bool {
         !self.flushes.is_empty()
     }
 
-    /// Notes how an fsync ended. False when this log did not ask for it.
+    /// Handles the outcome of an fsync. Returns `false` if this log did not request it.
     pub fn on_flushed(&mut self, outcome: &FlushOutcome, now_ms: i64) -> bool {
         let asked = self.flushes.iter_mut().find(|flush| flush.waiting.contains(&outcome.id));
         let Some(flush) = asked else { return self.on_cleaning_flushed(outcome) };
         if outcome.result.is_err() {
-            // The flush must be asked for again. Until then the recovery point stays.
+            // The recovery point does not advance until the flush is requested again.
             self.flushes.retain(|flush| !flush.waiting.contains(&outcome.id));
             return true;
         }
@@ -129,18 +129,18 @@ impl Log {
         }
     }
 
-    /// Everything below it is durable.
+    /// Returns the offset below which everything is durable.
     pub const fn recovery_point(&self) -> i64 {
         self.recovery_point
     }
 
-    /// When the log was last flushed, in milliseconds.
+    /// Returns the time of the last flush in milliseconds.
     pub const fn last_flush_ms(&self) -> i64 {
         self.last_flush_ms
     }
 
-    /// Closes the log in order: completes its indexes, writes a snapshot, flushes, and closes the
-    /// files.
+    /// Closes the log cleanly: finalizes its indexes, writes a producer snapshot, flushes and
+    /// closes the files.
     pub fn close(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.abort_cleaning(disk)?;
         self.producers.set_map_end_offset(self.log_end_offset);

@@ -1,7 +1,6 @@
-//! One segment (`LogSegment`): batches in a file, and the indexes of that file.
+//! A log segment (`LogSegment`): a file of record batches and its indexes.
 //!
-//! A segment knows its own files only. Which segments a log has, and when a new one begins, is
-//! decided above.
+//! A segment manages only its own files. The log decides which segments exist and when to roll.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,27 +14,27 @@ use crate::disk::{Disk, DiskError, FileId, FileKind};
 use crate::index::{AbortedTxn, OffsetIndex, TimeIndex, TransactionIndex, is_relative};
 use crate::names;
 
-/// How many of the last batches a segment remembers the positions of. Reads near the end need no
-/// index then.
+/// The number of recent batches whose positions are cached, so that reads near the end of the log
+/// need no index lookup.
 const RECENT: usize = 32;
-/// Bytes of a header that say where a batch ends: offset, length, epoch, magic, CRC, attributes,
-/// last offset delta.
+/// The header prefix needed to find where a batch ends: base offset, length, leader epoch, magic,
+/// CRC, attributes and last offset delta.
 const SPAN_LEN: usize = 27;
 
-/// A segment as tools see it.
+/// A summary of a segment, for tools.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentInfo {
-    /// First offset it may hold; its files are named after it.
+    /// The lowest offset that the segment can contain. Its files are named after it.
     pub base_offset: i64,
-    /// Size of its batches, in bytes.
+    /// The size of the log file's contents in bytes.
     pub size: u64,
-    /// Largest timestamp in it, in milliseconds; -1 for none.
+    /// The largest timestamp in milliseconds, or -1 if there is none.
     pub largest_timestamp: i64,
-    /// When it was last appended to, in milliseconds of the wall clock.
+    /// The wall-clock time of the last append in milliseconds.
     pub modified_ms: i64,
 }
 
-/// Where a batch lies.
+/// The offsets and file range of a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct BatchSpan {
     pub(crate) base_offset: i64,
@@ -50,7 +49,7 @@ impl BatchSpan {
     }
 }
 
-/// What an append tells a segment of one batch.
+/// The batch metadata that a segment needs to update its indexes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AppendedBatch {
     pub(crate) last_offset: i64,
@@ -58,7 +57,6 @@ pub(crate) struct AppendedBatch {
     pub(crate) size: u32,
 }
 
-/// One segment of a log.
 #[derive(Debug, Clone)]
 pub(crate) struct Segment {
     pub(crate) base_offset: i64,
@@ -68,22 +66,22 @@ pub(crate) struct Segment {
     pub(crate) txn_index: TransactionIndex,
     size: u64,
     bytes_since_index_entry: u64,
-    /// Largest timestamp of the first batch; rolling by time counts from it.
+    /// The largest timestamp of the first batch. Time-based rolling is measured from it.
     first_batch_timestamp: Option<i64>,
-    /// The largest timestamp, and the last offset of the batch that has it. (-1, base offset) when
-    /// there is none.
+    /// The largest timestamp and the last offset of the batch that contains it, or (-1, base
+    /// offset) if there is none.
     max_timestamp: (i64, i64),
     created_ms: i64,
     modified_ms: i64,
     roll_jitter_ms: i64,
-    /// Whether its file was made longer than what is in it.
+    /// Whether the log file is preallocated and has not been trimmed yet.
     preallocated: bool,
-    /// (last offset, position) of the last batches appended.
+    /// The (last offset, position) of the most recently appended batches.
     recent: VecDeque<(i64, u64)>,
 }
 
 impl Segment {
-    /// Opens a segment's files, creating those that are absent.
+    /// Opens a segment's files, creating any that are missing.
     pub(crate) fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -116,8 +114,8 @@ impl Segment {
         Ok(segment)
     }
 
-    /// The first segment of a log in a new directory. Its indexes get files with their first
-    /// entries, because many partitions have few records or none.
+    /// Creates the first segment of a log in a new directory. The index files are created lazily,
+    /// because many partitions have few records or none.
     pub(crate) fn create(
         disk: &mut dyn Disk,
         dir: &Arc<str>,
@@ -170,8 +168,7 @@ impl Segment {
         self.size
     }
 
-    /// The largest timestamp of a record; when there is none, when the segment was last written
-    /// to.
+    /// Returns the largest record timestamp, or the modification time if there is none.
     pub(crate) const fn largest_timestamp(&self) -> i64 {
         if self.max_timestamp.0 >= 0 { self.max_timestamp.0 } else { self.modified_ms }
     }
@@ -180,7 +177,7 @@ impl Segment {
         self.max_timestamp.0
     }
 
-    /// Last offset of the batch that brought the largest timestamp.
+    /// Returns the last offset of the batch with the largest timestamp.
     pub(crate) const fn max_timestamp_offset(&self) -> i64 {
         self.max_timestamp.1
     }
@@ -210,8 +207,8 @@ impl Segment {
         is_relative(offset, self.base_offset)
     }
 
-    /// Whether a new segment must begin before `size` more bytes are appended, which end at
-    /// `last_offset` and `max_timestamp`.
+    /// Returns whether a new segment must be rolled before appending `size` bytes with the given
+    /// last offset and largest timestamp.
     pub(crate) fn should_roll(
         &self,
         config: &LogConfig,
@@ -231,7 +228,7 @@ impl Segment {
             || !self.can_hold(last_offset)
     }
 
-    /// Appends batches whose bytes are `chunks` together.
+    /// Appends batches. `chunks` are their bytes, and `batches` their metadata.
     pub(crate) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -252,13 +249,13 @@ impl Segment {
     fn note(&mut self, disk: &mut dyn Disk, batch: AppendedBatch, interval: u32) -> Result<(), DiskError> {
         debug_assert!(
             self.can_hold(batch.last_offset),
-            "segment {} holds offsets from its base on that fit its index, not {}",
+            "segment {}: offset {} cannot be stored relative to the base offset",
             self.base_offset,
             batch.last_offset
         );
         debug_assert!(
             self.recent.back().is_none_or(|(last, _)| *last < batch.last_offset),
-            "segment {}: offset {} comes after {:?}",
+            "segment {}: offset {} is not above the previous batch {:?}",
             self.base_offset,
             batch.last_offset,
             self.recent.back()
@@ -283,7 +280,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Notes an aborted transaction whose marker lies in this segment.
+    /// Adds an aborted transaction whose marker is in this segment to the transaction index.
     pub(crate) fn append_aborted(
         &mut self,
         disk: &mut dyn Disk,
@@ -293,8 +290,8 @@ impl Segment {
         self.txn_index.append(disk, &names::file(dir, self.base_offset, names::TXN_INDEX), txn)
     }
 
-    /// The batch that begins at `position`; `None` at the end, or when what lies there cannot be
-    /// one.
+    /// Returns the span of the batch at `position`, or `None` at the end of the segment or if the
+    /// data is not a valid batch.
     pub(crate) fn span_at(&self, disk: &dyn Disk, position: u64) -> Result<Option<BatchSpan>, DiskError> {
         let mut buffer = [0; SPAN_LEN];
         if position >= self.size || disk.read_into(self.log, position, &mut buffer)? < SPAN_LEN {
@@ -312,7 +309,7 @@ impl Segment {
         Ok(Some(BatchSpan { base_offset, last_offset, position, size: size as u64 }))
     }
 
-    /// The header of the batch at `position`.
+    /// Reads the header of the batch at `position`.
     pub(crate) fn header_at(&self, disk: &dyn Disk, position: u64) -> Result<Option<BatchHeader>, DiskError> {
         let mut buffer = [0; HEADER_LEN];
         if position >= self.size || disk.read_into(self.log, position, &mut buffer)? < HEADER_LEN {
@@ -322,7 +319,7 @@ impl Segment {
         Ok(header.filter(|h| h.size() >= HEADER_LEN && position + h.size() as u64 <= self.size))
     }
 
-    /// The first batch that reaches `offset`.
+    /// Returns the first batch whose last offset is `>= offset`.
     pub(crate) fn find(&self, disk: &dyn Disk, offset: i64) -> Result<Option<BatchSpan>, DiskError> {
         if let Some(at) = self.among_recent(offset) {
             return match self.recent.get(at) {
@@ -341,14 +338,14 @@ impl Segment {
         Ok(None)
     }
 
-    /// Which of the last batches is the first that reaches `offset`; `None` when that may be an
-    /// older one. Most readers are close behind the writer.
+    /// Returns the index in `recent` of the first batch whose last offset is `>= offset`, or `None`
+    /// if that may be an older batch. Most reads are near the end of the log.
     fn among_recent(&self, offset: i64) -> Option<usize> {
         self.recent.iter().rposition(|(last, _)| *last < offset).map(|before| before + 1)
     }
 
-    /// Where the first batch that reaches `offset` begins and ends. Of the last batches the disk
-    /// is not asked.
+    /// Returns the start and end position of the first batch whose last offset is `>= offset`.
+    /// Recent batches need no disk read.
     fn extent(&self, disk: &dyn Disk, offset: i64) -> Result<Option<(u64, u64)>, DiskError> {
         let Some(at) = self.among_recent(offset) else {
             return Ok(self.find(disk, offset)?.map(|span| (span.position, span.end())));
@@ -357,12 +354,13 @@ impl Segment {
         Ok(self.recent.get(at).map(|(_, position)| (*position, end)))
     }
 
-    /// Where the first batch that reaches `offset` begins; the segment's size when none does.
+    /// Returns the position of the first batch whose last offset is `>= offset`, or the segment
+    /// size if there is none.
     pub(crate) fn position_of(&self, disk: &dyn Disk, offset: i64) -> Result<u64, DiskError> {
         Ok(self.find(disk, offset)?.map_or(self.size, |span| span.position))
     }
 
-    /// The largest batch boundary in `start..=limit`, where `start` is one.
+    /// Returns the largest batch boundary in `start..=limit`. `start` must be a batch boundary.
     fn boundary(&self, disk: &dyn Disk, start: u64, limit: u64) -> Result<u64, DiskError> {
         if limit >= self.size {
             return Ok(self.size);
@@ -381,8 +379,8 @@ impl Segment {
         Ok(position)
     }
 
-    /// Reads from the batch that contains `offset` up to `upper_position`, where a batch ends.
-    /// `None` when no batch of this segment contains the offset or one after it.
+    /// Reads from the batch that contains `offset` up to `upper_position`, which must be a batch
+    /// boundary. Returns `None` if the segment has no batch at or after `offset`.
     pub(crate) fn read(
         &self,
         disk: &dyn Disk,
@@ -409,7 +407,8 @@ impl Segment {
         Ok(Some(read))
     }
 
-    /// Calls `each` with every header from the batch at `position` on, until it says stop.
+    /// Calls `each` with the position and header of every batch from `position` on, until it
+    /// returns `false`.
     pub(crate) fn scan(
         &self,
         disk: &dyn Disk,
@@ -425,7 +424,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Offset after the last record; the base offset when there is none.
+    /// Returns the offset after the last record, or the base offset if the segment is empty.
     pub(crate) fn next_offset(&self, disk: &dyn Disk) -> Result<i64, DiskError> {
         let mut next = self.base_offset;
         let start = self.offset_index.lookup(disk, self.offset_index.last_offset())?;
@@ -436,7 +435,7 @@ impl Segment {
         Ok(next)
     }
 
-    /// Drops every batch that reaches `offset`.
+    /// Removes every batch whose last offset is `>= offset`.
     pub(crate) fn truncate_to(
         &mut self,
         disk: &mut dyn Disk,
@@ -475,11 +474,12 @@ impl Segment {
         Ok(())
     }
 
-    /// Ends the segment's time as the active one: completes the time index, and cuts a
-    /// preallocated file to its length (`onBecomeInactiveSegment`).
+    /// Finalizes the segment when it stops being the active one: adds the last time index entry and
+    /// trims a preallocated file (`onBecomeInactiveSegment`).
     pub(crate) fn seal(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         self.time_index.maybe_append(disk, self.max_timestamp.0, self.max_timestamp.1, true)?;
-        // A segment without these files would be taken for a damaged one.
+        // Create the index files even if empty, or the segment would look corrupt when it is
+        // loaded.
         for index in [self.offset_index.make(disk)?, self.time_index.make(disk)?] {
             disk.seal(index)?;
         }
@@ -490,14 +490,15 @@ impl Segment {
         Ok(())
     }
 
-    /// Whether the indexes can be what an append left.
+    /// Returns whether all indexes pass their sanity checks.
     pub(crate) fn indexes_are_sane(&self, disk: &dyn Disk) -> Result<bool, DiskError> {
         Ok(self.offset_index.is_sane(disk, self.size.max(1))?
             && self.time_index.is_sane(disk)?
             && self.txn_index.is_sane(disk, self.base_offset)?)
     }
 
-    /// Empties the indexes, so that [`recovered`](Self::recovered) can build them anew.
+    /// Clears the indexes, so that [`on_batch_recovered`](Self::on_batch_recovered) can rebuild
+    /// them.
     pub(crate) fn begin_recovery(&mut self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         self.offset_index.reset(disk)?;
         self.time_index.reset(disk)?;
@@ -510,7 +511,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Takes a batch that recovery found good.
+    /// Indexes a batch that recovery has validated.
     pub(crate) fn recovered(
         &mut self,
         disk: &mut dyn Disk,
@@ -525,7 +526,8 @@ impl Segment {
         self.note(disk, batch, interval)
     }
 
-    /// Ends a recovery: cuts the file after the last good batch. Returns how many bytes were cut.
+    /// Finishes recovery by truncating the file after the last valid batch. Returns the number of
+    /// bytes removed.
     pub(crate) fn end_recovery(&mut self, disk: &mut dyn Disk) -> Result<u64, DiskError> {
         let cut = disk.len(self.log) - self.size;
         disk.truncate(self.log, self.size)?;
@@ -533,21 +535,22 @@ impl Segment {
         Ok(cut)
     }
 
-    /// The files that hold something to flush.
+    /// Returns the segment's existing files.
     pub(crate) fn files(&self) -> impl Iterator<Item = FileId> + use<> {
         [Some(self.log), self.offset_index.file(), self.time_index.file(), self.txn_index.file()]
             .into_iter()
             .flatten()
     }
 
-    /// Gives up the files.
+    /// Closes the segment's files.
     pub(crate) fn close(&self, disk: &mut dyn Disk) {
         for file in self.files() {
             disk.close(file);
         }
     }
 
-    /// Renames the files that are there: `from` and `to` are suffixes behind the usual name.
+    /// Changes the suffix of the segment's existing files from `from` to `to`, and returns the new
+    /// paths. The suffix follows the usual file name.
     pub(crate) fn rename(
         &self,
         disk: &mut dyn Disk,
@@ -569,16 +572,16 @@ impl Segment {
     }
 }
 
-/// What happens to a batch that does not fit into a read any more.
+/// The handling of a last batch that does not fit in a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LastBatch {
-    /// It is left out.
+    /// Return only whole batches, so omit it.
     Whole,
-    /// It is read as far as it fits (`LogSegment.read`).
+    /// Return the part that fits (`LogSegment.read`).
     Cut,
 }
 
-/// What a segment read.
+/// The result of reading from a segment.
 #[derive(Debug, Clone)]
 pub(crate) struct SegmentRead {
     pub(crate) records: Vec<Bytes>,

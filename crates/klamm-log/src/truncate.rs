@@ -1,5 +1,4 @@
-//! Dropping records: from the end, as a follower that diverged does; from the start; or all of
-//! them.
+//! Log truncation: from the end (as a diverged follower does), from the start, or entirely.
 
 use crate::disk::Disk;
 use crate::error::{LogError, ReadError};
@@ -7,7 +6,7 @@ use crate::log::Log;
 use crate::segment::Segment;
 
 impl Log {
-    /// Drops every record at or above `offset`; false when there was none.
+    /// Removes the records at offsets `>= offset`. Returns `false` if there were none.
     pub fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64, now_ms: i64) -> Result<bool, LogError> {
         if offset < 0 {
             return Err(LogError::Invalid(format!(
@@ -16,8 +15,8 @@ impl Log {
             )));
         }
         if offset >= self.log_end_offset {
-            // A leader may have noted its epoch and then appended nothing. That entry would
-            // contradict the next leader's.
+            // A leader may have added its epoch to the cache without appending anything. That entry
+            // would conflict with the next leader's.
             if self.leader_epochs.truncate_from_end(self.log_end_offset) {
                 self.write_epochs(disk)?;
             }
@@ -42,8 +41,8 @@ impl Log {
         Ok(true)
     }
 
-    /// Drops every record. The log then ends at `new_offset`. It begins there too, or at
-    /// `log_start_offset` if that is given.
+    /// Removes all records and sets the log end offset to `new_offset`. The log start offset
+    /// becomes `log_start_offset` if given, otherwise `new_offset`.
     pub fn truncate_fully_and_start_at(
         &mut self,
         disk: &mut dyn Disk,
@@ -77,8 +76,8 @@ impl Log {
         }
     }
 
-    /// Raises the log start offset; true when it moved. Refuses an offset above the high watermark
-    /// with `OFFSET_OUT_OF_RANGE`.
+    /// Raises the log start offset and returns whether it changed. An offset above the high
+    /// watermark is rejected with `OFFSET_OUT_OF_RANGE`.
     pub fn maybe_increment_log_start_offset(
         &mut self,
         disk: &mut dyn Disk,

@@ -1,7 +1,7 @@
-//! What a leader checks in a batch, and what it changes in it (`LogValidator`).
+//! Validation and rewriting of batches on the leader (`LogValidator`).
 //!
-//! The records were read before, by `klamm_wire::record::inspect`. They are read again only to
-//! name those at fault.
+//! `klamm_wire::record::inspect` has already parsed the records. They are parsed again only to
+//! report the invalid ones.
 
 use std::borrow::Cow;
 
@@ -15,13 +15,14 @@ use crate::error::{AppendError, RecordIssue};
 use crate::origin::AppendOrigin;
 use crate::read::{check_size, timestamp_of};
 
-/// How many bytes of a batch are searched for the records at fault. A batch may expand to a
-/// thousand times its size, and everybody waits meanwhile.
+/// The maximum number of bytes of a batch to scan for invalid records. A batch can decompress to
+/// 1,000 times its size, and the scan blocks all other requests.
 const READ_AGAIN: usize = 1 << 20;
-/// How many records at fault are named.
+/// The maximum number of invalid records to report.
 const NAMED: usize = 1_000;
 
-/// The batch as it goes into the log in `dir`, but for offset and leader epoch.
+/// Validates a batch for the log at `dir` and returns it as it will be stored, except for the base
+/// offset and leader epoch.
 pub(crate) fn validate<'a>(
     config: &LogConfig,
     dir: &str,
@@ -63,8 +64,8 @@ fn check_batch_size(config: &LogConfig, batch: &RecordBatch) -> Result<(), Appen
     ))
 }
 
-/// Inspection has already checked this in batches of clients. The check is for callers that build
-/// their own batches.
+/// Validates the header of a client's batch. Inspection has already done this for batches from the
+/// network; the check is for callers that build their own batches.
 fn check_client(header: &BatchHeader) -> Result<(), AppendError> {
     if header.is_control() {
         let message = "Clients are not allowed to write control records";
@@ -78,11 +79,11 @@ fn check_client(header: &BatchHeader) -> Result<(), AppendError> {
     Ok(())
 }
 
-/// Which timestamps a record may have.
+/// The rules for record timestamps.
 struct Timestamps {
-    /// The topic's records have the times at which they are appended.
+    /// Whether the topic uses `LogAppendTime`.
     append_time: bool,
-    /// The batch says so of its own.
+    /// Whether the batch has the `LogAppendTime` attribute.
     claims_append_time: bool,
     now_ms: i64,
     before_max_ms: i64,
@@ -100,19 +101,19 @@ impl Timestamps {
         }
     }
 
-    /// Whether a record may have this one; -1 for none.
+    /// Returns whether a record can have this timestamp. -1 means no timestamp.
     const fn allow(&self, timestamp: i64) -> bool {
         if self.append_time || timestamp == -1 {
             !self.claims_append_time
         } else {
-            // The difference overflows for a time very long ago. Kafka's does too, and takes such
-            // a time for one far ahead.
+            // The difference overflows for a timestamp in the distant past. It does in Kafka too,
+            // which then treats the timestamp as far in the future.
             let age = self.now_ms.wrapping_sub(timestamp);
             age <= self.before_max_ms && age.wrapping_neg() <= self.after_max_ms
         }
     }
 
-    /// What is wrong with one that is not allowed.
+    /// Returns the error message for an invalid timestamp.
     fn fault(&self, offset: i32, timestamp: i64) -> String {
         if self.append_time || timestamp == -1 {
             return "Producer should not set timestamp type to LogAppendTime.".to_owned();
@@ -125,8 +126,9 @@ impl Timestamps {
     }
 }
 
-/// What each record must have (`LogValidator.validateRecord`): a key if the log is compacted, and
-/// a timestamp that is not too far off. Of a record without its key the timestamp is not checked.
+/// Validates each record (`LogValidator.validateRecord`): it needs a key if the log is compacted,
+/// and a timestamp within the allowed range. The timestamp of a record with a missing key is not
+/// checked.
 fn check_records(
     config: &LogConfig,
     dir: &str,
@@ -140,7 +142,7 @@ fn check_records(
     if in_time && !(config.compact && facts.null_keys > 0) {
         return Ok(());
     }
-    // Kafka prints a partition as the last part of its directory.
+    // The last component of the directory is the partition name that Kafka prints.
     let partition = dir.rsplit('/').next().unwrap_or_default();
     let (mut issues, mut bad_time, mut read) = (Vec::new(), false, 0);
     for (batch_index, record) in (0..).zip(&batch.first_records(READ_AGAIN)) {
@@ -159,7 +161,7 @@ fn check_records(
             issues.push(RecordIssue { batch_index, message });
         }
     }
-    // Where not every record was read again, the one with a bad timestamp may be among the rest.
+    // If the scan stopped early, the invalid timestamp may be in one of the remaining records.
     let error = if bad_time || (!in_time && read < batch.header.records_count) {
         let message = "One or more records have been rejected due to invalid timestamp";
         AppendError::new(ErrorCode::InvalidTimestamp, message)
@@ -190,7 +192,8 @@ fn maybe_recode<'a>(
     let Some(codec) = config.codec_for(&batch.header) else { return Ok(Cow::Borrowed(batch)) };
     let batch = match recoded {
         Some(recoded) if recoded.codec == codec => recoded.batch.clone(),
-        // The batch was not compressed for this topic yet, or the topic has changed since.
+        // The batch has not been recompressed for this topic yet, or the topic's configuration has
+        // changed since.
         _ => recode(batch, codec, DECOMPRESSED_LIMIT),
     };
     let batch = batch.map_err(|e| AppendError::new(e.code, e.message))?;

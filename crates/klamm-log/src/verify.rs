@@ -1,4 +1,4 @@
-//! Looking for contradictions between a log's batches, its indexes and its books.
+//! Checks that a log's batches, indexes and offsets are consistent.
 
 use crate::disk::Disk;
 use crate::error::LogError;
@@ -6,9 +6,9 @@ use crate::log::Log;
 use crate::read::read_batch;
 
 impl Log {
-    /// Reads the whole log and says what is wrong with it: CRCs, offsets that do not grow, index
-    /// entries that name no batch, offsets out of order. What `kafka-dump-log --deep-iteration
-    /// --verify-index-only` looks for, and more.
+    /// Reads the whole log and returns a description of each problem: CRC mismatches,
+    /// non-increasing offsets, index entries that match no batch, and inconsistent log offsets.
+    /// This is a superset of the checks of `kafka-dump-log --deep-iteration --verify-index-only`.
     pub fn verify(&self, disk: &dyn Disk) -> Result<Vec<String>, LogError> {
         let mut faults = Vec::new();
         let offsets = self.offsets();
@@ -27,28 +27,31 @@ impl Log {
         for segment in &self.segments {
             let base = segment.base_offset;
             if !segment.indexes_are_sane(disk)? {
-                faults.push(format!("segment {base}: an index is not sane"));
+                faults.push(format!("segment {base}: an index failed its sanity check"));
             }
             if base < next_offset {
-                faults.push(format!("segment {base} begins below {next_offset}"));
+                faults.push(format!(
+                    "segment {base}: base offset is below the expected next offset {next_offset}"
+                ));
             }
             let (mut position, mut spans) = (0, Vec::new());
-            // (last offset, largest timestamp up to there)
+            // For each batch: (last offset, largest timestamp so far).
             let mut times: Vec<(i64, i64)> = Vec::new();
             while let Some(batch) = read_batch(disk, segment, position)? {
                 let header = batch.header;
                 if !batch.crc_holds() {
-                    faults.push(format!("segment {base}: the batch at position {position} has a wrong CRC"));
+                    faults.push(format!("segment {base}: CRC mismatch in the batch at position {position}"));
                 }
                 if header.base_offset < next_offset.max(base) {
                     faults.push(format!(
-                        "segment {base}: offset {} comes after {next_offset}",
+                        "segment {base}: batch offset {} is below the expected next offset \
+                         {next_offset}",
                         header.base_offset
                     ));
                 }
                 if header.partition_leader_epoch < epoch {
                     let now = header.partition_leader_epoch;
-                    faults.push(format!("segment {base}: leader epoch {now} comes after {epoch}"));
+                    faults.push(format!("segment {base}: leader epoch decreases from {epoch} to {now}"));
                 }
                 epoch = header.partition_leader_epoch;
                 next_offset = header.next_offset();
@@ -58,32 +61,38 @@ impl Log {
                 position += header.size() as u64;
             }
             if position != segment.size() {
-                faults.push(format!("segment {base}: {position} of {} bytes are batches", segment.size()));
+                faults.push(format!(
+                    "segment {base}: only {position} of {} bytes are valid batches",
+                    segment.size()
+                ));
             }
             for (offset, at) in segment.offset_index.all(disk)? {
                 if spans.binary_search(&(offset, u64::from(at))).is_err() {
-                    faults.push(format!("segment {base}: index entry {offset} -> {at} names no batch"));
+                    faults.push(format!(
+                        "segment {base}: offset index entry {offset} -> {at} matches no batch"
+                    ));
                 }
             }
             for (timestamp, offset) in segment.time_index.all(disk)? {
                 let at = times.binary_search_by_key(&offset, |(last, _)| *last);
                 if at.map(|at| times[at].1) != Ok(timestamp) {
                     faults.push(format!(
-                        "segment {base}: time index entry {timestamp} -> {offset} does not hold"
+                        "segment {base}: time index entry {timestamp} -> {offset} does not match the \
+                         log"
                     ));
                 }
             }
         }
         if next_offset > offsets.log_end_offset {
             faults.push(format!(
-                "the last record is {}, the log end offset {}",
+                "the last record has offset {}, but the log end offset is {}",
                 next_offset - 1,
                 offsets.log_end_offset
             ));
         }
         let epochs = self.leader_epochs.entries();
         if epochs.windows(2).any(|w| w[0].epoch >= w[1].epoch || w[0].start_offset >= w[1].start_offset) {
-            faults.push(format!("leader epochs do not grow: {epochs:?}"));
+            faults.push(format!("leader epochs are not strictly increasing: {epochs:?}"));
         }
         Ok(faults)
     }

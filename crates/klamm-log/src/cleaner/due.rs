@@ -1,12 +1,13 @@
-//! What of a log could be compacted, and whether that is due (`LogCleanerManager`, `LogToClean`).
+//! Computes the cleanable range of a log and whether compaction is due (`LogCleanerManager`,
+//! `LogToClean`).
 
 use super::Cleanable;
 use crate::log::Log;
 use crate::segment::Segment;
 
 impl Log {
-    /// The part of this log that could be compacted now. `None` when the log is not compacted, or
-    /// there is no such part.
+    /// Returns the range of this log that can be compacted now, or `None` if compaction is disabled
+    /// or there is no such range.
     pub fn cleanable(&self, now_ms: i64) -> Option<Cleanable> {
         if !self.config.compact || self.is_cleaning() {
             return None;
@@ -21,7 +22,7 @@ impl Log {
         let too_new = |s: &&Segment| lag > 0 && s.largest_timestamp() > now_ms.saturating_sub(lag);
         let too_new = dirty_closed.iter().find(too_new).map_or(i64::MAX, |s| s.base_offset);
         let limit = self.last_stable_offset().min(active).min(too_new).max(dirty);
-        // Whole segments only: the one that holds the limit stays.
+        // Only whole segments are compacted, so exclude the segment that contains the limit.
         let holds_limit = self.floor_segment(limit).map_or(active, |at| self.segments[at].base_offset);
         let uncleanable = holds_limit.min(active);
         let size = |from: i64, to: i64| -> u64 {
@@ -29,8 +30,8 @@ impl Log {
             within.map(Segment::size).sum()
         };
         let first = self.floor_segment(dirty).map_or(dirty, |at| self.segments[at].base_offset);
-        // DeleteRecords may let the dirty part begin in the middle of a segment. That segment
-        // counts as clean and as dirty, as in `LogToClean`.
+        // After DeleteRecords the dirty range can start in the middle of a segment. That segment
+        // counts as both clean and dirty, as in `LogToClean`.
         let (clean, dirty_bytes) = (size(i64::MIN, dirty), size(first, uncleanable));
         if clean + dirty_bytes == 0 {
             return None;

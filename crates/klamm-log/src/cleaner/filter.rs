@@ -1,4 +1,4 @@
-//! What of a batch stays (`Cleaner.cleanInto`, `MemoryRecords.filterTo`).
+//! Decides which records of a batch to retain (`Cleaner.cleanInto`, `MemoryRecords.filterTo`).
 
 use bytes::Bytes;
 use klamm_sorted::SortedMap;
@@ -14,18 +14,18 @@ use crate::config::LogConfig;
 use crate::producer_state::ProducerEntry;
 use crate::read::check_size;
 
-/// The rules of one cleaning.
+/// The record filter of one compaction.
 pub(super) struct Filter<'a> {
     pub(super) config: &'a LogConfig,
     pub(super) map: &'a OffsetMap,
     pub(super) now_ms: i64,
     pub(super) high_watermark: i64,
     pub(super) producers: &'a SortedMap<i64, ProducerEntry>,
-    /// Which records of a batch stay: room that each batch uses again.
+    /// Scratch buffer, reused for each batch, that marks the records to retain.
     pub(super) kept: &'a mut Vec<bool>,
 }
 
-/// What decides whether a record stays.
+/// The record fields that determine whether a record is retained.
 struct Seen {
     offset: i64,
     key: Option<Key>,
@@ -40,23 +40,25 @@ impl Seen {
 }
 
 impl Filter<'_> {
-    /// What remains of a batch; `None` when nothing does. `discard` says that the batch's
-    /// transaction was aborted, or that the batch is a marker which no other batch needs.
+    /// Returns the retained part of a batch, or `None` if nothing is retained. `discard` is set if
+    /// the batch's transaction was aborted, or if the batch is a marker whose transaction has no
+    /// batches left.
     ///
     /// # Errors
-    /// What is wrong with a batch that cannot be read or written.
+    ///
+    /// Returns a description of the problem if the batch cannot be decoded or rebuilt.
     pub(super) fn filter(
         &mut self,
         batch: RecordBatch,
         discard: bool,
     ) -> Result<Option<RecordBatch>, String> {
         let header = batch.header;
-        // A marker that nobody needs stays for another `delete.retention.ms`, because a reader may
-        // stand between it and its records.
+        // Retain an obsolete marker for another `delete.retention.ms`, because a consumer may have
+        // read the transaction's records but not yet the marker.
         let horizon_passed = header.delete_horizon_ms().is_some_and(|at| at <= self.now_ms);
         let discard_records = discard && (!header.is_control() || horizon_passed);
-        // An empty batch is kept in two places. The last batch of a producer has its sequence and
-        // epoch, and the last one below the high watermark has the end offset.
+        // Retain an empty batch in two cases: a producer's last batch preserves its sequence and
+        // epoch, and the last batch below the high watermark preserves the end offset.
         let keep_empty = self.is_last_of_producer(&header) || header.next_offset() == self.high_watermark;
         if discard_records {
             return Ok(keep_empty.then(|| empty(&header)));
@@ -118,7 +120,7 @@ impl Filter<'_> {
     }
 }
 
-/// The batch without its records (`DefaultRecordBatch.writeEmptyHeader`).
+/// Returns the batch without its records (`DefaultRecordBatch.writeEmptyHeader`).
 fn empty(header: &BatchHeader) -> RecordBatch {
     let kept = BatchHeader::LOG_APPEND_TIME | BatchHeader::TRANSACTIONAL | BatchHeader::CONTROL;
     let attributes = header.attributes & kept;

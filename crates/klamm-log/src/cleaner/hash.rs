@@ -1,7 +1,6 @@
-//! A 128-bit hash of a key: MurmurHash3 (x64, 128 bits, seed 0).
+//! A 128-bit key hash: MurmurHash3 (x64, 128 bits, seed 0).
 //!
-//! Kafka takes MD5. What counts is that two keys never meet in one table, and that a key costs
-//! little.
+//! Kafka uses MD5. The hash only has to be cheap and to avoid collisions within one offset map.
 
 const C1: u64 = 0x87c3_7b91_1142_53d5;
 const C2: u64 = 0x4cf5_ad43_2745_937f;
@@ -22,14 +21,13 @@ fn finish(mut k: u64) -> u64 {
     k ^ (k >> 33)
 }
 
-/// Up to eight bytes as a little-endian number.
+/// Reads up to eight bytes as a little-endian integer.
 fn word(bytes: &[u8]) -> u64 {
     let mut word = [0; 8];
     word[..bytes.len()].copy_from_slice(bytes);
     u64::from_le_bytes(word)
 }
 
-/// The hash of `key`.
 pub(super) fn hash128(key: &[u8]) -> [u64; 2] {
     let (mut h1, mut h2) = (0_u64, 0_u64);
     let mut blocks = key.chunks_exact(16);
@@ -66,7 +64,7 @@ mod tests {
     #[test]
     fn it_is_murmur3() {
         assert_eq!(hash128(b""), [0, 0]);
-        // The reference's own answers.
+        // Values from the reference implementation.
         assert_eq!(hash128(b"hello"), [0xcbd8_a7b3_41bd_9b02, 0x5b1e_906a_48ae_1d19]);
         let fox = b"The quick brown fox jumps over the lazy dog";
         assert_eq!(hash128(fox), [0xe34b_bc7b_bc07_1b6c, 0x7a43_3ca9_c49a_9347]);

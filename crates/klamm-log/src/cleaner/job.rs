@@ -1,4 +1,4 @@
-//! Where one compaction of one log stands, between two of its pieces.
+//! The state of a log's compaction between increments.
 
 use super::CleanReport;
 use super::offset_map::OffsetMap;
@@ -6,36 +6,36 @@ use super::transactions::CleanedTransactions;
 use crate::disk::FlushId;
 use crate::segment::Segment;
 
-/// Where a compaction stands.
+/// A compaction in progress.
 #[derive(Debug, Clone)]
 pub(crate) struct CleaningJob {
-    /// First offset that was not compacted before.
+    /// First dirty offset when the compaction started.
     pub(super) start: i64,
-    /// First offset that is left alone.
+    /// First uncleanable offset.
     pub(super) limit: i64,
-    /// When it began: what horizons are measured against.
+    /// Start time of the compaction. Delete horizons are compared with it.
     pub(super) now_ms: i64,
     pub(super) map: OffsetMap,
     pub(super) transactions: CleanedTransactions,
     pub(super) stage: Stage,
     pub(super) report: CleanReport,
-    /// Room for what is worked out of each batch.
+    /// Scratch buffer for the record filter.
     pub(super) kept: Vec<bool>,
 }
 
 #[derive(Debug, Clone)]
 pub(super) enum Stage {
-    /// Reads keys: the segment at this place in the log, from this position on.
+    /// Building the offset map. The next batch is in the segment with this index, at this position.
     Map {
         at: usize,
         position: u64,
     },
-    /// Writes groups of segments: this is the next one's place.
+    /// Between two groups of segments. The next group starts at the segment with index `first`.
     Next {
         first: usize,
     },
-    /// Writes a group of `count` segments from `first` on; the source is the one at `at`, from
-    /// this position on.
+    /// Rewriting a group of `count` segments starting at index `first`. The next batch is in the
+    /// segment at `segment_index`, at `position`.
     Group {
         first: usize,
         count: usize,
@@ -43,8 +43,8 @@ pub(super) enum Stage {
         position: u64,
         cleaned: Box<Segment>,
     },
-    /// A group is written; it takes the place of its sources once it is durable, which these
-    /// fsyncs say.
+    /// Waiting for the cleaned segment's fsyncs. Once it is durable, it replaces its source
+    /// segments.
     Flush {
         first: usize,
         count: usize,
@@ -54,7 +54,7 @@ pub(super) enum Stage {
     Done,
 }
 
-/// What is left to read in one piece.
+/// The number of bytes left to read in the current increment.
 pub(super) struct Budget(pub(super) u64);
 
 impl Budget {
@@ -68,12 +68,12 @@ impl Budget {
 }
 
 impl CleaningJob {
-    /// Whether it waits for what it has written to become durable.
+    /// Returns whether the job is waiting for fsyncs.
     pub(super) fn is_flushing(&self) -> bool {
         matches!(&self.stage, Stage::Flush { waiting, .. } if !waiting.is_empty())
     }
 
-    /// Notes that an fsync is done; false when it is none of this job's.
+    /// Records a completed fsync. Returns `false` if it does not belong to this job.
     pub(super) fn note_flushed(&mut self, id: FlushId) -> bool {
         let Stage::Flush { waiting, .. } = &mut self.stage else { return false };
         let before = waiting.len();

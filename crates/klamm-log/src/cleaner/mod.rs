@@ -1,9 +1,9 @@
-//! Compaction (`LogCleaner`, `Cleaner`): the last record of each key stays, and for a while also
-//! tombstones and markers.
+//! Log compaction (`LogCleaner`, `Cleaner`). It retains the latest record of each key, and retains
+//! tombstones and transaction markers for a limited time.
 //!
-//! Nothing runs in the background. A compaction is begun, and then continued piece by piece
-//! ([`Log::continue_cleaning`](crate::Log::continue_cleaning)). `due` says when, `run` does it,
-//! and `job` is what is remembered in between.
+//! Nothing runs in the background: the caller starts a compaction and then advances it
+//! incrementally ([`Log::continue_cleaning`](crate::Log::continue_cleaning)). `cleanable` decides
+//! when to compact, `run` does the work, and `job` holds the state between increments.
 
 mod due;
 mod filter;
@@ -13,13 +13,13 @@ mod offset_map;
 mod run;
 mod transactions;
 
-/// How the cleaner works.
+/// Log cleaner settings.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct CleanerSettings {
-    /// This cleaner's share of `log.cleaner.dedupe.buffer.size`, in bytes. A key takes 24. Keys
-    /// that do not fit wait for the next cleaning.
+    /// This cleaner's share of `log.cleaner.dedupe.buffer.size`, in bytes. Each key takes 24 bytes.
+    /// Keys that do not fit are left for the next compaction.
     pub dedupe_buffer_bytes: u64,
-    /// `log.cleaner.io.buffer.load.factor`: how full that may get.
+    /// `log.cleaner.io.buffer.load.factor`: the maximum load factor of the dedupe buffer.
     pub load_factor: f64,
 }
 
@@ -29,28 +29,28 @@ impl Default for CleanerSettings {
     }
 }
 
-/// What of a log could be compacted.
+/// The range of a log that can be compacted.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Cleanable {
-    /// First offset that was not compacted yet.
+    /// First offset that has not been compacted yet.
     pub first_dirty_offset: i64,
     /// First offset that must not be compacted yet.
     pub first_uncleanable_offset: i64,
-    /// Bytes not compacted yet, as a part of all that could be.
+    /// The dirty ratio: uncompacted bytes divided by all cleanable bytes.
     pub ratio: f64,
     /// Whether the ratio is above `min.cleanable.dirty.ratio`, or a record has waited
     /// `max.compaction.lag.ms`.
     pub is_due: bool,
 }
 
-/// What a cleaning did.
+/// Statistics of a completed compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct CleanReport {
-    /// First offset that was not clean before.
+    /// First dirty offset when the compaction started.
     pub start_offset: i64,
-    /// Bytes of the segments before.
+    /// Size of the segments before compaction.
     pub bytes_before: u64,
-    /// Bytes of the segments after.
+    /// Size of the segments after compaction.
     pub bytes_after: u64,
     /// Offset up to which the log is clean.
     pub end_offset: i64,

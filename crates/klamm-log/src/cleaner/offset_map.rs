@@ -1,18 +1,18 @@
-//! The last offset of each key, within bounded memory (`SkimpyOffsetMap`): keys are told apart by
+//! Maps each key to its latest offset in bounded memory (`SkimpyOffsetMap`). Keys are identified by
 //! a 128-bit hash.
 
 use rustc_hash::FxHashMap;
 
 use super::hash::hash128;
 
-/// Bytes that Kafka counts for a key: its hash (16) and its offset (8).
+/// Bytes per entry as Kafka counts them: the hash (16) and the offset (8).
 const ENTRY_BYTES: usize = 24;
 
-/// How many keys are hashed before the map is asked for them. The map is larger than a
-/// processor's caches, and look-ups that follow each other closely wait for memory together.
+/// The number of keys to hash before looking them up. The map is larger than the CPU caches, and
+/// back-to-back lookups overlap their cache misses.
 pub(super) const AT_ONCE: usize = 64;
 
-/// A key as the map knows it.
+/// The hash of a record key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Key([u64; 2]);
 
@@ -22,7 +22,7 @@ impl Key {
     }
 }
 
-/// The last offset of each key.
+/// The latest offset of each key.
 #[derive(Debug, Clone)]
 pub(super) struct OffsetMap {
     offsets: FxHashMap<Key, i64>,
@@ -31,17 +31,17 @@ pub(super) struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// A map for as many keys as fit into `bytes`, filled up to `load_factor`. It holds at least
-    /// one key, so that each cleaning makes progress.
+    /// Creates a map with room for as many keys as fit in `bytes` at `load_factor`. It holds at
+    /// least one key, so that every compaction makes progress.
     pub(super) fn new(bytes: u64, load_factor: f64, latest_offset: i64) -> Self {
         let slots = usize::try_from(bytes).unwrap_or(usize::MAX) / ENTRY_BYTES;
         let most = ((slots as f64 * load_factor) as usize).max(1);
         Self { offsets: FxHashMap::default(), most, latest_offset }
     }
 
-    /// Notes that `key` was last seen at `offset`; false when the map is full. A full map takes no
-    /// key at all, not even one that it has. Everything above its latest offset waits for the next
-    /// cleaning.
+    /// Records `offset` as the latest offset of `key`. Returns `false` if the map is full. A full
+    /// map rejects even keys that it already contains; everything above its latest offset is left
+    /// for the next compaction.
     pub(super) fn put(&mut self, key: Key, offset: i64) -> bool {
         if self.offsets.len() >= self.most {
             return false;
@@ -51,12 +51,12 @@ impl OffsetMap {
         true
     }
 
-    /// Where `key` was last seen; -1 if it was not.
+    /// Returns the latest offset of `key`, or -1 if the key is not in the map.
     pub(super) fn get(&self, key: Key) -> i64 {
         self.offsets.get(&key).copied().unwrap_or(-1)
     }
 
-    /// The last offset that was looked at.
+    /// Returns the highest offset scanned so far.
     pub(super) const fn latest_offset(&self) -> i64 {
         self.latest_offset
     }
@@ -76,7 +76,7 @@ mod tests {
         for n in 0..9_u8 {
             assert!(map.put(Key::of(&[n]), n.into()));
         }
-        assert!(!map.put(Key::of(&[0]), 9), "not even a key that it has");
+        assert!(!map.put(Key::of(&[0]), 9), "a full map also rejects existing keys");
         assert_eq!((map.latest_offset(), map.get(Key::of(&[0])), map.get(Key::of(&[9]))), (8, 0, -1));
     }
 

@@ -1,8 +1,8 @@
-//! Compacting a log, one piece at a time: first the keys of its dirty part are read, then each
-//! group of segments is written anew.
+//! Incremental compaction of a log: first builds the offset map from the dirty range, then rewrites
+//! each group of segments.
 //!
-//! The log is in use between two pieces. Appends and new segments lie above the part that is
-//! compacted. A truncation ends the compaction, and retention waits for it.
+//! The log stays in use between increments. Appends and new segments are above the range being
+//! compacted. A truncation aborts the compaction, and retention waits for it to finish.
 
 use klamm_wire::record::batch::RecordBatch;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
@@ -29,15 +29,15 @@ fn unreadable(log: &Log, offset: i64, what: &str) -> LogError {
 }
 
 impl Log {
-    /// Whether the compaction may continue. It may not while it waits for fsyncs, which
-    /// [`Log::on_flushed`] reports.
+    /// Returns whether the compaction can continue. It cannot while it waits for fsyncs, which are
+    /// reported through [`Log::on_flushed`].
     pub fn is_cleaning_flushed(&self) -> bool {
         self.cleaning.as_ref().is_none_or(|job| !job.is_flushing())
     }
 
-    /// Notes how an fsync ended that a compaction asked for; false when no compaction did. After a
-    /// failure nobody knows what is durable, and the compaction never ends: its log directory is
-    /// lost.
+    /// Handles the outcome of an fsync. Returns `false` if no compaction requested it. After a
+    /// failed fsync it is unknown what is durable, so the compaction never completes; its log
+    /// directory goes offline.
     pub(crate) fn on_cleaning_flushed(&mut self, outcome: &FlushOutcome) -> bool {
         match &mut self.cleaning {
             Some(job) if outcome.result.is_ok() => job.note_flushed(outcome.id),
@@ -46,13 +46,13 @@ impl Log {
         }
     }
 
-    /// Whether a compaction is under way.
+    /// Returns whether a compaction is in progress.
     pub const fn is_cleaning(&self) -> bool {
         self.cleaning.is_some()
     }
 
-    /// Begins a compaction, even if none is due. False when there is nothing to compact, or a
-    /// compaction has already begun.
+    /// Starts a compaction, even if none is due. Returns `false` if there is nothing to compact or
+    /// a compaction is already in progress.
     pub fn begin_cleaning(&mut self, settings: &CleanerSettings, now_ms: i64) -> bool {
         let Some(cleanable) = self.cleanable(now_ms) else { return false };
         let (start, limit) = (cleanable.first_dirty_offset, cleanable.first_uncleanable_offset);
@@ -72,8 +72,8 @@ impl Log {
         true
     }
 
-    /// Stops a compaction. Segments that it has replaced stay as they are; the one that it was
-    /// writing is deleted.
+    /// Aborts the compaction. Segments that were already replaced are kept; the segment being
+    /// written is deleted.
     pub fn abort_cleaning(&mut self, disk: &mut dyn Disk) -> Result<(), LogError> {
         let Some(job) = self.cleaning.take() else { return Ok(()) };
         if let Stage::Group { cleaned, .. } | Stage::Flush { cleaned, .. } = job.stage {
@@ -86,11 +86,12 @@ impl Log {
         Ok(())
     }
 
-    /// Continues a compaction until it has read about `max_bytes`. Returns its report when it is
-    /// done; `None` when there is more to do, or no compaction has begun.
+    /// Continues the compaction until it has read about `max_bytes`. Returns the report when it
+    /// completes, or `None` if it is unfinished or none is in progress.
     ///
     /// # Errors
-    /// When the disk fails, or a batch cannot be read: then the compaction is given up.
+    ///
+    /// Returns an error and aborts the compaction if the disk fails or a batch cannot be read.
     pub fn continue_cleaning(
         &mut self,
         disk: &mut dyn Disk,
@@ -126,11 +127,13 @@ impl Log {
         Ok(Some(job.report))
     }
 
-    /// Compacts the whole log at once, even if that is not due. This waits for all fsyncs of the
-    /// disk, those of other logs too, so it is meant for a log that has its disk to itself.
+    /// Compacts the whole log synchronously, even if compaction is not due. This runs all pending
+    /// fsyncs of the disk, including those of other logs, so use it only for a log that has a disk
+    /// to itself.
     ///
     /// # Errors
-    /// When the disk fails, or a batch cannot be read.
+    ///
+    /// Returns an error if the disk fails or a batch cannot be read.
     pub fn clean(
         &mut self,
         disk: &mut dyn Disk,
@@ -152,7 +155,8 @@ impl Log {
         Ok(CleanReport::default())
     }
 
-    /// The last offset of each key in the dirty part, as far as the map goes.
+    /// Adds the keys of the dirty range to the offset map, until the map is full or the budget is
+    /// spent.
     fn map_keys(&self, disk: &dyn Disk, job: &mut CleaningJob, budget: &mut Budget) -> Result<(), LogError> {
         let Stage::Map { at, position } = &mut job.stage else { return Ok(()) };
         let segment = &self.segments[*at];
@@ -197,7 +201,7 @@ impl Log {
         Ok(())
     }
 
-    /// Adds the batch's keys from `start` on; false when the map is full.
+    /// Adds the batch's keys at offsets `>= start`. Returns `false` if the map is full.
     fn add_keys(&self, map: &mut OffsetMap, batch: &RecordBatch, start: i64) -> Result<bool, LogError> {
         let base = batch.header.base_offset;
         let records =
@@ -224,7 +228,7 @@ impl Log {
             return Ok(());
         }
         let base = self.segments[first].base_offset;
-        // What an earlier attempt left.
+        // Delete files left over from an earlier attempt.
         for kind in names::SEGMENT_FILES {
             disk.delete(&format!("{}{}", names::file(&self.dir, base, kind), names::CLEANED))?;
         }
@@ -235,7 +239,8 @@ impl Log {
         Ok(())
     }
 
-    /// How many segments from `first` on fit into one (`Cleaner.groupSegmentsBySize`).
+    /// Returns the number of segments, starting at `first`, that fit in one segment
+    /// (`Cleaner.groupSegmentsBySize`).
     fn group_from(&self, first: usize, end: i64, limit: i64) -> usize {
         let base = self.segments[first].base_offset;
         let most_index = u64::from(self.config.segment_index_bytes);
@@ -259,8 +264,8 @@ impl Log {
         count
     }
 
-    /// Writes the batches of a group into a new segment. Once all are written, the segment is
-    /// flushed.
+    /// Writes the retained batches of a group to a new segment, then requests an fsync of that
+    /// segment.
     fn write_group(
         &mut self,
         disk: &mut dyn Disk,
@@ -323,7 +328,7 @@ impl Log {
         Ok(())
     }
 
-    /// Replaces a group of segments by the new segment, which is durable.
+    /// Replaces a group of segments with the cleaned segment, which is now durable.
     fn replace_group(
         &mut self,
         disk: &mut dyn Disk,
@@ -332,8 +337,7 @@ impl Log {
     ) -> Result<(), LogError> {
         let Stage::Flush { first, count, cleaned, .. } = &mut job.stage else { return Ok(()) };
         let (first, count) = (*first, *count);
-        // Retention counts from the time at which the records were written, not from their
-        // compaction.
+        // Keep the original modification time, so that compaction does not extend retention.
         cleaned.set_modified_ms(self.segments[first + count - 1].modified_ms());
         cleaned.rename(disk, &self.dir, names::CLEANED, names::SWAP)?;
         let Stage::Flush { cleaned, .. } =

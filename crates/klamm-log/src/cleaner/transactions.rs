@@ -1,4 +1,4 @@
-//! Which batches belong to aborted transactions, and which markers nobody needs any more
+//! Tracks which batches belong to aborted transactions and which markers can be discarded
 //! (`CleanedTransactionMetadata`).
 
 use klamm_sorted::{SortedMap, SortedSet};
@@ -9,12 +9,14 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 
 use crate::index::AbortedTxn;
 
-/// What a pass over a log knows of its transactions so far.
+/// The transaction state accumulated during one pass over a log.
 #[derive(Debug, Clone, Default)]
 pub(super) struct CleanedTransactions {
-    /// Aborted transactions that have not begun yet, by first offset and producer.
+    /// Aborted transactions that the pass has not reached yet, keyed by first offset and producer
+    /// id.
     ahead: SortedMap<(i64, i64), AbortedTxn>,
-    /// By producer; whether a batch of it was seen.
+    /// Ongoing aborted transactions by producer id, each with whether one of its batches has been
+    /// seen.
     aborted: SortedMap<i64, (AbortedTxn, bool)>,
     /// Producers with a batch of a transaction that was, or will be, committed.
     committed: SortedSet<i64>,
@@ -34,7 +36,7 @@ impl CleanedTransactions {
         }
     }
 
-    /// Takes a data batch in; true when its transaction was aborted.
+    /// Processes a data batch. Returns `true` if its transaction was aborted.
     pub(super) fn on_batch(&mut self, header: &BatchHeader) -> bool {
         self.begin_up_to(header.last_offset());
         if !header.is_transactional() {
@@ -48,8 +50,8 @@ impl CleanedTransactions {
         false
     }
 
-    /// Takes a control batch in. Returns whether the marker is needed no more. Also returns the
-    /// aborted transaction that it ends, if a batch of that transaction is still there.
+    /// Processes a control batch. Returns whether the marker can be discarded, and the aborted
+    /// transaction that it ends if the log still has a batch of that transaction.
     pub(super) fn on_marker(&mut self, batch: &RecordBatch) -> (bool, Option<AbortedTxn>) {
         self.begin_up_to(batch.header.last_offset());
         let producer = batch.header.producer_id;

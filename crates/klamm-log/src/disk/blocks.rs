@@ -1,15 +1,15 @@
-//! A list that grows without moving what is in it.
+//! A segmented vector, which grows without moving its elements.
 
 use std::ops::{Index, IndexMut, Range};
 
-/// Items in one block. A list that fits into one is an ordinary vector.
+/// Items per block. A list that fits in one block is an ordinary vector.
 const BLOCK: usize = 256;
 
-/// A vector that copies no more than [`BLOCK`] items when it grows: a long one that moves at once
-/// stalls whoever appends.
+/// A vector that copies at most [`BLOCK`] items when it grows. Reallocating a long vector would
+/// stall the append.
 #[derive(Debug, Clone)]
 pub(super) struct Blocks<T> {
-    /// All but the last are full.
+    /// All blocks but the last are full.
     blocks: Vec<Vec<T>>,
 }
 
@@ -52,8 +52,8 @@ impl<T> Blocks<T> {
         self.blocks.iter().flatten()
     }
 
-    /// The first place in `range` whose item is not `before`, where all that are come first; the
-    /// range's end when all are.
+    /// Returns the index of the first item in `range` for which `before` is false, or the end of
+    /// the range if there is none. The range must be partitioned by `before`.
     pub(super) fn partition_point(&self, range: Range<usize>, before: impl Fn(&T) -> bool) -> usize {
         let Range { start: mut from, end: mut to } = range;
         while from < to {
@@ -109,7 +109,7 @@ mod tests {
             for cut in [len + 1, len, len.saturating_sub(1), len.min(2 * BLOCK), len.min(BLOCK), len / 2, 0] {
                 blocks.truncate(cut);
                 vector.truncate(cut);
-                assert!(blocks.iter().eq(&vector), "{len} items cut to {cut}");
+                assert!(blocks.iter().eq(&vector), "{len} items truncated to {cut}");
                 assert_eq!((blocks.len(), blocks.last()), (vector.len(), vector.last()));
                 assert_eq!(blocks.get(cut), None);
                 for sought in [0, vector.len() / 3, vector.len()] {
@@ -117,7 +117,7 @@ mod tests {
                 }
             }
             blocks.push(len);
-            assert_eq!((blocks.len(), blocks[0]), (1, len), "what was emptied takes items again");
+            assert_eq!((blocks.len(), blocks[0]), (1, len), "push works after truncating to zero");
         }
     }
 }

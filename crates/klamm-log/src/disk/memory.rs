@@ -1,4 +1,4 @@
-//! A disk in memory: log files are ropes of shared slices, so three replicas of a record hold one
+//! An in-memory disk. Log files are ropes of shared slices, so three replicas of a record share one
 //! copy of its payload.
 
 use std::any::Any;
@@ -12,28 +12,28 @@ use super::{
     DirEntry, Disk, DiskError, DiskErrorKind, FileId, FileKind, FlushId, FlushJob, FlushOutcome, FlushState,
 };
 
-/// A disk in memory. Flushing is immediate; what was not flushed is lost with [`Disk::power_loss`]
-/// all the same.
+/// An in-memory disk. Flushes complete immediately, but [`Disk::power_loss`] still discards
+/// unflushed data.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryDisk {
     files: Vec<Option<File>>,
     free: Vec<u32>,
     paths: Paths<u32>,
     used: u64,
-    /// The flushes under way, where they are reported from outside.
+    /// The pending flushes, if flush completion is driven externally.
     deferred: Option<Deferred>,
 }
 
-/// Flushes that end when [`Disk::complete_flush`] says so.
+/// Flushes that complete only when [`Disk::complete_flush`] is called.
 #[derive(Debug, Clone, Default)]
 struct Deferred {
     next: u64,
-    /// The first flush that was not handed out.
+    /// The id of the first flush that has not been returned as a job.
     handed_out: u64,
     waiting: SortedMap<FlushId, Waiting>,
 }
 
-/// What becomes durable with a flush.
+/// The data that a pending flush makes durable.
 #[derive(Debug, Clone)]
 enum Waiting {
     File(FileId, u64),
@@ -92,13 +92,13 @@ fn closed(file: FileId) -> DiskError {
 }
 
 impl MemoryDisk {
-    /// An empty disk.
+    /// Creates an empty disk.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// An empty disk whose flushes end when they are reported, as a real disk's do: to replay what
-    /// happened on one.
+    /// Creates an empty disk whose flushes complete only when their outcome is reported, like those
+    /// of the file disk. Used to replay a recording made on a file disk.
     pub fn with_deferred_flush() -> Self {
         Self { deferred: Some(Deferred::default()), ..Self::default() }
     }
@@ -259,7 +259,7 @@ impl Disk for MemoryDisk {
                 }
             }
             Some(Waiting::Replacement { path, contents }) => {
-                // A disk in memory does not refuse.
+                // Writing to the memory disk cannot fail.
                 let _ = self.write_file(&path, &contents);
             }
             None => {}
@@ -351,7 +351,10 @@ impl Disk for MemoryDisk {
         let slot = *self.paths.get(path).ok_or_else(|| missing("no such file".to_owned()))?;
         let file = self.file_mut(FileId(slot))?;
         if position >= file.len() {
-            return Err(missing(format!("it has {} bytes, so none at {position}", file.len())));
+            return Err(missing(format!(
+                "position {position} is beyond the end of the file ({} bytes)",
+                file.len()
+            )));
         }
         match &mut file.data {
             Data::Rope(rope) => rope.flip(position, mask),

@@ -1,16 +1,15 @@
-//! What lies at which path, directory by directory.
+//! A map from paths to files, organized by directory.
 
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use super::DirEntry;
 
-/// Files by their paths, and the directories that they lie in.
+/// Files by path, and the directories that contain them.
 ///
-/// A path is looked up by its directory and then among that directory's few names: a disk holds
-/// thousands of directories whose paths begin alike, and to order all of them by their paths would
-/// be to compare the same letters again and again. Renaming and removing a directory that has none
-/// in it cost what it holds.
+/// A lookup hashes the directory and then searches its few file names. A disk has thousands of
+/// directories with a common prefix, which a sorted map would compare over and over. Renaming or
+/// removing a directory without subdirectories takes time proportional to its number of files.
 #[derive(Debug, Clone)]
 pub(super) struct Paths<T> {
     dirs: FxHashMap<Box<str>, Dir<T>>,
@@ -18,12 +17,12 @@ pub(super) struct Paths<T> {
 
 #[derive(Debug, Clone)]
 struct Dir<T> {
-    /// Whether somebody made it; otherwise it is only where files are.
+    /// Whether the directory was created explicitly, rather than implied by a file's path.
     made: bool,
-    /// How many directories lie directly in it. Which they are is seldom asked, and then all are
-    /// looked through: a thousand new partitions need not be put in order first.
+    /// The number of direct subdirectories. Listing them is rare and scans all directories, which
+    /// avoids sorting when thousands of partitions are created.
     dirs: u32,
-    /// In order of names.
+    /// Sorted by name.
     files: Vec<(Name, T)>,
 }
 
@@ -39,7 +38,7 @@ impl<T> Default for Paths<T> {
     }
 }
 
-/// A file's name; those of a partition's files are short enough to need no room of their own.
+/// A file name. The names of a partition's files are short enough to be stored inline.
 #[derive(Debug, Clone)]
 struct Name(SmallVec<[u8; 32]>);
 
@@ -49,13 +48,13 @@ impl Name {
     }
 
     fn as_str(&self) -> &str {
-        std::str::from_utf8(&self.0).expect("it was made of a string")
+        std::str::from_utf8(&self.0).expect("the name was created from a `str`")
     }
 }
 
-/// A path's directory and its name there; what has no directory lies in `.`.
+/// Splits a path into its directory and file name. A path without a directory is in `.`.
 fn split(path: &str) -> (&str, &str) {
-    // Names are short: a plain loop is sooner done than a search is set up.
+    // Names are short, so a plain loop is faster than setting up a search.
     match path.bytes().rposition(|byte| byte == b'/') {
         Some(at) => (&path[..at], &path[at + 1..]),
         None => (".", path),
@@ -63,7 +62,7 @@ fn split(path: &str) -> (&str, &str) {
 }
 
 impl<T> Dir<T> {
-    /// Where a file is in the order of names, or would be.
+    /// Binary-searches the files by name.
     fn find(&self, name: &str) -> Result<usize, usize> {
         self.files.binary_search_by(|(known, _)| known.0.as_slice().cmp(name.as_bytes()))
     }
@@ -75,14 +74,14 @@ impl<T> Dir<T> {
 }
 
 impl<T> Paths<T> {
-    /// What lies at a path.
+    /// Returns the file at `path`.
     pub(super) fn get(&self, path: &str) -> Option<&T> {
         let (dir, name) = split(path);
         let dir = self.dirs.get(dir)?;
         Some(&dir.files[dir.find(name).ok()?].1)
     }
 
-    /// Puts a file at a path; what lay there is returned.
+    /// Inserts a file and returns the one that it replaces, if any.
     pub(super) fn insert(&mut self, path: &str, file: T) -> Option<T> {
         let (dir, name) = split(path);
         let dir = self.dir(dir);
@@ -95,13 +94,13 @@ impl<T> Paths<T> {
         }
     }
 
-    /// Takes a file away.
+    /// Removes a file.
     pub(super) fn remove(&mut self, path: &str) -> Option<T> {
         let (dir, name) = split(path);
         self.dirs.get_mut(dir)?.remove(name)
     }
 
-    /// Makes a directory and those above it. False when somebody had made it.
+    /// Creates a directory and its parents. Returns `false` if it was already created.
     pub(super) fn make_dir(&mut self, path: &str) -> bool {
         if path == "." || path.is_empty() || self.has_dir(path) {
             return false;
@@ -111,12 +110,12 @@ impl<T> Paths<T> {
         true
     }
 
-    /// Whether a directory was made.
+    /// Returns whether a directory was created explicitly.
     pub(super) fn has_dir(&self, path: &str) -> bool {
         self.dirs.get(path).is_some_and(|dir| dir.made)
     }
 
-    /// What a directory holds, in order of names.
+    /// Lists a directory's entries, sorted by name.
     pub(super) fn list(&self, path: &str) -> Vec<DirEntry> {
         let path = if path.is_empty() { "." } else { path };
         let Some(dir) = self.dirs.get(path) else { return Vec::new() };
@@ -129,15 +128,15 @@ impl<T> Paths<T> {
         entries
     }
 
-    /// Removes a directory; what was in it and under it, with the paths.
+    /// Removes a directory recursively. Returns the removed files with their paths.
     pub(super) fn remove_dir(&mut self, path: &str) -> Vec<(String, T)> {
         let mut removed = Vec::new();
         self.take_dir(path, &mut removed, &mut Vec::new());
         removed
     }
 
-    /// Renames a directory, with everything in it and under it, into one that was made. False when
-    /// it was never made itself.
+    /// Renames a directory with all its contents. The parent of `to` must exist. Returns `false` if
+    /// `from` was never created.
     pub(super) fn rename_dir(&mut self, from: &str, to: &str) -> bool {
         if !self.has_dir(from) {
             return false;
@@ -153,7 +152,7 @@ impl<T> Paths<T> {
         true
     }
 
-    /// Every file, in order of paths.
+    /// Returns all files, sorted by path.
     pub(super) fn all(&self) -> Vec<(String, &T)> {
         let in_dirs = self.dirs.iter().flat_map(|(path, dir)| {
             let path = if &**path == "." { String::new() } else { format!("{path}/") };
@@ -164,7 +163,8 @@ impl<T> Paths<T> {
         paths.into_iter().filter_map(|path| Some((path.clone(), self.get(&path)?))).collect()
     }
 
-    /// The place of a directory, whether or not it was made; the one above it counts it.
+    /// Returns the entry of a directory, inserting an implicit one if needed and counting it in its
+    /// parent.
     fn dir(&mut self, path: &str) -> &mut Dir<T> {
         if !self.dirs.contains_key(path) {
             if path != "." && !path.is_empty() {
@@ -172,10 +172,10 @@ impl<T> Paths<T> {
             }
             self.dirs.insert(path.into(), Dir::default());
         }
-        self.dirs.get_mut(path).expect("it is there, or was just put there")
+        self.dirs.get_mut(path).expect("the directory existed or was just inserted")
     }
 
-    /// The paths of the directories directly in one, made or not, in order.
+    /// Returns the sorted paths of the direct subdirectories, including implicit ones.
     fn dirs_in(&self, path: &str) -> Vec<Box<str>> {
         if self.dirs.get(path).is_none_or(|dir| dir.dirs == 0) {
             return Vec::new();
@@ -186,8 +186,8 @@ impl<T> Paths<T> {
         found
     }
 
-    /// Takes a directory out, and what it holds: files with their paths, and the paths of
-    /// directories that were made.
+    /// Removes a directory recursively. Collects its files with their paths, and the paths of the
+    /// explicitly created directories.
     fn take_dir(&mut self, path: &str, files: &mut Vec<(String, T)>, made: &mut Vec<Box<str>>) {
         let below = self.dirs_in(path);
         let Some(dir) = self.dirs.remove(path) else { return };
@@ -220,7 +220,8 @@ mod tests {
         RenameDir(String, String),
     }
 
-    /// Paths of up to three parts out of two names, of which one begins as the other does.
+    /// Generates paths of up to three components from two names, one of which is a prefix of the
+    /// other.
     fn path() -> impl Strategy<Value = String> {
         prop::collection::vec(prop_oneof![Just("a"), Just("a-1")], 1..4).prop_map(|parts| parts.join("/"))
     }
@@ -241,7 +242,7 @@ mod tests {
     }
 
     proptest! {
-        /// Against a map of whole paths and a set of directories.
+        /// The model is a map of full paths and a set of directories.
         #[test]
         fn paths_are_as_a_map_of_them(steps in prop::collection::vec(step(), 1..40)) {
             let mut paths = Paths::default();
@@ -264,7 +265,8 @@ mod tests {
                         prop_assert_eq!(removed, gone.collect::<Vec<_>>());
                         dirs.retain(|path: &String| *path != dir && !is_under(path, &dir));
                     }
-                    // Into itself, onto something or into nothing: nobody does.
+                    // Callers never rename a directory into itself, onto an existing path or into a
+                    // missing parent.
                     Step::RenameDir(from, to)
                         if from == to
                             || to.rsplit_once('/').is_some_and(|(above, _)| !dirs.contains(above))

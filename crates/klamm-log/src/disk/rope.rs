@@ -1,4 +1,4 @@
-//! A file's bytes as a list of shared slices.
+//! A file's contents as a list of shared slices.
 
 use std::cell::Cell;
 
@@ -6,22 +6,22 @@ use bytes::Bytes;
 
 use super::blocks::Blocks;
 
-/// A read of more slices than this, each smaller than [`SMALL`], is copied into one: to carry a
-/// slice costs more than to copy its bytes.
+/// A read of more than this many slices that are on average smaller than [`SMALL_SLICE_BYTES`] is
+/// copied into one buffer, because passing a small slice costs more than copying it.
 const MANY: usize = 8;
-/// In bytes. Smaller than half a batch of one record of 1 KiB.
+/// Less than half the size of a batch with one 1 KiB record.
 const SMALL: usize = 384;
 
-/// How many slices from the last one read a reader is looked for before all are searched: a head,
-/// a body, a head.
+/// The number of slices after the last read to scan linearly before falling back to a search. This
+/// covers a header, a body and the next header.
 const NEAR: usize = 4;
 
-/// Slices one after another; appending keeps a slice, reading shares it.
+/// A sequence of slices. Appending retains a slice, and reading shares it.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Rope {
     chunks: Blocks<Chunk>,
     len: u64,
-    /// Where the last reader was: batches are walked one after another.
+    /// The chunk index of the last read. Batches are usually read sequentially.
     last_read: Cell<usize>,
 }
 
@@ -45,7 +45,7 @@ impl Rope {
         self.chunks.push(Chunk { start, bytes });
     }
 
-    /// Index of the chunk that holds `position`, which must be below the length.
+    /// Returns the index of the chunk that contains `position`, which must be less than the length.
     fn chunk_at(&self, position: u64) -> usize {
         let ends_behind = |at: usize| self.chunks.get(at + 1).is_none_or(|next| next.start > position);
         let near = self.last_read.get();
@@ -60,8 +60,8 @@ impl Rope {
         at
     }
 
-    /// As [`Rope::chunk_at`], from the end: most readers are close behind the writer, and what
-    /// lies far from it is in nobody's cache.
+    /// Like [`Rope::chunk_at`], but uses an exponential search from the end. Most readers are close
+    /// to the end of the log, and older chunks are not in the CPU cache.
     fn search(&self, position: u64) -> usize {
         let count = self.chunks.len();
         let mut back = 1;
@@ -112,8 +112,8 @@ impl Rope {
         self.len = len;
     }
 
-    /// Flips bits of the byte at `position`, which must be below the length. Who shares the slice
-    /// does not see it.
+    /// Flips bits of the byte at `position`, which must be less than the length. The slice is
+    /// copied first, so other holders are not affected.
     pub(super) fn flip(&mut self, position: u64, mask: u8) {
         let at = self.chunk_at(position);
         let chunk = &mut self.chunks[at];
@@ -122,7 +122,7 @@ impl Rope {
         chunk.bytes = bytes.into();
     }
 
-    /// Everything, copied into one piece.
+    /// Copies the contents into one vector.
     pub(super) fn to_vec(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(self.len as usize);
         for chunk in self.chunks.iter() {
@@ -132,8 +132,8 @@ impl Rope {
     }
 }
 
-/// Adds to `out` the `len` bytes of some slices that begin `skip` bytes into the first: shared, or
-/// copied into one where the slices are many and small.
+/// Appends `len` bytes of `slices` to `out`, starting `skip` bytes into the first slice. The bytes
+/// are shared, or copied into one buffer if there are many small slices.
 pub(super) fn share<'a>(
     slices: impl ExactSizeIterator<Item = &'a Bytes>,
     mut skip: usize,

@@ -1,8 +1,7 @@
-//! The sparse indexes of a segment: offset to position, time to offset, aborted transactions.
+//! The sparse indexes of a segment: the offset index, the time index and the transaction index.
 //!
-//! Entries lie in the index file and are searched there
-//! ([`Disk::contents`](crate::Disk::contents)); only the last one and the count are kept beside
-//! it.
+//! Entries are stored and searched in the index file ([`Disk::contents`](crate::Disk::contents)).
+//! Only the last entry and the entry count are cached.
 
 mod offset;
 mod sparse;
@@ -14,7 +13,8 @@ pub(crate) use time::TimeIndex;
 pub use transaction::AbortedTxn;
 pub(crate) use transaction::TransactionIndex;
 
-/// Whether an offset can be written relative to a base: indexes hold `i32`s.
+/// Returns whether `offset - base_offset` fits in an index entry, which stores a non-negative
+/// `i32`.
 pub(crate) const fn is_relative(offset: i64, base_offset: i64) -> bool {
     match offset.checked_sub(base_offset) {
         Some(relative) => relative >= 0 && relative <= i32::MAX as i64,

@@ -1,5 +1,5 @@
-//! Offset to position (`OffsetIndex`): 4 bytes of relative offset, 4 bytes of position in the log
-//! file.
+//! The offset index (`OffsetIndex`). An entry is a 4-byte relative offset and a 4-byte position in
+//! the log file.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use super::sparse::{Entry, SparseIndex};
 use crate::disk::{Disk, DiskError, FileId};
 use crate::names;
 
-/// The last offset of a batch, and where that batch begins.
+/// The last offset of a batch and the batch's position in the log file.
 #[derive(Debug, Clone, Copy)]
 struct OffsetPosition {
     offset: i64,
@@ -46,22 +46,22 @@ impl OffsetIndex {
         Ok(Self { entries: SparseIndex::open(disk, path, base, max_bytes)? })
     }
 
-    /// An empty index that has no file before its first entry; none may lie in `dir`.
+    /// Creates an empty index whose file is created with the first entry. The file must not already
+    /// exist in `dir`.
     pub(crate) const fn unmade(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
         Self { entries: SparseIndex::unmade(dir, base, max_bytes) }
     }
 
-    /// The file, which is made if it is not there yet.
+    /// Returns the file, creating it if needed.
     pub(crate) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
         self.entries.make(disk)
     }
 
-    /// The file, if there is one.
+    /// Returns the file, if it has been created.
     pub(crate) const fn file(&self) -> Option<FileId> {
         self.entries.file()
     }
 
-    /// Its size, in bytes.
     pub(crate) const fn size_bytes(&self) -> u64 {
         self.entries.size_bytes()
     }
@@ -74,14 +74,14 @@ impl OffsetIndex {
         self.entries.set_max_bytes(max_bytes);
     }
 
-    /// Every entry: (offset, position).
+    /// Returns all entries as (offset, position).
     pub(crate) fn all(&self, disk: &dyn Disk) -> Result<Vec<(i64, u32)>, DiskError> {
         let entries = self.entries.all(disk)?;
         Ok(entries.into_iter().map(|entry| (entry.offset, entry.position)).collect())
     }
 
-    /// Whether entries grow in offset and position and lie within a log of `log_size` bytes. Looks
-    /// at every entry.
+    /// Returns whether offsets and positions are strictly increasing and fit a log of `log_size`
+    /// bytes. Scans every entry.
     pub(crate) fn is_sane(&self, disk: &dyn Disk, log_size: u64) -> Result<bool, DiskError> {
         let base_offset = self.entries.base_offset();
         self.entries.is_sane(disk, |previous, OffsetPosition { offset, position }| {
@@ -91,7 +91,7 @@ impl OffsetIndex {
         })
     }
 
-    /// Adds an entry; offsets must grow.
+    /// Adds an entry, unless the index is full or `offset` is not above the last entry's.
     pub(crate) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -104,31 +104,31 @@ impl OffsetIndex {
         self.entries.append(disk, OffsetPosition { offset, position })
     }
 
-    /// A position at or before the first batch that reaches `offset`.
+    /// Returns a position at or before the first batch whose last offset is `>= offset`.
     pub(crate) fn lookup(&self, disk: &dyn Disk, offset: i64) -> Result<u32, DiskError> {
         let found = self.entries.last_where(disk, |entry| entry.offset <= offset)?;
         Ok(found.map_or(0, |entry| entry.position))
     }
 
-    /// The largest indexed position that is not above `position`.
+    /// Returns the largest indexed position that is `<= position`.
     pub(crate) fn lookup_position(&self, disk: &dyn Disk, position: u64) -> Result<u32, DiskError> {
         let found = self.entries.last_where(disk, |entry| u64::from(entry.position) <= position)?;
         Ok(found.map_or(0, |entry| entry.position))
     }
 
-    /// The first indexed offset whose batch begins at or behind `position`
+    /// Returns the first indexed offset whose batch starts at or after `position`
     /// (`OffsetIndex.fetchUpperBoundOffset`).
     pub(crate) fn lookup_behind(&self, disk: &dyn Disk, position: u64) -> Result<Option<i64>, DiskError> {
         let found = self.entries.first_not_where(disk, |entry| u64::from(entry.position) < position)?;
         Ok(found.map(|entry| entry.offset))
     }
 
-    /// The last indexed offset; the base offset when there is no entry.
+    /// Returns the last indexed offset, or the base offset if the index is empty.
     pub(crate) fn last_offset(&self) -> i64 {
         self.entries.last().map_or_else(|| self.entries.base_offset(), |last| last.offset)
     }
 
-    /// Drops entries at or above `offset`.
+    /// Removes the entries at offsets `>= offset`.
     pub(crate) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> Result<(), DiskError> {
         self.entries.keep_where(disk, |entry| entry.offset < offset)
     }

@@ -1,20 +1,20 @@
-//! What an index of one segment is made of: entries of one size, in order, in a file of bounded
-//! length (`AbstractIndex`).
+//! The common part of a segment's indexes (`AbstractIndex`): sorted fixed-size entries in a file of
+//! bounded size.
 
 use std::sync::Arc;
 
 use crate::disk::{Disk, DiskError, FileId, FileKind};
 use crate::names;
 
-/// An entry of an index, whose offset is written relative to the segment's base offset.
+/// An index entry. Its offset is stored relative to the segment's base offset.
 pub(super) trait Entry: Copy {
-    /// How the names of such indexes' files end.
+    /// The file name suffix of this index type.
     const FILE: &str;
 
-    /// An entry as it lies in the file.
+    /// The serialized entry.
     type Bytes: AsRef<[u8]> + for<'a> TryFrom<&'a [u8]>;
 
-    /// Its size, in bytes.
+    /// The entry size in bytes.
     const SIZE: usize = size_of::<Self::Bytes>();
 
     fn read(bytes: &Self::Bytes, base_offset: i64) -> Self;
@@ -32,17 +32,18 @@ pub(super) struct SparseIndex<E> {
     last: Option<E>,
 }
 
-/// Where an index lies.
+/// The location of an index.
 #[derive(Debug, Clone)]
 enum Place {
     File(FileId),
-    /// Nowhere yet: it is empty. Its first entry makes a file in this directory.
+    /// The index is empty and has no file yet. The first entry creates one in this directory.
     Unmade(Arc<str>),
 }
 
 impl<E: Entry> SparseIndex<E> {
-    /// An empty index whose file is made with its first entry, or by [`make`](Self::make). Until
-    /// then none may lie there, and the directory keeps its name.
+    /// Creates an empty index whose file is created with the first entry or by
+    /// [`ensure_file`](Self::ensure_file). Until then, the file must not exist and the directory
+    /// must not be renamed.
     pub(super) const fn unmade(dir: Arc<str>, base_offset: i64, max_bytes: u32) -> Self {
         let max_entries = max_bytes as usize / E::SIZE;
         Self { place: Place::Unmade(dir), base_offset, entries: 0, max_entries, last: None }
@@ -62,7 +63,7 @@ impl<E: Entry> SparseIndex<E> {
         Ok(index)
     }
 
-    /// The file, which is made if it is not there yet.
+    /// Returns the file, creating it if needed.
     pub(super) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
         match &self.place {
             Place::File(file) => Ok(*file),
@@ -75,7 +76,7 @@ impl<E: Entry> SparseIndex<E> {
         }
     }
 
-    /// The file, if there is one.
+    /// Returns the file, if it has been created.
     pub(super) const fn file(&self) -> Option<FileId> {
         match self.place {
             Place::File(file) => Some(file),
@@ -91,12 +92,11 @@ impl<E: Entry> SparseIndex<E> {
         self.base_offset
     }
 
-    /// Its size, in bytes.
     pub(super) const fn size_bytes(&self) -> u64 {
         (self.entries * E::SIZE) as u64
     }
 
-    /// How many more entries it takes.
+    /// Returns the number of entries that can still be added.
     pub(super) const fn room(&self) -> usize {
         self.max_entries.saturating_sub(self.entries)
     }
@@ -105,19 +105,17 @@ impl<E: Entry> SparseIndex<E> {
         self.max_entries = max_bytes as usize / E::SIZE;
     }
 
-    /// The last entry.
     pub(super) const fn last(&self) -> Option<E> {
         self.last
     }
 
-    /// Every entry.
     pub(super) fn all(&self, disk: &dyn Disk) -> Result<Vec<E>, DiskError> {
         let bytes = self.contents(disk)?;
         Ok((0..self.entries).filter_map(|n| self.entry(bytes, n)).collect())
     }
 
-    /// Whether the file holds whole entries, none of which lies before the base offset or is out
-    /// of order. Looks at every entry.
+    /// Returns whether the file contains only complete entries and `follows` accepts each of them
+    /// given its predecessor. Scans every entry.
     pub(super) fn is_sane(
         &self,
         disk: &dyn Disk,
@@ -139,7 +137,8 @@ impl<E: Entry> SparseIndex<E> {
         Ok(true)
     }
 
-    /// The last entry for which `before` holds, which must hold for a prefix of them.
+    /// Returns the last entry for which `before` is true. The entries must be partitioned by
+    /// `before`.
     pub(super) fn last_where(
         &self,
         disk: &dyn Disk,
@@ -153,7 +152,8 @@ impl<E: Entry> SparseIndex<E> {
         Ok(count.checked_sub(1).and_then(|n| self.entry(bytes, n)))
     }
 
-    /// The first entry for which `before` does not hold, which must hold for a prefix of them.
+    /// Returns the first entry for which `before` is false. The entries must be partitioned by
+    /// `before`.
     pub(super) fn first_not_where(
         &self,
         disk: &dyn Disk,
@@ -167,7 +167,7 @@ impl<E: Entry> SparseIndex<E> {
         Ok(if at < self.entries { self.entry(bytes, at) } else { None })
     }
 
-    /// Adds an entry; whether it is in order is the caller's to see.
+    /// Adds an entry. The caller must keep the entries sorted.
     pub(super) fn append(&mut self, disk: &mut dyn Disk, entry: E) -> Result<(), DiskError> {
         let file = self.make(disk)?;
         disk.append_bytes(file, entry.write(self.base_offset).as_ref())?;
@@ -176,7 +176,7 @@ impl<E: Entry> SparseIndex<E> {
         Ok(())
     }
 
-    /// Keeps the entries for which `before` holds, which must hold for a prefix of them.
+    /// Retains the entries for which `before` is true. The entries must be partitioned by `before`.
     pub(super) fn keep_where(
         &mut self,
         disk: &mut dyn Disk,

@@ -1,4 +1,4 @@
-//! Time to offset (`TimeIndex`): 8 bytes of timestamp, 4 bytes of relative offset.
+//! The time index (`TimeIndex`). An entry is an 8-byte timestamp and a 4-byte relative offset.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use super::sparse::{Entry, SparseIndex};
 use crate::disk::{Disk, DiskError, FileId};
 use crate::names;
 
-/// No record up to this offset has a larger timestamp.
+/// A time index entry: no record up to `offset` has a timestamp larger than `timestamp`.
 #[derive(Debug, Clone, Copy)]
 struct TimestampOffset {
     timestamp: i64,
@@ -48,27 +48,28 @@ impl TimeIndex {
         Ok(Self { entries: SparseIndex::open(disk, path, base, max_bytes)? })
     }
 
-    /// An empty index that has no file before its first entry; none may lie in `dir`.
+    /// Creates an empty index whose file is created with the first entry. The file must not already
+    /// exist in `dir`.
     pub(crate) const fn unmade(dir: Arc<str>, base: i64, max_bytes: u32) -> Self {
         Self { entries: SparseIndex::unmade(dir, base, max_bytes) }
     }
 
-    /// The file, which is made if it is not there yet.
+    /// Returns the file, creating it if needed.
     pub(crate) fn make(&mut self, disk: &mut dyn Disk) -> Result<FileId, DiskError> {
         self.entries.make(disk)
     }
 
-    /// The file, if there is one.
+    /// Returns the file, if it has been created.
     pub(crate) const fn file(&self) -> Option<FileId> {
         self.entries.file()
     }
 
-    /// Its size, in bytes.
     pub(crate) const fn size_bytes(&self) -> u64 {
         self.entries.size_bytes()
     }
 
-    /// One entry is kept free for the one that is added when the segment ends.
+    /// Returns whether the index is full. One slot is reserved for the entry added when the segment
+    /// is rolled.
     pub(crate) const fn is_full(&self) -> bool {
         self.entries.room() <= 1
     }
@@ -77,7 +78,8 @@ impl TimeIndex {
         self.entries.set_max_bytes(max_bytes);
     }
 
-    /// Whether entries grow in time and do not fall in offset. Looks at every entry.
+    /// Returns whether timestamps are strictly increasing and offsets never decrease. Scans every
+    /// entry.
     pub(crate) fn is_sane(&self, disk: &dyn Disk) -> Result<bool, DiskError> {
         let base_offset = self.entries.base_offset();
         self.entries.is_sane(disk, |previous, TimestampOffset { timestamp, offset }| {
@@ -102,26 +104,26 @@ impl TimeIndex {
         self.entries.append(disk, TimestampOffset { timestamp, offset })
     }
 
-    /// Every entry: (timestamp, offset).
+    /// Returns all entries as (timestamp, offset).
     pub(crate) fn all(&self, disk: &dyn Disk) -> Result<Vec<(i64, i64)>, DiskError> {
         let entries = self.entries.all(disk)?;
         Ok(entries.into_iter().map(|entry| (entry.timestamp, entry.offset)).collect())
     }
 
-    /// The last entry: (timestamp, offset), or (-1, base offset).
+    /// Returns the last entry as (timestamp, offset), or (-1, base offset) if the index is empty.
     pub(crate) fn last(&self) -> (i64, i64) {
         let none = (-1, self.entries.base_offset());
         self.entries.last().map_or(none, |last| (last.timestamp, last.offset))
     }
 
-    /// The offset of the last entry whose timestamp is not above `timestamp`: records after it may
-    /// match, none before it does.
+    /// Returns the offset of the last entry whose timestamp is `<= timestamp`. No earlier record
+    /// can match a search for `timestamp`.
     pub(crate) fn lookup(&self, disk: &dyn Disk, timestamp: i64) -> Result<i64, DiskError> {
         let found = self.entries.last_where(disk, |entry| entry.timestamp <= timestamp)?;
         Ok(found.map_or_else(|| self.entries.base_offset(), |entry| entry.offset))
     }
 
-    /// Drops entries at or above `offset`.
+    /// Removes the entries at offsets `>= offset`.
     pub(crate) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> Result<(), DiskError> {
         self.entries.keep_where(disk, |entry| entry.offset < offset)
     }

@@ -1,35 +1,34 @@
-//! Aborted transactions (`TransactionIndex`): version, producer id, first offset, last offset,
-//! last stable offset.
+//! The index of aborted transactions (`TransactionIndex`). An entry has a version, producer id,
+//! first offset, last offset and last stable offset.
 
 use bytes::Buf;
 
 use crate::disk::{Disk, DiskError, FileId, FileKind};
 
-/// A transaction that was aborted, as the transaction index holds it (`AbortedTxn`).
+/// An entry of the transaction index (`AbortedTxn`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AbortedTxn {
-    /// The producer.
     pub producer_id: i64,
-    /// Offset of its first record.
+    /// The offset of the transaction's first record.
     pub first_offset: i64,
-    /// Offset of its marker.
+    /// The offset of the abort marker.
     pub last_offset: i64,
-    /// The last stable offset when it ended.
+    /// The last stable offset at the time of the abort.
     pub last_stable_offset: i64,
 }
 
-/// Size of an entry, in bytes.
+/// The entry size in bytes.
 const ENTRY: usize = 34;
 
-/// The transaction index of one segment: the transactions whose abort marker lies in it. Most
-/// segments have none, and then no file either.
+/// The transaction index of one segment: the transactions whose abort marker is in that segment.
+/// Most segments have none, and then have no index file.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct TransactionIndex {
     file: Option<FileId>,
 }
 
 impl TransactionIndex {
-    /// Opens the index if its file is there.
+    /// Opens the index file if it exists.
     pub(crate) fn open(disk: &mut dyn Disk, path: &str) -> Result<Self, DiskError> {
         let file = if disk.exists(path) { Some(disk.open(path, FileKind::Plain)?) } else { None };
         Ok(Self { file })
@@ -57,7 +56,7 @@ impl TransactionIndex {
         disk.append_bytes(file, &entry)
     }
 
-    /// Every aborted transaction, in the order of their markers.
+    /// Returns all aborted transactions in marker order.
     pub(crate) fn all<'a>(
         &self,
         disk: &'a dyn Disk,
@@ -77,7 +76,8 @@ impl TransactionIndex {
         }))
     }
 
-    /// Adds to `out` what overlaps `start..upper`; true when later segments cannot hold more.
+    /// Appends the transactions that overlap `start..upper` to `out`. Returns `true` if later
+    /// segments cannot contain any more.
     pub(crate) fn collect(
         &self,
         disk: &dyn Disk,
@@ -96,7 +96,7 @@ impl TransactionIndex {
         Ok(false)
     }
 
-    /// Drops transactions whose marker is at or above `offset`.
+    /// Removes the transactions whose marker is at an offset `>= offset`.
     pub(crate) fn truncate_to(&mut self, disk: &mut dyn Disk, offset: i64) -> Result<(), DiskError> {
         let Some(file) = self.file else { return Ok(()) };
         let keep = self.all(disk)?.take_while(|txn| txn.last_offset < offset).count();
@@ -107,7 +107,7 @@ impl TransactionIndex {
         self.truncate_to(disk, i64::MIN)
     }
 
-    /// Whether every marker lies at or above the segment's base offset.
+    /// Returns whether all entries are complete and no marker is below the segment's base offset.
     pub(crate) fn is_sane(&self, disk: &dyn Disk, base_offset: i64) -> Result<bool, DiskError> {
         let whole = self.file.is_none_or(|file| disk.len(file) % ENTRY as u64 == 0);
         Ok(whole && self.all(disk)?.all(|txn| txn.last_offset >= base_offset))

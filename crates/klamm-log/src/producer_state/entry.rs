@@ -1,11 +1,11 @@
-//! What is known of one producer (`ProducerStateEntry`).
+//! The state of one producer (`ProducerStateEntry`).
 
 use klamm_wire::record::control::EndTxnMarker;
 
-/// How many batches of a producer are remembered: a client has at most as many requests in flight.
+/// The number of batches retained per producer. A client has at most this many requests in flight.
 const BATCHES: usize = 5;
 
-/// A batch as its producer's state sees it.
+/// The fields of a batch that the producer state needs.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ProducerBatch {
     pub(crate) producer_id: i64,
@@ -16,12 +16,12 @@ pub(crate) struct ProducerBatch {
     pub(crate) last_offset: i64,
     pub(crate) max_timestamp: i64,
     pub(crate) is_transactional: bool,
-    /// The marker, if this is a control batch: `Some(None)` when the batch holds none (compaction
-    /// removed it).
+    /// The marker, if this is a control batch. `Some(None)` means that compaction removed the
+    /// marker.
     pub(crate) marker: Option<Option<EndTxnMarker>>,
 }
 
-/// A batch that was appended.
+/// The metadata of an appended batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct BatchMetadata {
     pub(crate) last_sequence: i32,
@@ -42,10 +42,10 @@ impl BatchMetadata {
     }
 }
 
-/// What is known of one producer.
+/// The state of one producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ProducerEntry {
-    /// -1 for a producer that is not known.
+    /// -1 for an unknown producer.
     pub(crate) producer_epoch: i16,
     pub(crate) coordinator_epoch: i32,
     pub(crate) last_timestamp: i64,
@@ -68,7 +68,7 @@ impl Default for ProducerEntry {
 }
 
 impl ProducerEntry {
-    /// The remembered batches, oldest first.
+    /// Returns the retained batches, oldest first.
     pub(crate) fn batches(&self) -> &[BatchMetadata] {
         &self.batches[..usize::from(self.count)]
     }
@@ -77,7 +77,7 @@ impl ProducerEntry {
         self.batches().last()
     }
 
-    /// -1 when no batch is remembered.
+    /// Returns the last sequence number, or -1 if no batch is retained.
     pub(crate) fn last_sequence(&self) -> i32 {
         self.last_batch().map_or(-1, |b| b.last_sequence)
     }
@@ -118,7 +118,7 @@ impl ProducerEntry {
         self.last_timestamp = timestamp;
     }
 
-    /// A new epoch begins with new sequences.
+    /// Sets the epoch. A new epoch resets the sequence numbers.
     const fn set_epoch(&mut self, producer_epoch: i16) {
         if self.producer_epoch != producer_epoch {
             self.count = 0;

@@ -1,8 +1,8 @@
-//! What a log knows of its producers (`ProducerStateManager`): their last batches, their epochs,
-//! and their transactions.
+//! The producer state of a log (`ProducerStateManager`): each producer's latest batches, epoch and
+//! transaction.
 //!
-//! This state follows from the batches of the log alone. It knows nothing of segments or files,
-//! but for its own snapshot.
+//! The state is derived only from the log's batches. This module knows nothing about segments or
+//! files, except for the snapshot format.
 
 mod entry;
 mod snapshot;
@@ -21,37 +21,34 @@ use crate::index::AbortedTxn;
 use crate::origin::{AppendAs, AppendOrigin};
 use verification::{VerificationEntry, Verifications};
 
-/// One producer as DescribeProducers shows it.
+/// A producer's state as reported by DescribeProducers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ActiveProducer {
-    /// The producer's id.
     pub producer_id: i64,
-    /// Its epoch.
     pub producer_epoch: i16,
-    /// Sequence of its last record; -1 for none.
+    /// The sequence number of the last record, or -1 if there is none.
     pub last_sequence: i32,
-    /// Timestamp of its last append, in milliseconds.
+    /// The timestamp of the last append in milliseconds.
     pub last_timestamp: i64,
-    /// Epoch of the coordinator that wrote its last marker; -1 for none.
+    /// The coordinator epoch of the last marker, or -1 if there is none.
     pub coordinator_epoch: i32,
-    /// First offset of its open transaction.
+    /// The first offset of the open transaction, if any.
     pub current_txn_start_offset: Option<i64>,
 }
 
-/// A transaction that has its marker.
+/// A transaction whose marker has been appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompletedTxn {
-    /// The producer.
     pub producer_id: i64,
-    /// Offset of its first record.
+    /// The offset of the transaction's first record.
     pub first_offset: i64,
-    /// Offset of its marker.
+    /// The offset of the marker.
     pub last_offset: i64,
-    /// Whether the marker says abort.
+    /// Whether the marker is an abort marker.
     pub is_aborted: bool,
 }
 
-/// A transaction that is open, or whose marker the high watermark has not passed.
+/// A transaction that is open, or whose marker is not yet below the high watermark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Txn {
     producer_id: i64,
@@ -64,9 +61,9 @@ pub(crate) struct ProducerState {
     producers: SortedMap<i64, ProducerEntry>,
     /// Open transactions by first offset.
     ongoing: SortedMap<i64, Txn>,
-    /// Decided transactions whose marker is not below the high watermark, by first offset.
+    /// Completed transactions whose marker is not below the high watermark, by first offset.
     unreplicated: SortedMap<i64, Txn>,
-    /// Offset up to which the log was taken in.
+    /// The offset up to which the state reflects the log.
     map_end_offset: i64,
     verifications: Verifications,
 }
@@ -100,7 +97,8 @@ impl ProducerState {
         self.producers.iter().map(show).collect()
     }
 
-    /// First offset of the earliest transaction that is open, or decided above the high watermark.
+    /// Returns the first offset of the earliest transaction that is open or whose marker is not
+    /// below the high watermark.
     pub(crate) fn first_unstable_offset(&self) -> Option<i64> {
         let first = |txns: &SortedMap<i64, Txn>| txns.first_key_value().map(|(offset, _)| *offset);
         match (first(&self.ongoing), first(&self.unreplicated)) {
@@ -109,7 +107,7 @@ impl ProducerState {
         }
     }
 
-    /// The earlier batch that this one repeats, if it is among its producer's last five.
+    /// Returns the batch that `batch` duplicates, if it is among the producer's last five.
     pub(crate) fn duplicate_of(&self, batch: &ProducerBatch) -> Option<BatchMetadata> {
         let entry = self.producers.get(&batch.producer_id)?;
         if entry.producer_epoch != batch.producer_epoch || batch.marker.is_some() {
@@ -118,14 +116,14 @@ impl ProducerState {
         entry.find(batch.first_sequence, batch.last_sequence)
     }
 
-    /// Whether a producer's transaction is open under this epoch.
+    /// Returns whether the producer has an open transaction with this epoch.
     pub(crate) fn has_ongoing_transaction(&self, producer_id: i64, producer_epoch: i16) -> bool {
         let entry = self.producers.get(&producer_id);
         entry.is_some_and(|e| e.current_txn_first_offset.is_some() && e.producer_epoch == producer_epoch)
     }
 
-    /// Begins to verify that the coordinator knows of a producer's transaction. `None` when the
-    /// transaction is already open here.
+    /// Starts verifying a producer's transaction with the coordinator. Returns `None` if the
+    /// transaction is already open on this partition.
     pub(crate) fn start_verification(
         &mut self,
         producer_id: i64,
@@ -141,7 +139,7 @@ impl ProducerState {
         Ok(Some(self.verifications.ask(producer_id, sequence, epoch, bumps_epoch, now_ms)))
     }
 
-    /// Whether transactional records may begin a transaction here
+    /// Checks that transactional records are allowed to start a transaction on this partition
     /// (`UnifiedLog.analyzeAndValidateProducerState`).
     pub(crate) fn check_verified(
         &self,
@@ -173,8 +171,8 @@ impl ProducerState {
         }
     }
 
-    /// Checks a batch against its producer's state, and returns the state after it. `earlier` has
-    /// the results for the batches before it in the same append.
+    /// Validates a batch against its producer's state and returns the resulting update. `earlier`
+    /// has the updates of the preceding batches in the same append.
     pub(crate) fn prepare(
         &self,
         batch: &ProducerBatch,
@@ -236,8 +234,8 @@ impl ProducerState {
         Ok(prepared)
     }
 
-    /// Takes over the state that [`prepare`](Self::prepare) returned. A transaction that has its
-    /// marker stays open until [`complete`](Self::complete).
+    /// Applies an update returned by [`prepare`](Self::prepare). A transaction ended by the update
+    /// stays open until [`complete`](Self::complete) is called.
     pub(crate) fn commit(&mut self, prepared: Prepared) -> Option<CompletedTxn> {
         let Prepared { producer_id, entry, started, completed, settles } = prepared;
         if let Some((epoch, is_marker)) = settles {
@@ -252,8 +250,9 @@ impl ProducerState {
         completed
     }
 
-    /// The entry of an aborted transaction for the transaction index. Its last stable offset is
-    /// the first offset of another open transaction, or else the offset after the marker.
+    /// Returns the transaction index entry of a completed transaction, or `None` if it committed.
+    /// The entry's last stable offset is the first offset of the earliest other open transaction,
+    /// or else the offset after the marker.
     pub(crate) fn aborted(&self, completed: &CompletedTxn) -> Option<AbortedTxn> {
         if !completed.is_aborted {
             return None;
@@ -267,12 +266,12 @@ impl ProducerState {
         })
     }
 
-    /// Notes that a transaction has its marker. The last stable offset passes the transaction once
-    /// the high watermark has passed the marker.
+    /// Marks a transaction as completed. The last stable offset advances past it once the high
+    /// watermark has passed its marker.
     pub(crate) fn complete(&mut self, completed: &CompletedTxn) {
         debug_assert!(
             completed.first_offset < completed.last_offset,
-            "the marker of a transaction comes after its first record: {completed:?}"
+            "a transaction's marker must follow its first record: {completed:?}"
         );
         if let Some(mut txn) = self.ongoing.remove(&completed.first_offset) {
             txn.last_offset = Some(completed.last_offset);
@@ -280,21 +279,21 @@ impl ProducerState {
         }
     }
 
-    /// Forgets decided transactions whose marker lies below `offset`: the high watermark, or the
-    /// log start offset.
+    /// Removes completed transactions whose marker is below `offset`, which is the high watermark
+    /// or the log start offset.
     pub(crate) fn forget_decided_below(&mut self, offset: i64) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, txn| txn.last_offset.is_none_or(|last| last >= offset));
         }
     }
 
-    /// Forgets producers that have been silent for `expiration_ms` and have no open transaction.
+    /// Removes producers that have been inactive for `expiration_ms` and have no open transaction.
     pub(crate) fn expire(&mut self, now_ms: i64, expiration_ms: i64) {
         self.producers.retain(|_, entry| !entry.is_expired(now_ms, expiration_ms));
         self.verifications.expire(now_ms, expiration_ms);
     }
 
-    /// When [`expire`](Self::expire) next has something to forget, in milliseconds.
+    /// Returns the next time at which [`expire`](Self::expire) removes an entry, in milliseconds.
     pub(crate) fn next_expiry_ms(&self, expiration_ms: i64) -> Option<i64> {
         let silent = self.producers.values().filter(|entry| entry.current_txn_first_offset.is_none());
         let silent = silent.map(|entry| entry.last_timestamp).min();
@@ -302,13 +301,13 @@ impl ProducerState {
         oldest.map(|at| at.saturating_add(expiration_ms))
     }
 
-    /// Forgets everything; the log is taken in from `offset` on.
+    /// Clears the state, except for pending verifications, and sets its end offset to `offset`.
     pub(crate) fn reset(&mut self, offset: i64) {
         let verifications = std::mem::take(&mut self.verifications);
         *self = Self { map_end_offset: offset, verifications, ..Self::default() };
     }
 
-    /// Takes over the producers of a snapshot at `offset`.
+    /// Replaces the state with the entries of a snapshot at `offset`.
     pub(crate) fn load(
         &mut self,
         offset: i64,
@@ -328,23 +327,23 @@ impl ProducerState {
         }
     }
 
-    /// Timestamp of the last append of the producer whose transaction has been open longest.
+    /// Returns the last append timestamp of the producer with the oldest open transaction.
     pub(crate) fn oldest_txn_timestamp(&self) -> Option<i64> {
         let (_, txn) = self.ongoing.first_key_value()?;
         self.producers.get(&txn.producer_id).map(|entry| entry.last_timestamp)
     }
 }
 
-/// What an accepted batch makes of its producer's state.
+/// The pending update to a producer's state for a validated batch.
 #[derive(Debug, Clone)]
 pub(crate) struct Prepared {
     producer_id: i64,
     entry: ProducerEntry,
-    /// The first offset of the transaction that the batch begins.
+    /// The first offset of the transaction that the batch starts.
     started: Option<i64>,
     /// The transaction that the batch's marker ends.
     completed: Option<CompletedTxn>,
-    /// The epoch of a transactional batch, and whether it is a marker.
+    /// For a transactional batch, its producer epoch and whether it is a marker.
     settles: Option<(i16, bool)>,
 }
 
@@ -365,12 +364,13 @@ fn check_epoch(
     ))
 }
 
-/// What no marker's `transaction.version` may be (`TransactionVersion.TV_UNKNOWN`).
+/// An unknown `transaction.version`, which is invalid for a marker
+/// (`TransactionVersion.TV_UNKNOWN`).
 const VERSION_UNKNOWN: i16 = -1;
 
-/// The rule of `transaction.version` 2: the epoch of a marker is above that of the records. An
-/// equal epoch is allowed in two cases. The marker was sent again and no transaction is open
-/// (KAFKA-19999), or the epoch has reached its largest value.
+/// Validates a marker's producer epoch. With `transaction.version` 2 it must be above the epoch of
+/// the records. An equal epoch is allowed if the marker is a retry and no transaction is open
+/// (KAFKA-19999), or if the epoch has reached its maximum.
 fn check_marker_epoch(
     entry: &ProducerEntry,
     batch: &ProducerBatch,
@@ -396,9 +396,9 @@ fn check_marker_epoch(
     ))
 }
 
-/// Checks the first records of a transaction. They may not overtake records of the same producer
-/// that were verified earlier. A producer that takes a new epoch with each transaction begins at
-/// sequence 0 if nothing is known of it.
+/// Validates the sequence of a transaction's first records. They must not overtake records of the
+/// same producer whose verification started earlier. A producer that bumps its epoch for each
+/// transaction must start at sequence 0 if the log has no state for it.
 fn check_verified_sequence(
     verification: Option<&VerificationEntry>,
     has_batches: bool,

@@ -1,5 +1,5 @@
-//! Producer state as a file (`ProducerSnapshot.json`, version 1): version, CRC-32C of the rest,
-//! entries.
+//! The producer snapshot file format (`ProducerSnapshot.json`, version 1): the version, a CRC-32C
+//! of the rest, and the entries.
 
 use bytes::{Buf, BufMut};
 use klamm_wire::record::crc::crc32c;
@@ -7,7 +7,7 @@ use klamm_wire::record::crc::crc32c;
 use super::{BatchMetadata, ProducerEntry, ProducerState};
 
 const VERSION: i16 = 1;
-/// Where the bytes under the CRC begin.
+/// The position of the first byte covered by the CRC.
 const ENTRIES_AT: usize = 6;
 const ENTRY: usize = 46;
 
@@ -33,7 +33,7 @@ pub(crate) fn write_snapshot(state: &ProducerState) -> Vec<u8> {
     out
 }
 
-/// The entries of a snapshot; `None` when it is not one, or its CRC does not hold.
+/// Parses a snapshot. Returns `None` if it is malformed or its CRC does not match.
 pub(crate) fn read_snapshot(mut bytes: &[u8]) -> Option<Vec<(i64, ProducerEntry)>> {
     if bytes.len() < ENTRIES_AT + 4 || bytes.get_i16() != VERSION {
         return None;

@@ -1,32 +1,33 @@
-//! The proof that a transaction's coordinator knows of this partition, which the transaction's
-//! first records need (`VerificationStateEntry`, `VerificationGuard`, KIP-890).
+//! Transaction verification (`VerificationStateEntry`, `VerificationGuard`, KIP-890). A
+//! transaction's first records on a partition need proof that the coordinator has added the
+//! partition to the transaction.
 
 use klamm_sorted::SortedMap;
 
-/// Stands for one question to a transaction coordinator. Records are let in only with the guard of
-/// the latest question. A marker ends the question, so a late answer cannot begin a new
-/// transaction.
+/// Identifies one verification request to a transaction coordinator. Records are accepted only with
+/// the guard of the current verification. A marker clears the verification, so a late response
+/// cannot start a new transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationGuard(u64);
 
-/// A question that stands.
+/// A pending verification.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct VerificationEntry {
-    /// When it was first asked, in milliseconds.
+    /// The time at which the verification started, in milliseconds.
     timestamp: i64,
     guard: VerificationGuard,
-    /// Whether the producer takes a new epoch with every transaction (`transaction.version` 2).
+    /// Whether the producer bumps its epoch for every transaction (`transaction.version` 2).
     pub(crate) bumps_epoch: bool,
-    /// The lowest sequence of this epoch that wanted in: none above it may go first.
+    /// The lowest sequence number seen in this epoch. No higher sequence can be appended before it.
     pub(crate) lowest_sequence: i32,
     pub(crate) epoch: i16,
 }
 
-/// The questions that stand, by producer id.
+/// The pending verifications, by producer id.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Verifications {
     entries: SortedMap<i64, VerificationEntry>,
-    /// Guards are never given twice.
+    /// A counter that keeps guards unique.
     next: u64,
 }
 
@@ -35,7 +36,8 @@ impl Verifications {
         self.entries.get(&producer_id)
     }
 
-    /// The guard of a producer's question, which is a new one if none stands.
+    /// Returns the guard of the producer's pending verification, starting a new verification if
+    /// there is none.
     pub(crate) fn ask(
         &mut self,
         producer_id: i64,
@@ -59,14 +61,14 @@ impl Verifications {
         entry.guard
     }
 
-    /// Whether a guard is that of the question that stands.
+    /// Returns whether `guard` belongs to the producer's pending verification.
     pub(crate) fn holds(&self, producer_id: i64, guard: Option<VerificationGuard>) -> bool {
         guard.is_some() && self.entries.get(&producer_id).map(|entry| entry.guard) == guard
     }
 
-    /// Ends the question after a transactional batch was appended: the transaction has begun, or a
-    /// marker has ended it. One question outlives a marker: that of the next transaction, which
-    /// has an epoch of its own.
+    /// Clears the verification after a transactional batch was appended, because the transaction
+    /// has now started or ended. A marker does not clear the verification of the next transaction,
+    /// which has its own epoch.
     pub(crate) fn settle(&mut self, producer_id: i64, epoch: i16, is_marker: bool) {
         let is_of_next = |entry: &VerificationEntry| entry.bumps_epoch && is_marker && entry.epoch == epoch;
         if self.entries.get(&producer_id).is_some_and(|entry| !is_of_next(entry)) {
@@ -74,7 +76,7 @@ impl Verifications {
         }
     }
 
-    /// When the oldest question was asked, in milliseconds.
+    /// Returns the start time of the oldest pending verification, in milliseconds.
     pub(crate) fn oldest_ms(&self) -> Option<i64> {
         self.entries.values().map(|entry| entry.timestamp).min()
     }

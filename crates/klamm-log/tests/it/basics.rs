@@ -1,4 +1,4 @@
-//! One thing at a time.
+//! Basic append, read and lookup behavior.
 
 use klamm_log::{AppendOrigin, Disk, FetchIsolation, MemoryDisk, special_timestamp};
 
@@ -46,7 +46,7 @@ fn a_follower_holds_the_leaders_bytes() {
     append(&mut leader, &mut leader_disk, &["a", "b"]);
     append(&mut leader, &mut leader_disk, &["c"]);
     let data = leader.read(&leader_disk, 0, 1 << 20, FetchIsolation::LogEnd, true).unwrap();
-    // Cut into odd pieces, the last one cut off.
+    // Split the data into odd-sized slices and drop the last one.
     let whole = join(&data.records);
     let pieces: Vec<_> = whole.chunks(7).map(|c| whole.slice_ref(c)).collect();
     let cut = &pieces[..pieces.len() - 1];

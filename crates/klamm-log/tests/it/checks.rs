@@ -1,4 +1,4 @@
-//! What a leader refuses, and what it changes.
+//! Validation and rewriting of batches on the leader.
 
 use klamm_log::{
     AppendError, AppendOrigin, FetchIsolation, LogAppendInfo, LogConfig, MemoryDisk, RecordIssue,
@@ -54,7 +54,7 @@ fn timestamps_too_far_from_the_clock_are_named() {
     let error = lead(&before, &batch(&[(NOW, "a"), (NOW - 11, "b")])).0.unwrap_err();
     assert_eq!((error.code, error.record_issues[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
     let any = [("message.timestamp.type", "LogAppendTime")];
-    assert!(lead(&any, &batch(&[(0, "a")])).0.is_ok(), "the producer's time does not matter there");
+    assert!(lead(&any, &batch(&[(0, "a")])).0.is_ok(), "LogAppendTime ignores the producer's timestamp");
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn bad_timestamps_outweigh_missing_keys_and_both_are_named() {
     let key: Option<&[u8]> = Some(b"k");
     let both = refused(&[(NOW, None), (NOW, key), (NOW - 11, key)]);
     assert_eq!(both, (ErrorCode::InvalidTimestamp, vec![(0, true), (2, false)]));
-    // A record without its key is not asked for its timestamp.
+    // The timestamp of a record without a key is not checked.
     assert_eq!(refused(&[(NOW - 11, None), (NOW, key)]), (ErrorCode::InvalidRecord, vec![(0, true)]));
 }
 
@@ -107,7 +107,10 @@ fn a_compressed_record_is_bounded_by_its_size_when_it_is_not() {
     let limit = sized(Compression::Gzip, &[300]).facts.largest_record;
     let pairs = [("max.decompressed.message.bytes", &*limit.to_string())];
     for codec in Compression::ALL {
-        assert!(lead(&pairs, &sized(codec, &[300, 100, 300])).0.is_ok(), "{codec:?}: it is each one's");
+        assert!(
+            lead(&pairs, &sized(codec, &[300, 100, 300])).0.is_ok(),
+            "{codec:?}: the limit applies per record"
+        );
         let larger = lead(&pairs, &sized(codec, &[1, 301])).0;
         assert_eq!(larger.is_ok(), codec == Compression::None);
         if let Err(error) = larger {
@@ -117,8 +120,8 @@ fn a_compressed_record_is_bounded_by_its_size_when_it_is_not() {
     }
 }
 
-/// A batch of a few kilobytes can hold millions of records without keys, and each one named takes
-/// more than it did.
+/// A batch of a few kilobytes can contain millions of records without keys, and each record error
+/// is larger than the record itself.
 #[test]
 fn of_many_records_at_fault_some_are_named() {
     for codec in Compression::ALL {

@@ -1,4 +1,4 @@
-//! Compaction keeps what each key said last.
+//! Compaction retains the latest value of each key.
 
 use klamm_log::disk::{DiskErrorKind, FlushOutcome};
 use klamm_log::{AppendOrigin, CleanerSettings, Disk, DiskError, FileDisk, Log, MemoryDisk, OpenLog};
@@ -14,7 +14,7 @@ const DAY: i64 = 86_400_000;
 
 type Write = (u8, Option<u8>);
 
-/// (offset, key, value) of every record.
+/// Returns the (offset, key, value) of every record.
 fn rows(log: &Log, disk: &dyn Disk) -> Vec<(i64, String, Option<String>)> {
     let mut out = Vec::new();
     let mut offset = log.log_start_offset();
@@ -83,10 +83,10 @@ fn check(disk: &mut dyn Disk, batches: &[Vec<Write>], codec: Compression, memory
         let cleanable = log.cleanable(now);
         let report = clean_in_pieces(&mut log, disk, &settings, now, piece);
         if let Some(part) = cleanable.filter(|part| part.first_dirty_offset < part.first_uncleanable_offset) {
-            assert!(report.end_offset > part.first_dirty_offset, "each cleaning gets on");
+            assert!(report.end_offset > part.first_dirty_offset, "every compaction must make progress");
         }
         let after = rows(&log, disk);
-        assert!(after.iter().all(|row| before.contains(row)), "compaction writes nothing new");
+        assert!(after.iter().all(|row| before.contains(row)), "compaction must not add records");
         assert!(after.is_sorted_by(|a, b| a.0 < b.0));
         assert_eq!(table(&after), table(&before));
         assert_eq!(log.log_end_offset(), end);
@@ -114,7 +114,7 @@ proptest! {
 }
 
 proptest! {
-    // Each cleaning waits for the disk.
+    // Few cases, because each compaction waits for real fsyncs.
     #![proptest_config(ProptestConfig { cases: 6, ..ProptestConfig::default() })]
 
     #[test]
@@ -152,14 +152,14 @@ fn a_log_is_due_when_half_of_it_is_dirty() {
     let mut log = open(&mut disk, config(&[("cleanup.policy", "compact")]));
     assert_eq!(log.cleanable(NOW), None);
     write(&mut log, &mut disk, &[(1, Some(1))], Compression::None, NOW);
-    assert_eq!(log.cleanable(NOW), None, "the active segment is not touched");
+    assert_eq!(log.cleanable(NOW), None, "the active segment is not cleanable");
     log.roll(&mut disk, NOW).unwrap();
     assert!(log.cleanable(NOW).unwrap().is_due);
     log.clean(&mut disk, &CleanerSettings::default(), NOW).unwrap();
     assert!(!log.cleanable(NOW).unwrap().is_due);
 }
 
-/// The segment that DeleteRecords has cut into is clean and dirty at once (`LogToClean`).
+/// A segment partly deleted by DeleteRecords counts as both clean and dirty (`LogToClean`).
 #[test]
 fn a_segment_that_is_deleted_in_part_counts_as_clean_too() {
     let mut disk = MemoryDisk::new();
@@ -186,7 +186,7 @@ fn a_log_is_in_use_while_it_is_compacted() {
     }
     let before = table(&rows(&log, &disk));
     assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
-    assert!(!log.begin_cleaning(&CleanerSettings::default(), NOW), "one at a time");
+    assert!(!log.begin_cleaning(&CleanerSettings::default(), NOW), "only one compaction can run at a time");
     assert_eq!(log.cleanable(NOW), None);
     let (mut pieces, mut writes) = (0, 0);
     let report = loop {
@@ -195,12 +195,16 @@ fn a_log_is_in_use_while_it_is_compacted() {
             write(&mut log, &mut disk, &[(9, Some(pieces))], Compression::None, NOW);
             writes += 1;
         }
-        assert_eq!(log.delete_old_segments(&mut disk, NOW + 30 * DAY).unwrap().total(), 0, "retention waits");
+        assert_eq!(
+            log.delete_old_segments(&mut disk, NOW + 30 * DAY).unwrap().total(),
+            0,
+            "retention waits for the compaction"
+        );
         if let Some(report) = log.continue_cleaning(&mut disk, 1, NOW).unwrap() {
             break report;
         }
     };
-    assert!(pieces > 60 && writes > 6, "one batch a piece, twice");
+    assert!(pieces > 60 && writes > 6, "each increment reads one batch, and there are two passes");
     assert!(report.bytes_after < report.bytes_before && report.end_offset <= 80);
     let mut after = table(&rows(&log, &disk));
     after.remove("key 9").unwrap();
@@ -238,14 +242,14 @@ fn a_compacted_segment_takes_its_place_once_it_is_durable() {
     }
     run_flushes(&mut log, &mut disk, NOW);
     assert!(log.begin_cleaning(&CleanerSettings::default(), NOW));
-    assert!(log.is_cleaning_flushed(), "nothing is written yet");
-    // Segments of which nothing is left need no fsync and are gone by now.
+    assert!(log.is_cleaning_flushed(), "nothing has been written yet");
+    // Segments with no retained records need no fsync, so this call removes them.
     assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
     let before = rows(&log, &disk);
     for _ in 0..3 {
         assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
         assert!(!log.is_cleaning_flushed());
-        assert_eq!(rows(&log, &disk), before, "readers see the segments as they were");
+        assert_eq!(rows(&log, &disk), before, "reads still see the original segments");
     }
     write(&mut log, &mut disk, &[(9, Some(9))], Compression::None, NOW);
     let report = loop {
@@ -261,7 +265,7 @@ fn a_compacted_segment_takes_its_place_once_it_is_durable() {
     disk.power_loss(&mut |_, _| 0);
     let log = open_with(&mut disk, compacted(), OpenLog::default());
     assert_eq!(log.verify(&disk).unwrap(), Vec::<String>::new());
-    assert_eq!(rows(&log, &disk)[..2], after[..2], "what was compacted outlives the machine");
+    assert_eq!(rows(&log, &disk)[..2], after[..2], "the compacted segment survives a power loss");
 }
 
 #[test]
@@ -283,14 +287,14 @@ fn an_fsync_that_fails_ends_no_compaction() {
         disk.complete_flush(&outcome);
         assert!(
             log.on_flushed(&outcome, NOW),
-            "it was this log that asked: its directory is not to be trusted"
+            "the log must claim the failed fsync, so that its directory goes offline"
         );
     }
     assert_eq!(log.continue_cleaning(&mut disk, u64::MAX, NOW).unwrap(), None);
     assert_eq!(rows(&log, &disk), before);
 }
 
-/// Batches none of whose records go are stored as they came, to the byte.
+/// A batch that loses no records is copied byte for byte.
 #[test]
 fn a_batch_that_keeps_all_of_its_records_is_copied_as_it_is() {
     let mut disk = MemoryDisk::new();

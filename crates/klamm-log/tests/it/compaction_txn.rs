@@ -1,5 +1,5 @@
-//! Compaction of a log with transactions: a read_committed reader sees the same table before and
-//! after.
+//! Compaction of a log with transactions: a `read_committed` consumer sees the same latest values
+//! before and after.
 
 use klamm_log::{AppendOrigin, CleanerSettings, FetchIsolation, Log, MemoryDisk, OpenLog};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -29,7 +29,8 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// The table that a consumer with `isolation.level=read_committed` builds (`CompletedFetch`).
+/// Returns the latest value of each key as seen by a consumer with `isolation.level=read_committed`
+/// (`CompletedFetch`).
 fn table(log: &Log, disk: &MemoryDisk) -> SortedMap<String, String> {
     let mut table = SortedMap::new();
     let mut offset = log.log_start_offset();
@@ -117,8 +118,7 @@ fn check(steps: &[Step]) {
         assert_eq!(log.first_unstable_offset().is_some(), !open_txns.is_empty());
     }
     assert_eq!(log.verify(&disk).unwrap(), Vec::<String>::new());
-    // What recovery finds is what was known: the last sequence of every producer, and the open
-    // transactions.
+    // Recovery restores the same state: every producer's last sequence and the open transactions.
     let sequences = |log: &Log| {
         log.active_producers().iter().map(|p| (p.producer_id, p.last_sequence)).collect::<Vec<_>>()
     };
@@ -169,14 +169,18 @@ fn aborted_records_go_and_their_marker_later() {
             .map(|b| b.header.base_offset)
             .collect::<Vec<_>>()
     };
-    assert_eq!(clean_at(&mut log, &mut disk, NOW), [1, 2, 3], "the aborted record is gone");
-    // The first cleaning saw the record: the marker was still needed. Its day begins with the one
-    // that finds it useless.
-    assert_eq!(clean_at(&mut log, &mut disk, NOW + 1 + DAY), [1, 2, 3], "its marker may go a day later");
+    assert_eq!(clean_at(&mut log, &mut disk, NOW), [1, 2, 3], "the aborted record is removed");
+    // The first compaction still saw the record, so the marker was needed. Its
+    // `delete.retention.ms` (one day) starts at the compaction that finds it obsolete.
+    assert_eq!(
+        clean_at(&mut log, &mut disk, NOW + 1 + DAY),
+        [1, 2, 3],
+        "the abort marker is retained for another day"
+    );
     assert_eq!(
         clean_at(&mut log, &mut disk, NOW + 2 + 2 * DAY),
         [2, 3],
-        "and a commit stays as long as its records"
+        "a commit marker is retained as long as its records"
     );
 }
 
@@ -197,8 +201,8 @@ fn an_abort_marker_stays_as_long_as_a_batch_that_it_ends() {
         log.update_high_watermark(log.log_end_offset());
         log.roll(&mut disk, now).unwrap();
         log.clean(&mut disk, &CleanerSettings::default(), now).unwrap();
-        // The producer's last batch stays, without its record. Without the marker, its transaction
-        // would look open.
+        // The producer's last batch is retained, empty. Without the marker, its transaction would
+        // look open.
         let left = log.headers(&disk, 0).unwrap();
         let left = left.iter().filter(|h| h.producer_id == 1).map(|h| (h.base_offset, h.records_count));
         assert_eq!(left.collect::<Vec<_>>(), [(0, 0), (1, 1)], "on day {}", 2 * day);

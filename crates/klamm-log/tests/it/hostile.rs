@@ -1,4 +1,5 @@
-//! Batches that no inspection saw: whatever a header claims, the log refuses it or holds together.
+//! Fuzzes the log with uninspected batches: for any header, the log either rejects the batch or
+//! stays consistent.
 
 use bytes::Bytes;
 use klamm_log::{AppendOrigin, FetchIsolation, MemoryDisk, special_timestamp};

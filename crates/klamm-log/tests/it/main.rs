@@ -1,4 +1,4 @@
-//! The engine through its public door.
+//! Integration tests of the storage engine's public API.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod basics;

@@ -1,4 +1,4 @@
-//! A log directory from one life of a node to the next.
+//! `LogManager` and its log directory across restarts.
 
 use klamm_log::{Disk, FileDisk, LoadedLog, LogManager, LogManagerSettings, MemoryDisk, MetaProperties};
 use klamm_wire::Uuid;
@@ -49,7 +49,7 @@ fn logs_come_back_with_their_offsets_and_ids() {
         disk.crash();
 
         let (manager, logs) = boot(disk);
-        assert!(!manager.had_clean_shutdown(), "the mark is good for one boot");
+        assert!(!manager.had_clean_shutdown(), "the clean shutdown marker is valid for one startup only");
         assert_eq!(manager.previous_broker_epoch(), None);
         assert_eq!(logs[1].log.log_end_offset(), 10);
     });
@@ -77,11 +77,7 @@ fn a_new_log_has_an_index_when_it_has_entries_or_was_closed() {
         let (_, logs) = boot(disk);
         assert_eq!(logs[0].log.log_end_offset(), 20);
         assert_eq!(values(&logs[1].log, disk), ["one"]);
-        assert_eq!(
-            has_indexes(disk, "data/small-0"),
-            [true; 2],
-            "found without indexes, it was given new ones"
-        );
+        assert_eq!(has_indexes(disk, "data/small-0"), [true; 2], "missing indexes are rebuilt on load");
         disk.crash();
 
         let (mut manager, _) = boot(disk);
@@ -126,14 +122,14 @@ fn a_deleted_log_goes_at_once_and_its_files_later() {
         };
         let left = entries(disk);
         assert!(left.len() == 1 && left[0].len() <= 255 && left[0].ends_with("-delete"), "{left:?}");
-        // The name is free again.
+        // The directory name can be reused.
         let log = manager.create_log(disk, &topic, 7, None, config(&[]), NOW).unwrap();
         assert!(log.is_empty());
         assert_eq!(manager.on_time(disk, NOW + 59_999, 60_000).unwrap(), Some(NOW + 60_000));
         assert_eq!(entries(disk).len(), 2);
         assert_eq!(manager.on_time(disk, NOW + 60_000, 60_000).unwrap(), None);
         assert_eq!(entries(disk).len(), 1);
-        // What a crash left waiting goes at the next boot.
+        // Deletions interrupted by a crash complete at the next startup.
         manager.delete_log(disk, log, NOW).unwrap();
         disk.crash();
         assert!(boot(disk).1.is_empty());
@@ -184,7 +180,7 @@ fn the_directories_of_new_logs_are_made_behind_whoever_wanted_them() {
     let is_made = |n: i32| {
         let dir = root.path().join(format!("data/t-{n}"));
         let files = [LOG, "partition.metadata"].map(|name| dir.join(name).is_file());
-        assert_eq!(files[0], files[1], "a directory comes with its files");
+        assert_eq!(files[0], files[1], "a directory is created together with its files");
         files[0]
     };
     let mut disk = FileDisk::open(root.path()).unwrap();
@@ -202,7 +198,10 @@ fn the_directories_of_new_logs_are_made_behind_whoever_wanted_them() {
 
     let mut laps = 0;
     while let Some(job) = jobs.pop() {
-        assert!(disk.take_flush_jobs().iter().all(|job| job.writes.is_some()), "one makes them at a time");
+        assert!(
+            disk.take_flush_jobs().iter().all(|job| job.writes.is_some()),
+            "only one job creates directories at a time"
+        );
         disk.complete_flush(&job.run());
         laps += 1;
         jobs = disk.take_flush_jobs();
@@ -212,11 +211,11 @@ fn the_directories_of_new_logs_are_made_behind_whoever_wanted_them() {
     create(&mut disk, 100);
     assert!(!is_made(100));
     drop(disk);
-    assert!(is_made(100), "what is left is made at the end");
+    assert!(is_made(100), "dropping the disk creates the remaining directories");
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "it puts a file in the way")]
+#[expect(clippy::disallowed_methods, reason = "the test creates a conflicting file")]
 fn a_directory_that_cannot_be_made_fails_whoever_needs_it() {
     let root = tempfile::tempdir().unwrap();
     let mut disk = FileDisk::open(root.path()).unwrap();
@@ -224,7 +223,7 @@ fn a_directory_that_cannot_be_made_fails_whoever_needs_it() {
     settle(&mut disk);
     let mut log = manager.create_log(&mut disk, "t", 0, None, config(&[]), NOW).unwrap();
     std::fs::write(root.path().join("data/t-0"), "in the way").unwrap();
-    // One error a job, of the directory or of a file in it.
+    // Each job reports at most one error, for the directory or for a file in it.
     let fails = |disk: &mut FileDisk| {
         let outcomes: Vec<_> = disk.take_flush_jobs().into_iter().map(|job| job.run()).collect();
         outcomes.iter().for_each(|outcome| disk.complete_flush(outcome));
@@ -232,7 +231,7 @@ fn a_directory_that_cannot_be_made_fails_whoever_needs_it() {
         errors.map(|error| error.path).collect::<Vec<_>>()
     };
     assert_eq!(fails(&mut disk), ["data/t-0"]);
-    assert!(fails(&mut disk).is_empty(), "it is not tried again and again");
+    assert!(fails(&mut disk).is_empty(), "the creation is not retried");
     append(&mut log, &mut disk, &["lost"]);
     assert_eq!(fails(&mut disk), ["data/t-0/00000000000000000000.log"]);
 }

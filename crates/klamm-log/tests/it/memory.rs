@@ -1,4 +1,4 @@
-//! A log in memory costs what it stores, however the records came.
+//! The memory use of an in-memory log is close to its size, regardless of how the records arrived.
 
 use bytes::{Bytes, BytesMut};
 use klamm_log::{AppendOrigin, FetchIsolation, Log, MemoryDisk};
@@ -7,10 +7,11 @@ use klamm_wire::record::inspect::inspect_batches;
 
 use crate::support::{NOW, config, open};
 
-/// The least that a connection reads into, in bytes.
+/// The smallest read buffer of a connection, in bytes.
 const BUFFER: usize = 16 << 10;
 
-/// A batch of one record, as a client's only request has it: in a buffer that is mostly empty.
+/// Returns a single-record batch in a mostly empty read buffer, as if it were a client's only
+/// request.
 fn received(value: usize) -> Bytes {
     let mut builder = BatchBuilder::new();
     builder.push(NOW, None, Some(&vec![7; value]), &[]);
@@ -30,7 +31,7 @@ impl Replicas {
         }))
     }
 
-    /// Appends to all three; what the followers were sent.
+    /// Appends to all three replicas and returns the slices sent to the followers.
     fn append(&mut self, batch: &Bytes) -> Vec<Bytes> {
         let [(leader, disk), followers @ ..] = &mut self.0;
         let batches = inspect_batches(batch).unwrap();
@@ -52,9 +53,12 @@ fn three_replicas_of_small_batches_cost_little_more_than_one_copy() {
             (0..batches).for_each(|_| drop(replicas.append(&received(value))))
         });
         let (held, size) = (usize::try_from(held.bytes_current).unwrap() / batches, received(value).len());
-        // Each replica notes where a batch lies, in 40 bytes.
+        // Each replica uses 40 bytes to track a batch's position.
         let most = size + size / 4 + 3 * 40 + 20;
-        assert!(held <= most, "{batches} batches of {size} bytes cost {held} each, and not {most}");
+        assert!(
+            held <= most,
+            "{batches} batches of {size} bytes use {held} bytes each, expected at most {most}"
+        );
     }
 }
 

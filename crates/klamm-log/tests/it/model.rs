@@ -1,4 +1,4 @@
-//! Random histories, on both disks, against a list of batches.
+//! Model-based tests: random operation sequences on both disks, checked against a list of batches.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use proptest::prelude::*;
 
 use crate::support::*;
 
-/// One step of a history.
+/// One operation of a test case.
 #[derive(Debug, Clone)]
 enum Step {
     Append { records: Vec<(i64, u8)>, epoch_bump: bool, producer: Option<u8> },
@@ -53,7 +53,7 @@ struct Batch {
     base: i64,
     epoch: i32,
     records: Vec<(i64, String)>,
-    /// (id, first sequence)
+    /// (producer id, first sequence)
     producer: Option<(i64, i32)>,
 }
 
@@ -79,7 +79,7 @@ impl Model {
         rows.filter(|r| r.0 >= self.start).collect()
     }
 
-    /// What epochs the log must know, from its records.
+    /// Returns the expected leader epoch cache, derived from the records.
     fn epochs(&self) -> Vec<(i32, i64)> {
         let mut out: Vec<(i32, i64)> = Vec::new();
         for (offset, _, epoch, _) in self.records() {
@@ -106,13 +106,13 @@ struct Run<'a> {
     config: Arc<LogConfig>,
     log: Log,
     model: Model,
-    /// The recovery point that a checkpoint holds.
+    /// The checkpointed recovery point.
     checkpoint: i64,
 }
 
 fn settings(segment_bytes: u32, interval: u32, index_bytes: u32) -> Arc<LogConfig> {
     config(&[
-        // Half of the histories.
+        // Enabled in half of the cases.
         ("preallocate", &segment_bytes.is_multiple_of(2).to_string()),
         ("internal.segment.bytes", &segment_bytes.to_string()),
         ("index.interval.bytes", &interval.to_string()),
@@ -135,8 +135,7 @@ impl Run<'_> {
                         (NOW + t, format!("{:04}{}", model.appended, "x".repeat(usize::from(*size))))
                     })
                     .collect();
-                // The state of a producer outlives its records, as long as the log is not opened
-                // anew.
+                // A producer's state outlives its records until the log is reopened.
                 let known = self.log.active_producers();
                 let next =
                     |id: i64| known.iter().find(|p| p.producer_id == id).map_or(0, |p| p.last_sequence + 1);
@@ -228,10 +227,14 @@ impl Run<'_> {
                 });
                 self.open(false);
                 let end = self.log.log_end_offset();
-                assert!(end >= self.checkpoint, "flushed up to {}, {end} is left", self.checkpoint);
+                assert!(
+                    end >= self.checkpoint,
+                    "flushed up to offset {}, but the log end offset is {end}",
+                    self.checkpoint
+                );
                 let model = &mut self.model;
                 model.batches.retain(|b| b.end() <= end);
-                // Whole batches are left, and none that was not there.
+                // Only complete batches that existed before remain.
                 let last = model.batches.last().map_or(model.start, |b| b.end());
                 assert_eq!(end, last.max(model.start));
                 model.end = end;
@@ -276,9 +279,12 @@ impl Run<'_> {
             .iter()
             .flat_map(|b| (b.base..).zip(&b.records).map(|(o, (t, v))| (o, *t, b.epoch, v.clone())))
             .collect();
-        assert_eq!(got, rest[..got.len()], "a read is the records from the first batch on");
+        assert_eq!(got, rest[..got.len()], "a read returns consecutive records from the first batch");
         let ends_a_batch = |next: i64| model.batches.iter().any(|b| b.end() == next);
-        assert!(got.last().is_none_or(|last| ends_a_batch(last.0 + 1)), "a read is whole batches");
+        assert!(
+            got.last().is_none_or(|last| ends_a_batch(last.0 + 1)),
+            "a read returns only complete batches"
+        );
         if min_one {
             assert!(!got.is_empty());
         }
@@ -287,10 +293,17 @@ impl Run<'_> {
 
         let fetched = self.log.fetch(self.disk, offset, max_bytes, FetchIsolation::LogEnd, min_one).unwrap();
         assert_eq!(fetched.size, fetched.records.iter().map(bytes::Bytes::len).sum::<usize>());
-        assert!(join(&fetched.records).starts_with(&join(&data.records)), "a fetch is the same and more");
+        assert!(
+            join(&fetched.records).starts_with(&join(&data.records)),
+            "a fetch starts with the bytes of a read"
+        );
         let full = fetched.size == max_bytes || fetched.size == data.size;
-        assert!(full, "{} bytes of {max_bytes}, {} whole", fetched.size, data.size);
-        assert_eq!(fetched.size == 0, data.size == 0, "a first batch is never cut");
+        assert!(
+            full,
+            "fetched {} bytes of at most {max_bytes}, {} in complete batches",
+            fetched.size, data.size
+        );
+        assert_eq!(fetched.size == 0, data.size == 0, "the first batch is never truncated");
     }
 
     fn check(&self) {

@@ -1,4 +1,4 @@
-//! Idempotence, fencing, transactions.
+//! Idempotence, fencing and transactions.
 
 use klamm_log::{
     AbortedTxn, AppendAs, AppendError, AppendOrigin, Disk, FetchIsolation, Log, LogAppendInfo, LogLimits,
@@ -73,11 +73,11 @@ fn sequences_must_follow_and_epochs_must_not_fall() {
     let mut code = |epoch, sequence| {
         produce(&mut log, &mut disk, 1, epoch, sequence, 1).map_or_else(|e| e.code, |_| ErrorCode::None)
     };
-    assert_eq!(code(3, 5), ErrorCode::None, "a producer that is not known may begin anywhere");
+    assert_eq!(code(3, 5), ErrorCode::None, "an unknown producer can start at any sequence");
     assert_eq!(code(3, 7), ErrorCode::OutOfOrderSequenceNumber);
     assert_eq!(code(3, 6), ErrorCode::None);
     assert_eq!(code(2, 7), ErrorCode::InvalidProducerEpoch);
-    assert_eq!(code(4, 7), ErrorCode::OutOfOrderSequenceNumber, "a new epoch begins at 0");
+    assert_eq!(code(4, 7), ErrorCode::OutOfOrderSequenceNumber, "a new epoch must start at sequence 0");
     assert_eq!(code(4, 0), ErrorCode::None);
 }
 
@@ -107,7 +107,7 @@ fn a_follower_and_a_recovered_log_know_the_same_producers() {
     disk.crash();
     let recovered = open_with(&mut disk, small, OpenLog::default());
     assert_eq!(recovered.active_producers(), log.active_producers());
-    // A follower that becomes leader knows a duplicate.
+    // A follower that becomes leader detects duplicates.
     assert!(produce(&mut follower, &mut follower_disk, 1, 0, 6, 1).unwrap().duplicate);
 }
 
@@ -133,7 +133,7 @@ fn an_open_transaction_holds_the_last_stable_offset() {
     let data = log.read(&disk, 0, 4096, FetchIsolation::TxnCommitted, true).unwrap();
     assert_eq!(data.aborted_transactions, [expected]);
     assert_eq!(log.aborted_transactions(&disk, 5, 6).unwrap(), []);
-    // The same after a crash, and on a follower.
+    // The result is the same after a crash and on a follower.
     disk.crash();
     let recovered = open_with(&mut disk, config(&[]), OpenLog { high_watermark: 6, ..OpenLog::default() });
     assert_eq!(recovered.aborted_transactions(&disk, 0, 6).unwrap(), [expected]);
@@ -174,10 +174,10 @@ fn a_silent_producer_is_forgotten_after_a_day() {
     assert_eq!(log.active_producers().len(), 2);
     log.on_time(&mut disk, NOW + 86_400_000).unwrap();
     let left: Vec<_> = log.active_producers().iter().map(|p| p.producer_id).collect();
-    assert_eq!(left, [2], "an open transaction keeps its producer");
+    assert_eq!(left, [2], "a producer with an open transaction does not expire");
 }
 
-/// A log that lets transactions begin only with a guard.
+/// Opens a log with transaction verification enabled.
 fn verifying(disk: &mut dyn Disk) -> Log {
     let mut log = open(disk, config(&[]));
     log.set_limits(LogLimits { transaction_verification: true, ..LogLimits::default() });
@@ -203,14 +203,18 @@ fn a_transaction_begins_with_the_guard_of_its_own_question() {
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 0, None), ErrorCode::InvalidTxnState);
     let guard = log.start_verification(1, 0, 0, false, NOW).unwrap();
     assert!(guard.is_some());
-    assert_eq!(log.start_verification(1, 0, 0, false, NOW).unwrap(), guard, "the same question");
+    assert_eq!(
+        log.start_verification(1, 0, 0, false, NOW).unwrap(),
+        guard,
+        "a pending verification keeps its guard"
+    );
     assert_eq!(
         begin(&mut log, &mut disk, (2, 0), 0, guard),
         ErrorCode::InvalidTxnState,
-        "of another producer"
+        "the guard belongs to another producer"
     );
-    // The coordinator gives up and aborts before the answer is used; another transaction begins to
-    // be verified.
+    // The coordinator aborts the transaction before the guard is used, and verification of the next
+    // transaction starts.
     end(&mut log, &mut disk, 1, false);
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 0, guard), ErrorCode::InvalidTxnState);
     let next = log.start_verification(1, 0, 0, false, NOW).unwrap();
@@ -218,14 +222,18 @@ fn a_transaction_begins_with_the_guard_of_its_own_question() {
     assert_eq!(
         begin(&mut log, &mut disk, (1, 0), 0, guard),
         ErrorCode::InvalidTxnState,
-        "an answer of before"
+        "the guard is stale"
     );
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 0, next), ErrorCode::None);
-    assert_eq!(log.start_verification(1, 1, 0, false, NOW).unwrap(), None, "it is open: nothing to ask");
+    assert_eq!(
+        log.start_verification(1, 1, 0, false, NOW).unwrap(),
+        None,
+        "an open transaction needs no verification"
+    );
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 1, None), ErrorCode::None);
     end(&mut log, &mut disk, 1, true);
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 2, None), ErrorCode::InvalidTxnState);
-    // Records outside of transactions, and duplicates, need none.
+    // Non-transactional records and duplicates need no guard.
     produce(&mut log, &mut disk, 3, 0, 0, 1).unwrap();
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 1, None), ErrorCode::None);
 }
@@ -237,7 +245,11 @@ fn verification_ends_where_the_epoch_is_stale_or_the_order_is_lost() {
     let guard = log.start_verification(1, 2, 0, false, NOW).unwrap();
     log.start_verification(1, 1, 0, false, NOW).unwrap();
     let out_of_order = ErrorCode::OutOfOrderSequenceNumber;
-    assert_eq!(begin(&mut log, &mut disk, (1, 0), 2, guard), out_of_order, "1 wants in before it");
+    assert_eq!(
+        begin(&mut log, &mut disk, (1, 0), 2, guard),
+        out_of_order,
+        "sequence 1 must be appended first"
+    );
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 1, guard), ErrorCode::None);
     end(&mut log, &mut disk, 1, true);
     append_marker(&mut log, &mut disk, marker(1, 3, true, 0));
@@ -254,13 +266,13 @@ fn without_state_a_producer_of_transaction_version_2_begins_at_0() {
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 3, guard), ErrorCode::OutOfOrderSequenceNumber);
     let guard = log.start_verification(1, 0, 0, true, NOW).unwrap();
     assert_eq!(begin(&mut log, &mut disk, (1, 0), 0, guard), ErrorCode::None);
-    // The next transaction's question stands while the marker of this one, under the same epoch,
-    // comes in.
+    // The next transaction's verification survives a marker of this transaction that has the same
+    // epoch.
     append_marker(&mut log, &mut disk, marker(1, 1, true, 0));
     let next = log.start_verification(1, 0, 1, true, NOW).unwrap();
     append_marker(&mut log, &mut disk, marker(1, 1, true, 0));
     assert_eq!(begin(&mut log, &mut disk, (1, 1), 0, next), ErrorCode::None);
-    // Before version 2 a producer may go on where it was.
+    // Before version 2, a producer can continue its sequence.
     let guard = log.start_verification(2, 3, 0, false, NOW).unwrap();
     assert_eq!(begin(&mut log, &mut disk, (2, 0), 3, guard), ErrorCode::None);
 }
@@ -278,8 +290,12 @@ fn a_marker_of_transaction_version_2_has_a_higher_epoch() {
         let appended = log.append_as_leader(disk, &[marker(1, epoch, true, 0)], 0, NOW, how);
         appended.map_or_else(|e| e.code, |_| ErrorCode::None)
     };
-    assert_eq!(end(&mut log, &mut disk, 0), ErrorCode::None, "of a producer that is not known");
-    assert_eq!(end(&mut log, &mut disk, 0), ErrorCode::None, "again: no transaction is open");
+    assert_eq!(end(&mut log, &mut disk, 0), ErrorCode::None, "the producer is unknown");
+    assert_eq!(
+        end(&mut log, &mut disk, 0),
+        ErrorCode::None,
+        "a retry is allowed while no transaction is open"
+    );
     in_txn(&mut log, &mut disk, 1, 0);
     assert_eq!(end(&mut log, &mut disk, 0), ErrorCode::InvalidProducerEpoch);
     assert_eq!(end(&mut log, &mut disk, 1), ErrorCode::None);

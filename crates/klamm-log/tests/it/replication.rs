@@ -1,5 +1,5 @@
-//! Three replicas that lead in turn: what diverged is truncated by leader epoch, and they end up
-//! equal.
+//! Three replicas with changing leadership: diverged records are truncated by leader epoch, and the
+//! logs converge.
 
 use klamm_log::{AppendOrigin, FetchIsolation, Log, MemoryDisk};
 use proptest::prelude::*;
@@ -66,8 +66,8 @@ impl Partition {
         log.append_as_leader(disk, &[batch(&values)], self.epoch, NOW, AppendOrigin::Client).unwrap();
     }
 
-    /// One fetch of a follower, or the truncation that its answer asks for; false when there is
-    /// nothing to do.
+    /// Runs one follower fetch, or the truncation that the response requires. Returns `false` if
+    /// the follower is caught up.
     fn fetch(&mut self, follower: usize, max_bytes: usize) -> bool {
         if follower == self.leader {
             return false;
@@ -107,7 +107,8 @@ impl Partition {
         for replica in &self.replicas {
             assert_eq!(replica.log.verify(&replica.disk).unwrap(), Vec::<String>::new());
         }
-        // Two replicas that hold the same offset in the same epoch agree on everything up to it.
+        // Log matching: two replicas with the same epoch at an offset agree on all records up to
+        // it.
         let rows: Vec<_> = self.replicas.iter().map(|r| all(&r.log, &r.disk, 4096)).collect();
         for (a, b) in [(0, 1), (0, 2), (1, 2)] {
             let same = |n: &usize| rows[a][*n].2 == rows[b][*n].2;
@@ -136,7 +137,7 @@ proptest! {
             }
             partition.check();
         }
-        // The leader says one more thing, and everyone catches up.
+        // The leader appends one more record, and all followers catch up.
         partition.append(1);
         for follower in 0..3 {
             while partition.fetch(follower, 300) {}

@@ -1,4 +1,4 @@
-//! Damaged files: what is left is a piece of what was there, and nothing panics.
+//! Corrupt files: recovery leaves a subset of the original records, and nothing panics.
 
 use klamm_log::{
     Disk, FetchIsolation, FileDisk, Log, LogLimits, LogManager, LogManagerSettings, MemoryDisk, OpenLog,
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 use crate::support::*;
 
-/// What happens to a file.
+/// A corruption of one file.
 #[derive(Debug, Clone)]
 enum Damage {
     Flip { file: u16, at: u32, with: u8 },
@@ -39,8 +39,8 @@ fn fill(disk: &mut dyn Disk, log: &mut Log) {
     }
 }
 
-/// Whether a byte of a log belongs to a base offset or a leader epoch: no checksum covers them, in
-/// Kafka neither.
+/// Returns whether a byte of a log file is part of a base offset or leader epoch. As in Kafka, the
+/// CRC does not cover these fields.
 fn is_unguarded(bytes: &[u8], at: usize) -> bool {
     let mut start = 0;
     while let Some(header) = klamm_wire::BatchHeader::read(&bytes[start..]) {
@@ -53,7 +53,7 @@ fn is_unguarded(bytes: &[u8], at: usize) -> bool {
     false
 }
 
-/// Where the damage was done: the file's name.
+/// Applies the corruption and returns the name of the affected file.
 fn apply(disk: &mut dyn Disk, damage: &Damage) -> String {
     let names: Vec<_> = disk.list("logs/t-0").unwrap().into_iter().map(|e| e.name).collect();
     let pick = |file: u16| names[usize::from(file) % names.len()].clone();
@@ -91,11 +91,11 @@ fn apply(disk: &mut dyn Disk, damage: &Damage) -> String {
     }
 }
 
-/// Everything that reads, for the sake of not panicking.
+/// Calls every read operation to check that none panics.
 fn poke(log: &Log, disk: &dyn Disk) {
     let (start, end) = (log.log_start_offset(), log.log_end_offset());
-    // Where the last batch's own count of offsets has rotten and nothing is recovered, the end may
-    // lie billions of offsets away.
+    // If the last batch's offset delta is corrupt and recovery is skipped, the log end offset can
+    // be billions of offsets away.
     let near_the_end = start.saturating_add(200).max(end.saturating_sub(20))..=end;
     for offset in (start..=end).take(200).chain(near_the_end) {
         for isolation in [FetchIsolation::LogEnd, FetchIsolation::HighWatermark, FetchIsolation::TxnCommitted]
@@ -122,12 +122,12 @@ fn recover(disk: &mut dyn Disk, damages: &[Damage]) {
     let after = all(&log, disk, 4096);
     assert_eq!(log.verify(disk).unwrap(), Vec::<String>::new());
     if damaged.iter().all(|name| !name.ends_with(".log")) {
-        assert_eq!(after, before, "the batches are all there");
+        assert_eq!(after, before, "all batches survive");
         assert_eq!(log.active_producers(), producers);
     } else if damages.len() == 1 && !matches!(damages[0], Damage::Lose { .. }) {
-        assert!(before.starts_with(&after), "what is left is the beginning");
+        assert!(before.starts_with(&after), "the remaining records are a prefix of the original ones");
     }
-    // It goes on as a log does.
+    // The log accepts new appends.
     let end = log.log_end_offset();
     assert_eq!(append(&mut log, disk, &["more"]), end);
     assert_eq!(values(&log, disk).last().map(String::as_str), Some("more"));
@@ -141,7 +141,7 @@ proptest! {
         recover(&mut MemoryDisk::new(), &damages);
     }
 
-    /// Bits rot under a log that is in use.
+    /// Simulates bit rot that recovery does not detect.
     #[test]
     fn reading_damaged_batches_does_not_panic(damages in prop::collection::vec(damage(), 1..4)) {
         let mut disk = MemoryDisk::new();
@@ -152,7 +152,7 @@ proptest! {
         for damage in &damages {
             apply(&mut disk, damage);
         }
-        // After an orderly stop nothing is read again.
+        // After a clean shutdown, recovery is skipped.
         let clean = OpenLog { clean_shutdown: true, recovery_point: 80, ..OpenLog::default() };
         let log = Log::open(&mut disk, "logs/t-0", config, LogLimits::default(), clean, NOW).unwrap();
         poke(&log, &disk);

@@ -1,4 +1,4 @@
-//! When segments begin, and when they go.
+//! Segment rolling and retention.
 
 use klamm_log::{AppendOrigin, Disk, FileDisk, Log, MemoryDisk};
 
@@ -22,7 +22,7 @@ fn a_full_segment_ends() {
         append_at(&mut log, &mut disk, NOW, NOW);
     }
     assert_eq!(bases(&log), [0, 3, 6]);
-    assert_eq!(log.recovery_point(), 6, "what is closed is flushed");
+    assert_eq!(log.recovery_point(), 6, "rolled segments are flushed");
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn a_segment_ends_when_its_records_span_segment_ms() {
     let mut log = open(&mut disk, config(&[("segment.ms", "1000")]));
     append_at(&mut log, &mut disk, NOW, NOW);
     append_at(&mut log, &mut disk, NOW + 1000, NOW + 500_000);
-    assert_eq!(bases(&log), [0], "the records' time counts, not the clock's");
+    assert_eq!(bases(&log), [0], "rolling uses record timestamps, not the clock");
     append_at(&mut log, &mut disk, NOW + 1001, NOW);
     append_at(&mut log, &mut disk, NOW - 1, NOW);
     assert_eq!(bases(&log), [0, 2]);
@@ -51,11 +51,10 @@ fn jitter_ends_segments_earlier_but_never_later() {
     };
     assert_eq!(count("0").len(), 19);
     assert!(count("900").len() > 19);
-    assert_eq!(count("900"), count("900"), "the same every time");
+    assert_eq!(count("900"), count("900"), "jitter is deterministic");
 }
 
-/// What is deleted after `file.delete.delay.ms` was lowered does not wait for what was deleted
-/// before.
+/// After `file.delete.delay.ms` is lowered, new deletions do not wait for earlier ones.
 #[test]
 fn a_shorter_delay_is_not_held_up_by_a_longer_one() {
     let of = |delay: &str| config(&[("retention.ms", "1000"), ("file.delete.delay.ms", delay)]);
@@ -124,14 +123,18 @@ fn old_segments_go() {
     assert_eq!(log.delete_old_segments(&mut disk, NOW + 1000).unwrap().total(), 0);
     assert_eq!(log.delete_old_segments(&mut disk, NOW + 1401).unwrap().total(), 2);
     assert_eq!((log.log_start_offset(), bases(&log)), (2, vec![2, 3, 4, 5]));
-    assert_eq!(disk.used_bytes(), used - 10, "the files wait; the snapshot beside one of them went");
+    assert_eq!(
+        disk.used_bytes(),
+        used - 10,
+        "segment files await deletion; only one producer snapshot is removed"
+    );
     assert_eq!(log.next_deletion_ms(), Some(NOW + 1451));
     log.on_time(&mut disk, NOW + 1451).unwrap();
     assert!(disk.used_bytes() < used - 10 - 150);
     assert_eq!(
         log.delete_old_segments(&mut disk, NOW + 100_000).unwrap().total(),
         3,
-        "all of them, and an empty one stays"
+        "all segments are deleted except the empty active one"
     );
     assert_eq!((log.log_start_offset(), log.log_end_offset(), bases(&log)), (5, 5, vec![5]));
 }
@@ -181,9 +184,9 @@ fn a_log_start_offset_hides_records_and_then_removes_them() {
     assert_eq!(bases(&log), [2, 3, 4]);
 }
 
-/// With `preallocate` a segment's file takes `segment.bytes` at once, and is cut to what is in it
+/// With `preallocate`, a segment's file starts at `segment.bytes` and is trimmed to its contents
 /// when it is rolled, truncated or closed (`FileRecords.open`,
-/// `LogSegment.onBecomeInactiveSegment`, `truncateTo`). After a crash recovery cuts it.
+/// `LogSegment.onBecomeInactiveSegment`, `truncateTo`). After a crash, recovery trims it.
 #[test]
 fn a_preallocated_file_is_cut_to_what_is_in_it() {
     const SIZE: u64 = 1000;
@@ -215,7 +218,7 @@ fn a_preallocated_file_is_cut_to_what_is_in_it() {
     let used = disk.used_bytes();
     assert!(used < SIZE, "{used}");
 
-    // A crash leaves the zeros, and recovery cuts them.
+    // A crash leaves the zeros, and recovery truncates them.
     disk.crash();
     assert_eq!(real(&mut disk, 5), SIZE);
     let mut log = open(&mut disk, settings());
@@ -232,9 +235,5 @@ fn a_preallocated_file_is_cut_to_what_is_in_it() {
     log.close(&mut disk, NOW).unwrap();
     assert_eq!(real(&mut disk, 7), one);
     let log = open(&mut disk, settings());
-    assert_eq!(
-        (log.log_end_offset(), real(&mut disk, 7)),
-        (8, one),
-        "a file that was there is not made longer"
-    );
+    assert_eq!((log.log_end_offset(), real(&mut disk, 7)), (8, one), "an existing file is not preallocated");
 }

@@ -1,4 +1,4 @@
-//! Batches to append, and what a log holds as a list.
+//! Test helpers that build batches and read a log's contents.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub(crate) fn inspected(builder: BatchBuilder) -> InspectedBatch {
     inspect_batches(&batch.to_bytes()).unwrap().remove(0)
 }
 
-/// A batch of these values, each at its own timestamp, keyed by its value.
+/// Builds a batch from (timestamp, value) pairs. Each record's key equals its value.
 pub(crate) fn batch(values: &[(i64, &str)]) -> InspectedBatch {
     let mut builder = BatchBuilder::new();
     for (timestamp, value) in values {
@@ -45,7 +45,7 @@ pub(crate) fn append(log: &mut Log, disk: &mut dyn Disk, values: &[&str]) -> i64
     info.first_offset
 }
 
-/// Compacts the log `piece` bytes at a time.
+/// Compacts the log, reading `increment_bytes` at a time.
 pub(crate) fn clean_in_pieces(
     log: &mut Log,
     disk: &mut dyn Disk,
@@ -64,7 +64,7 @@ pub(crate) fn clean_in_pieces(
     }
 }
 
-/// Performs the fsyncs that were asked for, as a driver does.
+/// Runs the pending fsyncs, as a driver would.
 pub(crate) fn run_flushes(log: &mut Log, disk: &mut dyn Disk, now: i64) {
     for job in disk.take_flush_jobs() {
         let outcome = job.run();
@@ -73,7 +73,7 @@ pub(crate) fn run_flushes(log: &mut Log, disk: &mut dyn Disk, now: i64) {
     }
 }
 
-/// Has the files made what the disk says they are, as a driver does.
+/// Runs the pending write-behind jobs, as a driver would, so that the real files are up to date.
 pub(crate) fn settle(disk: &mut dyn Disk) {
     for job in disk.take_flush_jobs() {
         disk.complete_flush(&job.run());
@@ -86,7 +86,7 @@ pub(crate) fn join(slices: &[Bytes]) -> Bytes {
     out.freeze()
 }
 
-/// (offset, timestamp, leader epoch, value) of every record in these slices.
+/// Returns the (offset, timestamp, leader epoch, value) of every record in these slices.
 pub(crate) fn records_in(slices: &[Bytes]) -> Vec<(i64, i64, i32, String)> {
     let mut out = Vec::new();
     for batch in BatchIter::new(join(slices)) {
@@ -109,7 +109,7 @@ pub(crate) fn records_in(slices: &[Bytes]) -> Vec<(i64, i64, i32, String)> {
     out
 }
 
-/// Every record of the log, read `max_bytes` at a time.
+/// Returns every record of the log, reading `max_bytes` at a time.
 pub(crate) fn all(log: &Log, disk: &dyn Disk, max_bytes: usize) -> Vec<(i64, i64, i32, String)> {
     let mut out = Vec::new();
     let mut offset = log.log_start_offset();
@@ -118,7 +118,7 @@ pub(crate) fn all(log: &Log, disk: &dyn Disk, max_bytes: usize) -> Vec<(i64, i64
         let records = records_in(&data.records);
         let Some(last) = records.last() else { break };
         let next = last.0 + 1;
-        assert!(next > offset, "a read at {offset} went back to {next}");
+        assert!(next > offset, "a read at offset {offset} made no progress: the next offset is {next}");
         out.extend(records.into_iter().filter(|r| r.0 >= offset));
         offset = next;
     }

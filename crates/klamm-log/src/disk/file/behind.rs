@@ -1,4 +1,4 @@
-//! What was done to a disk's files and is not done to the real ones yet.
+//! The write-behind queue: file operations that have not been applied to the real files yet.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -9,45 +9,45 @@ use super::hands::{Hands, Step};
 use super::unmade::Unmade;
 use crate::disk::DiskError;
 
-/// How much is written before what was written is let go of, in bytes.
+/// The number of bytes written in one batch before their buffers are released.
 const PIECE: u64 = 4 << 20;
 
-/// Steps in the order in which they were asked for. Any thread may [perform](Self::perform) them.
-/// They are performed one at a time, so the files are always as they were at some moment.
+/// A FIFO queue of file operations. Any thread can [execute](Self::execute_through) them. They run
+/// one at a time, so the files always reflect a state that the disk was in at some point.
 #[derive(Debug)]
 pub(super) struct Behind {
     root: PathBuf,
     queue: Mutex<Queue>,
     hands: Mutex<Hands>,
-    /// How many steps were performed.
+    /// The number of completed operations.
     done: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct Queue {
     steps: VecDeque<Step>,
-    /// How many steps were ever pushed, which is the number of the last one.
+    /// The number of operations ever queued, which is also the number of the last one.
     pushed: u64,
-    /// What the steps hold in memory, those under way among them, in bytes.
+    /// The memory used by queued and running operations, in bytes.
     bytes: u64,
     unmade: Unmade,
-    /// The last step that makes a directory. Files that were put into one before it was made are
-    /// there once it is done.
+    /// The number of the last operation that creates a directory. Files added to a pending
+    /// directory exist once it completes.
     made: u64,
-    /// Whether somebody makes them.
+    /// Whether a job is creating the pending directories.
     making: bool,
-    /// What went wrong and nobody was told.
+    /// Errors that have not been reported yet.
     errors: VecDeque<DiskError>,
 }
 
-/// What somebody who performs steps has to know.
+/// A snapshot of the queue, used to decide which jobs to create.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ahead {
-    /// The number of the last step.
+    /// The number of the last queued operation.
     pub(super) pushed: u64,
-    /// Whether directories are unmade, and nobody makes them.
+    /// Whether there are pending directories that no job is creating.
     pub(super) unmade: bool,
-    /// Whether an error waits to be told.
+    /// Whether there is an unreported error.
     pub(super) failed: bool,
 }
 
@@ -66,14 +66,15 @@ impl Queue {
         self.pushed
     }
 
-    /// Has the directories made that must be there before something is done with `path`.
+    /// Queues the creation of the pending directories that an operation on `path` needs.
     fn reach(&mut self, path: &str) {
         for (dir, files) in self.unmade.take(path) {
             self.push(Step::MakeDir { dir, files });
         }
     }
 
-    /// The next steps, up to the one numbered `through`, of about a [`PIECE`].
+    /// Removes the next batch of operations: about [`WRITE_BATCH_BYTES`], and none after number
+    /// `through`.
     fn next(&mut self, done: u64, through: u64) -> Vec<Step> {
         let most = usize::try_from(through.saturating_sub(done)).unwrap_or(usize::MAX).min(self.steps.len());
         let mut bytes = 0;
@@ -99,31 +100,30 @@ impl Behind {
         &self.root
     }
 
-    /// Adds a step that concerns `path`; its number.
+    /// Queues an operation on `path` and returns its number.
     pub(super) fn push(&self, path: &str, step: Step) -> u64 {
         let mut queue = lock(&self.queue);
         queue.reach(path);
         queue.push(step)
     }
 
-    /// Adds a step that concerns no path.
+    /// Queues an operation that has no path.
     pub(super) fn push_alone(&self, step: Step) -> u64 {
         lock(&self.queue).push(step)
     }
 
-    /// Has the directories made that must be there before something is put at `path`.
+    /// Queues the creation of the pending directories that must exist before `path` is created.
     pub(super) fn reach(&self, path: &str) {
         lock(&self.queue).reach(path);
     }
 
-    /// Takes note of a directory that is not there: it is made when something in it is, or at
-    /// leisure.
+    /// Adds a pending directory. It is created when an operation needs it, or else in the
+    /// background.
     pub(super) fn add_dir(&self, dir: &str) {
         lock(&self.queue).unmade.add(dir);
     }
 
-    /// Puts a file into a directory that is not made yet; false when the file's directory is no
-    /// such one.
+    /// Adds a file to a pending directory. Returns `false` if the file's directory is not pending.
     pub(super) fn write_unmade(&self, path: &str, contents: &[u8]) -> bool {
         lock(&self.queue).unmade.write(path, contents)
     }
@@ -134,17 +134,17 @@ impl Behind {
         Ahead { pushed: queue.pushed, unmade, failed: !queue.errors.is_empty() }
     }
 
-    /// The number of the last step that was performed.
+    /// Returns the number of the last completed operation.
     pub(super) fn done(&self) -> u64 {
         self.done.load(Ordering::Acquire)
     }
 
-    /// How much memory is held by what waits to be written, roughly, in bytes.
+    /// Returns the approximate memory used by queued operations, in bytes.
     pub(super) fn waiting(&self) -> u64 {
         lock(&self.queue).bytes
     }
 
-    /// Performs the steps up to the one numbered `through`, or waits until somebody has.
+    /// Executes the operations up to number `through`, or waits until another thread has.
     pub(super) fn perform(&self, through: u64) {
         if self.done() >= through {
             return;
@@ -153,7 +153,7 @@ impl Behind {
         while self.done() < through {
             let steps = lock(&self.queue).next(self.done(), through);
             if steps.is_empty() {
-                // Somebody panicked over them.
+                // Another thread panicked while executing them.
                 return;
             }
             let (count, bytes) = (steps.len() as u64, steps.iter().map(Step::bytes).sum::<u64>());
@@ -165,18 +165,18 @@ impl Behind {
         }
     }
 
-    /// As [`Behind::perform`]; an error that nobody was told of.
+    /// Like [`WriteBehindQueue::execute_through`], but also returns the oldest unreported error.
     pub(super) fn work(&self, through: u64) -> Result<(), DiskError> {
         self.perform(through);
         lock(&self.queue).errors.pop_front().map_or(Ok(()), Err)
     }
 
-    /// Somebody will [make](Self::make_some) directories, or nobody will.
+    /// Sets whether a job is going to [create](Self::create_pending_dirs) the pending directories.
     pub(super) fn set_making(&self, making: bool) {
         lock(&self.queue).making = making;
     }
 
-    /// Makes up to `count` directories that nobody waits for.
+    /// Creates up to `count` pending directories in the background.
     pub(super) fn make_some(&self, count: usize) -> Result<(), DiskError> {
         for _ in 0..count {
             let mut queue = lock(&self.queue);
@@ -189,7 +189,8 @@ impl Behind {
         self.work(0)
     }
 
-    /// Performs what there is to do with `path`, so that the real one is what the disk says it is.
+    /// Executes the operations that affect `path`, so that the real file matches the disk's view of
+    /// it.
     pub(super) fn settle(&self, path: &str, through: u64) {
         let mut queue = lock(&self.queue);
         queue.reach(path);
@@ -198,7 +199,7 @@ impl Behind {
         self.perform(through.max(made));
     }
 
-    /// Performs everything.
+    /// Executes all operations and creates all pending directories.
     pub(super) fn finish(&self) {
         let mut queue = lock(&self.queue);
         while let Some((dir, files)) = queue.unmade.take_first() {

@@ -1,4 +1,4 @@
-//! What a disk is asked to do, done with files that nobody waits for.
+//! The `Disk` implementation of the file disk, which uses write-behind I/O.
 
 use std::any::Any;
 use std::fs::{self, OpenOptions};
@@ -52,7 +52,7 @@ impl Disk for FileDisk {
     fn close(&mut self, id: FileId) {
         if let Ok(file) = self.files.get(id) {
             let len = file.len();
-            // It fails where the file is closed.
+            // This fails only if the file is closed.
             let _ = self.write_held(id).and_then(|()| self.trim(id, len));
             self.forget(id.0);
         }
@@ -355,8 +355,8 @@ impl Disk for FileDisk {
         }
     }
 
-    /// The file is written under another name and then renamed, so it is never half there. It is
-    /// not fsynced: what such files hold can be found again by reading the log.
+    /// Writes a temporary file and renames it, so the file is never partially written. It is not
+    /// fsynced, because the contents of such files can be rebuilt from the log.
     fn write_file(&mut self, path: &str, contents: &[u8]) -> Result<(), DiskError> {
         self.drop_file(path);
         let step = match self.behind.write_unmade(path, contents) {
@@ -367,8 +367,8 @@ impl Disk for FileDisk {
         Ok(())
     }
 
-    /// Everything happens in the job: written beside, fsynced, renamed, and the directory fsynced
-    /// (`Utils.atomicMoveWithFallback`).
+    /// The job does all the work: it writes a temporary file, fsyncs it, renames it and fsyncs the
+    /// directory (`Utils.atomicMoveWithFallback`).
     fn replace_file(&mut self, path: &str, contents: &[u8]) -> Result<FlushState, DiskError> {
         let open = self.names().get(path).and_then(|known| known.slot);
         if let Some(slot) = open {
@@ -449,8 +449,8 @@ impl Disk for FileDisk {
             let unflushed = len.saturating_sub(flushed);
             if unflushed > 0 {
                 let kept = flushed + keep(&path, unflushed).min(unflushed);
-                // If the file cannot be cut, it is as if it had been flushed. Recovery reads it
-                // either way.
+                // If the truncation fails, the file looks as if it had been flushed. Recovery
+                // handles both cases.
                 let _ = OpenOptions::new().write(true).open(&real).and_then(|file| file.set_len(kept));
             }
         }

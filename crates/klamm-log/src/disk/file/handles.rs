@@ -1,4 +1,4 @@
-//! Open files, not more than so many at a time: a process may hold only some thousands.
+//! An LRU cache of open files. A process can have only a few thousand file descriptors.
 
 use std::cell::RefCell;
 use std::fs::{File, OpenOptions};
@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use klamm_sorted::SortedMap;
 
-/// How many files are kept open. A disk has two such sets: for reading, and for writing.
+/// The maximum number of open files per cache. A disk has two caches, one for reading and one for
+/// writing.
 const MOST: usize = 500;
 
-/// Open files by number; the ones not used for longest are closed when there are too many, and
-/// opened again when asked for.
+/// Open files by file number. The least recently used are closed when the cache is full, and
+/// reopened on demand.
 #[derive(Debug, Default)]
 pub(super) struct Handles(RefCell<Open>);
 
@@ -23,7 +24,7 @@ struct Open {
 }
 
 impl Handles {
-    /// The file of this number, opened with `open_file` if it is not open.
+    /// Returns the file with this number, calling `open_file` if it is not cached.
     pub(super) fn get<E>(
         &self,
         number: u64,
@@ -50,7 +51,7 @@ impl Handles {
 }
 
 impl Open {
-    /// Closes the older half.
+    /// Closes the least recently used half of the files.
     fn close_oldest(&mut self) {
         let mut uses: Vec<u64> = self.files.values().map(|(_, used)| *used).collect();
         uses.sort_unstable();
@@ -59,7 +60,7 @@ impl Open {
     }
 }
 
-/// Opens a file that is there for writing at any place.
+/// Opens an existing file for writing at any position.
 pub(super) fn open_write(path: &Path) -> io::Result<Arc<File>> {
     Ok(Arc::new(OpenOptions::new().write(true).open(path)?))
 }
@@ -71,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    #[expect(clippy::disallowed_methods, reason = "it looks at the files from outside")]
+    #[expect(clippy::disallowed_methods, reason = "the test reads the real files")]
     fn files_that_were_closed_are_opened_again() {
         let dir = tempfile::tempdir().unwrap();
         let handles = Handles::default();

@@ -1,4 +1,4 @@
-//! What is done to the real files.
+//! Executes queued operations on the real files.
 
 use klamm_sorted::Entry;
 use std::fs::{self, File};
@@ -16,30 +16,30 @@ use super::unmade::Files;
 
 use crate::disk::{DiskError, DiskErrorKind};
 
-/// How many slices go into one `writev` (Linux takes 1,024).
+/// The maximum number of slices per `writev` call (Linux allows 1,024).
 const SLICES: usize = 512;
-/// What a step takes in memory beside what it writes, roughly, in bytes.
+/// The approximate memory used by an operation in addition to its data, in bytes.
 const OVERHEAD: u64 = 256;
 
-/// A handle that somebody waits for.
+/// A slot through which the executor passes a file handle to an fsync job.
 pub(super) type Lent = Arc<Mutex<Option<Result<Arc<File>, DiskError>>>>;
 
-/// One thing to do. Its paths are what they are when its turn has come.
+/// A file operation. Its paths are the ones that are current when it executes.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Makes a directory, those above it, and files in it.
+    /// Creates a directory, its parents and its initial files.
     MakeDir { dir: String, files: Files },
-    /// Makes an empty file where there is none.
+    /// Creates an empty file if none exists.
     Make(Arc<str>),
-    /// Adds to an open file.
+    /// Appends to an open file.
     Append(Append),
-    /// Makes an open file so long.
+    /// Sets the length of an open file.
     SetLen { file: u64, path: Arc<str>, len: u64 },
-    /// Makes what was written to an open file durable.
+    /// Fsyncs an open file.
     Sync { file: u64, path: Arc<str> },
-    /// Lends a handle to somebody who makes durable what was written so far.
+    /// Passes a handle to a job that fsyncs the data written so far.
     Lend { file: u64, path: Arc<str>, to: Lent },
-    /// An open file is closed.
+    /// Closes an open file.
     Close(u64),
     /// Replaces a small file.
     Replace { path: String, contents: Vec<u8> },
@@ -49,11 +49,11 @@ pub(super) enum Step {
     Delete(String),
     /// Removes a directory with everything in it.
     RemoveDir(String),
-    /// The process that asked for all before has ended.
+    /// Marks the exit of the simulated process that queued all earlier operations.
     Restart,
 }
 
-/// Bytes that belong at `at` of a file, which is its end.
+/// Bytes to write at position `at`, which is the end of the file.
 #[derive(Debug)]
 pub(super) struct Append {
     pub(super) file: u64,
@@ -63,7 +63,7 @@ pub(super) struct Append {
 }
 
 impl Step {
-    /// How much memory it holds until it is done, roughly, in bytes.
+    /// Returns the approximate memory that the operation uses until it completes, in bytes.
     pub(super) fn bytes(&self) -> u64 {
         let held = match self {
             Self::Append(append) => append.chunks.iter().map(|chunk| chunk.len() as u64).sum(),
@@ -74,14 +74,15 @@ impl Step {
     }
 }
 
-/// Who performs the steps, in order.
+/// Executes file operations in order.
 #[derive(Debug)]
 pub(super) struct Hands {
     root: PathBuf,
     handles: Handles,
-    /// Open files that lack something: nothing more is added to them, or there would be a hole.
+    /// Open files with a failed operation. Later writes are skipped, because they would leave a
+    /// hole.
     broken: SortedSet<u64>,
-    /// Where something could not be done.
+    /// The paths of failed operations.
     failed: Vec<String>,
 }
 
@@ -90,8 +91,8 @@ impl Hands {
         Self { root, handles: Handles::default(), broken: SortedSet::new(), failed: Vec::new() }
     }
 
-    /// Performs steps; what went wrong. What is added to a file in several steps is written in one
-    /// go.
+    /// Executes the operations and returns their errors. Consecutive appends are coalesced into one
+    /// write per file.
     pub(super) fn take(&mut self, steps: Vec<Step>) -> Vec<DiskError> {
         let (mut appends, mut errors) = (SortedMap::new(), Vec::new());
         for step in steps {
@@ -124,15 +125,15 @@ impl Hands {
             let mut end = handle;
             let written = end.seek(SeekFrom::Start(*at)).and_then(|_| write_slices(handle, chunks));
             if written.is_err() {
-                // All or nothing: a part of a batch must not stay. If even this fails, recovery
-                // cuts it.
+                // Roll back, so that no partial batch remains. If this fails too, recovery
+                // truncates the file.
                 let _ = handle.set_len(*at);
             }
             written
         })
     }
 
-    /// Does something with an open file, unless that lacks something.
+    /// Calls `f` with an open file, unless an earlier operation on that file failed.
     fn with(
         &mut self,
         file: u64,
@@ -182,8 +183,8 @@ impl Hands {
                 self.failed.clear();
                 return Ok(());
             }
-            // A small file speaks of what lies beside and below it: it must not say what is not
-            // so.
+            // Skip the write if an earlier operation in this directory or below it failed: a
+            // checkpoint must not claim data that is not on disk.
             Step::Replace { path, .. } if self.lacks_below(&path) => return Ok(()),
             Step::Replace { path, contents } => (write_beside(&root.join(&path), &contents), path),
             Step::MakeDir { dir, files } => (make_dir(&root.join(&dir), &files), dir),
@@ -195,7 +196,7 @@ impl Hands {
         done.map_err(|cause| self.fail(&path, &cause))
     }
 
-    /// Whether something that lies beside `path` or below could not be done.
+    /// Returns whether an operation failed in the directory that contains `path`, or below it.
     fn lacks_below(&self, path: &str) -> bool {
         let dir = path.rsplit_once('/').map_or("", |(dir, _)| dir);
         self.failed.iter().any(|failed| {
@@ -234,7 +235,7 @@ fn make_dir(dir: &Path, files: &Files) -> io::Result<()> {
     })
 }
 
-/// Writes a small file so that it is never half there.
+/// Writes a file atomically: writes `FILE.tmp`, then renames it.
 fn write_beside(file: &Path, contents: &[u8]) -> io::Result<()> {
     let mut beside = file.as_os_str().to_owned();
     beside.push(".tmp");

@@ -1,11 +1,11 @@
-//! A disk of real files in one directory.
+//! A disk backed by real files under one directory.
 //!
-//! Nobody who uses the disk waits for a file. The disk remembers what is to be done ([`Behind`]),
-//! and answers from memory until a job has done it.
+//! Callers do not wait for writes. The disk queues its operations ([`WriteBehindQueue`]) and serves
+//! reads from memory until a job has executed them.
 //!
-//! This is the only code below the drivers that touches the outside, and the only code with
-//! `unsafe`: it maps indexes into memory. It does not know what the files mean.
-#![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "this disk is made of files")]
+//! This is the only code below the drivers that does real I/O, and the only code that uses `unsafe`
+//! (to memory-map indexes). It does not interpret the files' contents.
+#![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "this disk uses real files")]
 
 use std::cell::{RefCell, RefMut};
 use std::collections::VecDeque;
@@ -36,35 +36,37 @@ mod table;
 mod tail;
 mod unmade;
 
-/// How many directories that nobody waits for one job makes: an fsync may wait behind it.
+/// The number of directories that one background job creates. An fsync may be queued after the job.
 const MADE_AT_ONCE: usize = 32;
-/// How many bytes may wait to be written. A call that adds more writes them itself first.
+/// The maximum number of bytes waiting to be written. An append that exceeds it drains the queue
+/// synchronously.
 const MOST_WAITING: u64 = 256 << 20;
 
-/// A disk of real files. It locks its directory: two nodes must not share one.
+/// A disk backed by real files. It locks its directory so that two nodes cannot share it.
 #[derive(Debug)]
 pub struct FileDisk {
     behind: Arc<Behind>,
-    /// `None` until a name is looked up. As long as no process uses the disk, others may change
-    /// its files.
+    /// The cached directory tree, loaded on the first lookup. It is `None` while no process uses
+    /// the disk, because the files may then be changed externally.
     names: RefCell<Option<Names>>,
     files: OpenFiles,
     readers: Handles,
-    /// Files that can free memory once a step is done: the step, the file's slot and its number.
+    /// Files that can release memory once an operation completes: (operation number, file slot,
+    /// file number).
     held: VecDeque<(u64, u32, u64)>,
-    /// Closed files that were not flushed, and how much of them was: a simulated power loss cuts
-    /// them.
+    /// The flushed length of each closed file with unflushed data, which a simulated power loss
+    /// truncates.
     unflushed: SortedMap<String, u64>,
-    /// The last step that renamed something.
+    /// The number of the last rename operation.
     renamed: u64,
-    /// The last step that a job was handed out for, and how many bytes were added since.
+    /// The last operation covered by a job, and the number of bytes appended since.
     handed_out: u64,
     added: u64,
     jobs: Vec<FlushJob>,
     next_flush: u64,
-    /// The flushes under way, and what becomes durable with them.
+    /// The flushes in progress, and the data that each makes durable.
     flushing: SortedMap<FlushId, Flushing>,
-    /// False once the process that asked for the jobs under way has ended.
+    /// Set to `false` when the simulated process that created the running jobs exits.
     alive: Arc<Mutex<bool>>,
     _lock: File,
 }
@@ -75,14 +77,14 @@ enum Flushing {
     Replacement { path: String, len: u64 },
 }
 
-/// How much of `len` bytes from `position` on there is in a file.
+/// Returns how many of the `len` bytes at `position` exist in the file.
 fn there(file: &OpenFile, position: u64, len: usize) -> usize {
     len.min(usize::try_from(file.len().saturating_sub(position)).unwrap_or(usize::MAX))
 }
 
 impl FileDisk {
-    /// The disk under `root`, which is created when absent. Fails when another process (or disk)
-    /// holds it.
+    /// Opens the disk at `root`, creating the directory if needed. Fails if another process or disk
+    /// has locked it.
     pub fn open(root: impl AsRef<Path>) -> Result<Self, DiskError> {
         let root = root.as_ref().to_owned();
         let shown = root.display().to_string();
@@ -122,17 +124,17 @@ impl FileDisk {
         })
     }
 
-    /// Adds a step for the file or directory at `path`.
+    /// Queues an operation on the file or directory at `path`.
     fn push(&self, path: &str, step: Step) -> u64 {
         self.behind.push(path, step)
     }
 
-    /// Performs the steps that wait for a closed file, so that the real file is up to date.
+    /// Executes the pending operations of a closed file, so that the real file is up to date.
     fn settle(&self, path: &str, known: Known) {
         self.behind.settle(path, known.step.max(self.renamed));
     }
 
-    /// Has what is held of an index or small file written.
+    /// Queues a write of the buffered contents of an index or plain file.
     fn write_held(&mut self, id: FileId) -> Result<(), DiskError> {
         let file = self.files.get_mut(id)?;
         let Data::Held { bytes, written, .. } = &mut file.data else { return Ok(()) };
@@ -156,7 +158,7 @@ impl FileDisk {
         Ok(())
     }
 
-    /// Cuts a preallocated log file to `len`.
+    /// Trims a preallocated log file to `len`.
     fn trim(&mut self, id: FileId, len: u64) -> Result<(), DiskError> {
         if let Data::Log { preallocated, .. } = &mut self.files.get_mut(id)?.data
             && std::mem::take(preallocated)
@@ -166,7 +168,7 @@ impl FileDisk {
         Ok(())
     }
 
-    /// Closes an open file with what is written of it.
+    /// Closes an open file without writing its buffered contents.
     fn forget(&mut self, slot: u32) {
         let Some(file) = self.files.remove(FileId(slot)) else { return };
         self.readers.forget(file.number);
@@ -177,7 +179,7 @@ impl FileDisk {
         self.names().paths.insert(&file.path, Known { slot: None, len: Some(file.len()), step });
     }
 
-    /// What lay at `path` is gone.
+    /// Removes the file at `path` from the in-memory state.
     fn drop_file(&mut self, path: &str) -> Option<Known> {
         let known = self.names().get(path)?;
         if let Some(slot) = known.slot {
@@ -187,7 +189,7 @@ impl FileDisk {
         self.names().paths.remove(path)
     }
 
-    /// A handle for reading what is written of a log file.
+    /// Returns a handle for reading the part of a log file that has reached the real file.
     fn reader(&self, file: &OpenFile) -> Result<Arc<File>, DiskError> {
         self.readers.get(file.number, || {
             self.behind.perform(file.named);
@@ -195,7 +197,7 @@ impl FileDisk {
         })
     }
 
-    /// Frees memory whose contents have reached the files.
+    /// Releases buffers whose contents have reached the files.
     fn note_done(&mut self) {
         let done = self.behind.done();
         while let Some((_, slot, number)) = self.held.pop_front_if(|(step, ..)| *step <= done) {
@@ -208,11 +210,11 @@ impl FileDisk {
         }
     }
 
-    /// What was written stays, and nobody has it open.
+    /// Closes all files, preserving everything written to them.
     fn close_all(&mut self) {
         let open: Vec<FileId> = self.files.iter().map(|(id, _)| id).collect();
         for id in open {
-            // It fails for closed files only.
+            // This fails only for closed files.
             let _ = self.write_held(id);
             self.forget(id.0);
         }
@@ -229,7 +231,7 @@ impl FileDisk {
 impl Drop for FileDisk {
     fn drop(&mut self) {
         self.close_all();
-        // Nobody is left to be told of a failure.
+        // There is no caller left to report a failure to.
         self.behind.finish();
     }
 }

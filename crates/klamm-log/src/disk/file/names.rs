@@ -1,4 +1,4 @@
-//! Which files and directories there are.
+//! The file disk's in-memory view of its directory tree.
 
 use std::fs;
 use std::io;
@@ -10,30 +10,30 @@ use super::os::error;
 use crate::disk::paths::Paths;
 use crate::disk::{DirEntry, DiskError};
 
-/// The name of the file by which a disk is locked.
+/// The name of the disk's lock file.
 pub(super) const LOCK: &str = ".lock";
 
-/// What is known of a file.
+/// The cached metadata of a file.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Known {
-    /// Where it is among the open ones.
+    /// The slot in the open file table, if the file is open.
     pub(super) slot: Option<u32>,
-    /// The length of one that is closed, where somebody knows it.
+    /// The length of a closed file, if known.
     pub(super) len: Option<u64>,
-    /// The last step that concerned it.
+    /// The number of the last operation on the file.
     pub(super) step: u64,
 }
 
-/// What lies on a disk, as it will be when everything that was asked for is done.
+/// The files and directories of a disk, as they will be once all queued operations have completed.
 #[derive(Debug, Default)]
 pub(super) struct Names {
     pub(super) paths: Paths<Known>,
-    /// Directories that could not be looked into.
+    /// Directories that could not be read.
     unreadable: SortedMap<String, DiskError>,
 }
 
 impl Names {
-    /// Looks at everything under a directory.
+    /// Scans `root` recursively.
     pub(super) fn scan(root: &Path) -> Self {
         let (mut names, mut left) = (Self::default(), vec![String::new()]);
         while let Some(dir) = left.pop() {
@@ -50,7 +50,7 @@ impl Names {
             let name = entry.file_name().to_string_lossy().into_owned();
             let path = if dir.is_empty() { name } else { format!("{dir}/{name}") };
             let kind = entry.file_type()?;
-            // A link that leads nowhere is none of ours.
+            // A dangling symlink is not treated as a directory.
             let is_dir =
                 kind.is_dir() || kind.is_symlink() && fs::metadata(entry.path()).is_ok_and(|it| it.is_dir());
             if is_dir {
@@ -75,7 +75,7 @@ impl Names {
         self.unreadable.get(dir).map_or_else(|| Ok(self.paths.list(dir)), |error| Err(error.clone()))
     }
 
-    /// The files that lie in a directory and under it, with their paths.
+    /// Returns the files under a directory, recursively, with their paths.
     pub(super) fn under(&self, dir: &str) -> Vec<(String, Known)> {
         let mut found = Vec::new();
         for entry in self.paths.list(dir) {

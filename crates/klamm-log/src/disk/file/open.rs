@@ -1,4 +1,4 @@
-//! An open file, as the disk has it.
+//! The state of an open file on the file disk.
 
 use std::fs::{self, File};
 use std::io;
@@ -10,31 +10,31 @@ use memmap2::Mmap;
 use super::tail::Tail;
 use crate::disk::FileKind;
 
-/// An open file.
 #[derive(Debug)]
 pub(super) struct OpenFile {
     pub(super) path: Arc<str>,
-    /// The file's number, which no other file ever has. Steps name files by their numbers, since
-    /// paths change.
+    /// A unique number that is never reused. Operations identify files by number because paths can
+    /// change.
     pub(super) number: u64,
-    /// The step that gave the file its path; before it is done the file lies elsewhere.
+    /// The operation that renamed the file to `path`. Until it completes, the real file is at its
+    /// old path.
     pub(super) named: u64,
     /// Bytes that survive a simulated power loss.
     pub(super) flushed: u64,
     pub(super) data: Data,
 }
 
-/// Where a file's bytes are.
+/// The storage of a file's contents.
 #[derive(Debug)]
 pub(super) enum Data {
-    /// A log segment. All but its tail is in the file. `preallocated` files are longer than what
-    /// was written.
+    /// A log segment. Everything but the tail is in the real file. A `preallocated` file is longer
+    /// than its contents.
     Log { tail: Tail, preallocated: bool },
-    /// An index or another small file, in memory. It is written when it is sealed, flushed or
-    /// closed. After a crash it is built anew from the log. `sealed` is the step that completes the
-    /// file of one that does not grow: before it the file holds what was there earlier.
+    /// An index or other small file, buffered in memory. It is written when it is sealed, flushed
+    /// or closed, and rebuilt from the log after a crash. For a sealed file, `sealed` is the
+    /// operation that completes the real file; until then the real file has stale contents.
     Held { bytes: Vec<u8>, written: usize, sealed: Option<u64> },
-    /// An index that does not grow: the file, mapped into memory.
+    /// A sealed index, memory-mapped.
     Mapped(Mmap),
 }
 
@@ -43,7 +43,7 @@ impl Data {
         Self::Held { written: bytes.len(), bytes, sealed: None }
     }
 
-    /// Of a file that is new.
+    /// Creates the contents of a new, empty file.
     pub(super) const fn new(kind: FileKind) -> Self {
         match kind {
             FileKind::Log => Self::Log { tail: Tail::of(0), preallocated: false },
@@ -51,7 +51,7 @@ impl Data {
         }
     }
 
-    /// Of a file that is there.
+    /// Loads an existing file.
     pub(super) fn of(path: &Path, kind: FileKind) -> io::Result<Self> {
         match kind {
             FileKind::Log => Ok(Self::Log { tail: Tail::of(fs::metadata(path)?.len()), preallocated: false }),
@@ -68,7 +68,7 @@ impl Data {
         }
     }
 
-    /// What is in memory, or as good as.
+    /// Returns the buffered or memory-mapped contents, or `None` for a log file.
     pub(super) fn contents(&self) -> Option<&[u8]> {
         match self {
             Self::Log { .. } => None,
@@ -77,8 +77,8 @@ impl Data {
         }
     }
 
-    /// Takes the first `len` bytes of a mapped index into memory, and not the zeros that another
-    /// process may have left behind them.
+    /// Copies the first `len` bytes of a memory-mapped index into a buffer, without the trailing
+    /// zeros that another process may have left.
     pub(super) fn shorten(&mut self, len: usize) {
         if let Self::Mapped(map) = self {
             let (bytes, written) = (map[..len].to_vec(), map.len());
@@ -86,8 +86,8 @@ impl Data {
         }
     }
 
-    /// An index or small file that is about to change: what it is made of in memory, and how much
-    /// of that is written.
+    /// Prepares an index or plain file for modification. Returns its buffer and the number of
+    /// buffered bytes already written, or `None` for a log file.
     pub(super) fn hold(&mut self) -> Option<(&mut Vec<u8>, &mut usize)> {
         if let Self::Mapped(map) = self {
             *self = Self::held(map.to_vec());
@@ -107,8 +107,8 @@ impl OpenFile {
         self.data.len()
     }
 
-    /// Lets go of what need not be in memory any more, as the steps up to `done` are. False when
-    /// it has to be asked again.
+    /// Releases buffers that are no longer needed once the operations up to `done` have completed.
+    /// Returns `false` if it must be called again later.
     pub(super) fn note_done(&mut self, done: u64, root: &Path) -> bool {
         match &mut self.data {
             Data::Log { tail, .. } => tail.note_done(done),
@@ -118,7 +118,7 @@ impl OpenFile {
                 if self.named > done {
                     return false;
                 }
-                // What cannot be mapped stays where it is.
+                // If mapping fails, keep the buffer.
                 if let Ok(map) = map(&root.join(&*self.path)) {
                     self.data = Data::Mapped(map);
                 }
@@ -131,9 +131,9 @@ impl OpenFile {
 
 fn map(path: &Path) -> io::Result<Mmap> {
     let file = File::open(path)?;
-    // SAFETY: the map is sound while nobody shortens the file or writes to it behind our back. The
-    // file lies in a directory that this disk has locked, every access goes through this disk, and
-    // it drops the map before it asks that the file be changed.
+    // SAFETY: the mapping is sound as long as the file is not truncated or modified. The file is in
+    // a directory that this disk has locked, every access goes through this disk, and the disk
+    // drops the mapping before it queues a change to the file.
     unsafe { Mmap::map(&file) }
 }
 
@@ -155,7 +155,7 @@ mod tests {
         disk.append_bytes(index, &[2; 8]).unwrap();
         disk.seal(index).unwrap();
 
-        // Everything is written up to this file, and not what came after it.
+        // Executes the queued operations up to this file's write, but not the later ones.
         assert_eq!(disk.read_file("between").unwrap().unwrap(), b"x");
         let jobs = disk.take_flush_jobs();
         let now = [[1; 8], [2; 8]].concat();

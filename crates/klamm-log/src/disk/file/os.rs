@@ -1,4 +1,4 @@
-//! What is asked of the operating system, and its errors as the disk tells them.
+//! Operating system calls, and the conversion of their errors to disk errors.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::disk::{DiskError, DiskErrorKind};
 
-/// What went wrong with the file or directory at `path`.
+/// Converts an I/O error on `path` to a disk error.
 pub(super) fn error(path: &str, cause: &io::Error) -> DiskError {
     let kind = match cause.kind() {
         io::ErrorKind::NotFound => DiskErrorKind::NotFound,
@@ -18,7 +18,7 @@ pub(super) fn error(path: &str, cause: &io::Error) -> DiskError {
     DiskError::new(kind, path, cause.to_string())
 }
 
-/// Absent is fine.
+/// Treats a `NotFound` error as success.
 pub(super) fn unless_absent(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -52,8 +52,8 @@ pub(super) fn read_full(file: &File, mut position: u64, buffer: &mut [u8]) -> io
     Ok(filled)
 }
 
-/// Replaces a file durably. Nothing happens if the process that asked for it has ended, because
-/// its successor may have written the file since.
+/// Replaces a file atomically and durably. Leaves the file unchanged if the simulated process that
+/// requested it has exited, because the restarted process may have written the file since.
 pub(super) fn replace(real: &Path, beside: &Path, contents: &[u8], alive: &Mutex<bool>) -> io::Result<()> {
     let mut file = File::create(beside)?;
     file.write_all(contents)?;
@@ -67,7 +67,7 @@ pub(super) fn replace(real: &Path, beside: &Path, contents: &[u8], alive: &Mutex
         }
         fs::rename(beside, real)?;
     }
-    // Elsewhere a directory cannot be opened, and need not be.
+    // On other platforms a directory cannot be opened and needs no fsync.
     #[cfg(unix)]
     if let Some(dir) = real.parent() {
         File::open(dir)?.sync_all()?;

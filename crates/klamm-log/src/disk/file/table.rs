@@ -1,9 +1,9 @@
-//! The open files of a disk, by the ids that their users hold.
+//! The table of a disk's open files, indexed by file id.
 
 use super::open::{Data, OpenFile};
 use crate::disk::{DiskError, DiskErrorKind, FileId};
 
-/// Open files in slots. The slot of a closed file is given to the next one that is opened.
+/// A slab of open files. The slot of a closed file is reused.
 #[derive(Debug, Default)]
 pub(super) struct OpenFiles {
     slots: Vec<Option<OpenFile>>,
@@ -24,7 +24,7 @@ impl OpenFiles {
         self.slots.get_mut(id.0 as usize).and_then(Option::as_mut).ok_or_else(|| closed(id))
     }
 
-    /// Takes in a file that was opened, and gives it a number of its own.
+    /// Adds a newly opened file and assigns it a unique number.
     pub(super) fn add(&mut self, path: &str, flushed: u64, data: Data) -> FileId {
         let number = self.next_number;
         self.next_number += 1;
@@ -38,14 +38,14 @@ impl OpenFiles {
         FileId(slot)
     }
 
-    /// Takes out a file that is closed; `None` when it is closed already.
+    /// Removes a file from the table. Returns `None` if it is already closed.
     pub(super) fn remove(&mut self, id: FileId) -> Option<OpenFile> {
         let file = self.slots.get_mut(id.0 as usize).and_then(Option::take)?;
         self.free.push(id.0);
         Some(file)
     }
 
-    /// Every open file, in the order of the slots.
+    /// Iterates over the open files in slot order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (FileId, &OpenFile)> {
         self.slots.iter().zip(0..).filter_map(|(file, slot)| Some((FileId(slot), file.as_ref()?)))
     }

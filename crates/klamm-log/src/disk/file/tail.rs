@@ -1,4 +1,4 @@
-//! The end of a log file that is not in the file yet.
+//! The tail of a log file that has not been written to the real file yet.
 
 use std::collections::VecDeque;
 
@@ -6,8 +6,8 @@ use bytes::Bytes;
 
 use crate::disk::rope::share;
 
-/// A log file's length, and the slices behind what was [written](Self::written): they are kept
-/// until their steps are done.
+/// A log file's length, and the slices after its [written](Self::written) part. A slice is retained
+/// until the operation that writes it completes.
 #[derive(Debug)]
 pub(super) struct Tail {
     written: u64,
@@ -18,13 +18,13 @@ pub(super) struct Tail {
 #[derive(Debug)]
 struct Chunk {
     start: u64,
-    /// The step that writes it.
+    /// The number of the operation that writes this chunk.
     step: u64,
     bytes: Bytes,
 }
 
 impl Tail {
-    /// Of a file that has `len` bytes.
+    /// Creates an empty tail for a file of `len` bytes.
     pub(super) const fn of(len: u64) -> Self {
         Self { written: len, len, chunks: VecDeque::new() }
     }
@@ -33,7 +33,7 @@ impl Tail {
         self.len
     }
 
-    /// How much of it is read from the file.
+    /// Returns the number of bytes that are read from the real file.
     pub(super) const fn written(&self) -> u64 {
         self.written
     }
@@ -45,14 +45,14 @@ impl Tail {
         }
     }
 
-    /// Lets go of what the steps up to `done` have written.
+    /// Releases the chunks written by the operations up to `done`.
     pub(super) fn note_done(&mut self, done: u64) {
         while let Some(first) = self.chunks.pop_front_if(|first| first.step <= done) {
             self.written = first.start + first.bytes.len() as u64;
         }
     }
 
-    /// Adds `len` bytes to `out`, all of which are there and not written.
+    /// Appends the `len` bytes at `position` to `out`. They must all be in the tail.
     pub(super) fn read(&self, position: u64, len: usize, out: &mut Vec<Bytes>) {
         if len > 0 {
             let from = self.chunk_at(position);
@@ -62,7 +62,7 @@ impl Tail {
         }
     }
 
-    /// As [`Tail::read`], into a buffer.
+    /// Like [`Tail::read`], but copies into a buffer.
     pub(super) fn read_into(&self, position: u64, buffer: &mut [u8]) {
         if buffer.is_empty() {
             return;
@@ -82,7 +82,7 @@ impl Tail {
         }
     }
 
-    /// Which chunk holds `position`, which must lie in one.
+    /// Returns the index of the chunk that contains `position`, which must be in the tail.
     fn chunk_at(&self, position: u64) -> usize {
         self.chunks.partition_point(|chunk| chunk.start <= position) - 1
     }
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Against a file that holds what was written, and a list of all bytes.
+        /// Compares the tail with a model: a vector of all bytes.
         #[test]
         fn what_is_not_in_the_file_is_in_the_tail(steps in prop::collection::vec((0..4_u8, 0..40_usize), 1..60)) {
             let (mut tail, mut all) = (Tail::of(0), Vec::<u8>::new());

@@ -1,20 +1,19 @@
-//! Directories that were asked for and are not made yet.
+//! Directories whose creation is deferred.
 //!
-//! A topic of a thousand partitions has three thousand directories with two files each. Making
-//! them takes half a second of system calls, and nobody who has nothing to write there waits for
-//! it.
+//! A topic with 1,000 partitions has 3,000 directories with two files each. Creating them takes
+//! half a second of system calls, and only a caller that writes to one of them has to wait for it.
 
 use klamm_sorted::SortedMap;
 
-/// The contents of a directory's files by name.
+/// The contents of a directory's files, by file name.
 pub(super) type Files = SortedMap<String, Vec<u8>>;
 
-/// New directories by their paths, each with its files. Whoever does anything else with one
-/// [takes](Self::take) it first, and makes it.
+/// Directories that have not been created yet, by path, with their files. Any other operation on
+/// such a directory must first [take](Self::take) it and create it.
 #[derive(Debug, Default)]
 pub(super) struct Unmade(SortedMap<String, Files>);
 
-/// A path's directory and its name there.
+/// Splits a path into its directory and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or((".", path))
 }
@@ -24,13 +23,12 @@ impl Unmade {
         self.0.is_empty()
     }
 
-    /// Takes note of a directory that is not there.
+    /// Adds a directory that does not exist yet.
     pub(super) fn add(&mut self, dir: &str) {
         self.0.entry(dir.to_owned()).or_default();
     }
 
-    /// Puts a file into a directory that is to be made; false when the file's directory is no such
-    /// one.
+    /// Adds a file to a pending directory. Returns `false` if the file's directory is not pending.
     pub(super) fn write(&mut self, path: &str, contents: &[u8]) -> bool {
         let (dir, name) = split(path);
         let Some(files) = self.0.get_mut(dir) else { return false };
@@ -38,7 +36,8 @@ impl Unmade {
         true
     }
 
-    /// Takes out the directory that `path` lies in, and what is at and under the path itself.
+    /// Removes and returns the pending directories that `path` depends on: its parent, itself and
+    /// its descendants.
     pub(super) fn take(&mut self, path: &str) -> Vec<(String, Files)> {
         if self.0.is_empty() {
             return Vec::new();
@@ -54,7 +53,7 @@ impl Unmade {
         wanted.filter_map(|dir| self.0.remove_entry(&dir)).collect()
     }
 
-    /// Takes out any one.
+    /// Removes and returns the first pending directory.
     pub(super) fn take_first(&mut self) -> Option<(String, Files)> {
         self.0.pop_first()
     }

@@ -1,15 +1,15 @@
-//! Addresses as people and clients write them.
+//! Node addresses and their `HOST:PORT` format.
 
 use std::fmt::{self, Display};
 
 use klamm_wire::StrBytes;
 
-/// Where clients reach a node. It is written as `HOST:PORT`.
+/// The address at which clients reach a node. Displayed as `HOST:PORT`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Address {
-    /// The host that clients are told.
+    /// The advertised host.
     pub host: StrBytes,
-    /// The port that clients are told.
+    /// The advertised port.
     pub port: u16,
 }
 
@@ -19,7 +19,7 @@ impl Display for Address {
     }
 }
 
-/// `HOST:PORT`, with an IPv6 address in brackets (`Utils.formatAddress`).
+/// Formats `HOST:PORT`, with an IPv6 address in brackets (`Utils.formatAddress`).
 pub fn host_port(host: &str, port: impl Display) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

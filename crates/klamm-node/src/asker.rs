@@ -1,20 +1,21 @@
-//! Which client asks for something, as nodes tell each other.
+//! The identity of the client behind a request, as passed between nodes.
 
 use klamm_wire::StrBytes;
 
 use crate::principal::Principal;
 
-/// Where requests come from that are made within the process, for whoever started the cluster: they
-/// may do everything. Whoever comes by a listener has an address instead.
+/// The client host of in-process requests, which are made on behalf of the code that started the
+/// cluster and are always authorized. A request that arrives on a listener has a real address
+/// instead.
 pub const OWNER_HOST: &str = "klamm";
 
-/// The client behind a request: what it may do and use up goes by this.
+/// The client that sent a request. Authorization and quotas are based on it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asker {
-    /// Whom its connection belongs to.
+    /// The principal of the connection.
     pub principal: Principal,
-    /// The host that it connected from, as Kafka prints it (without the leading slash).
+    /// The client's host as Kafka prints it, without the leading slash.
     pub host: StrBytes,
-    /// The `client.id` in the header of its request.
+    /// The `client.id` from the request header.
     pub client_id: Option<StrBytes>,
 }

@@ -1,4 +1,4 @@
-//! The context of one step.
+//! The context that a node receives for each step.
 
 use std::time::Duration;
 
@@ -11,49 +11,50 @@ use crate::rng::Rng;
 use crate::time::{Timestamp, WallTime};
 use crate::trace::{EventId, Trace, TraceKind};
 
-/// Everything a node is handed for one step: the time, its random stream, and where its effects and
-/// trace events go.
+/// The context of one step of a node: its clocks, its random number generator, and the sinks for
+/// its effects and trace events.
 #[derive(Debug)]
 pub struct Ctx<'a> {
     /// The node's monotonic clock.
     pub now: Timestamp,
     /// The node's wall clock.
     pub wall: WallTime,
-    /// The node.
+    /// The id of the node.
     pub node: NodeId,
-    /// The node's random stream.
+    /// The node's seeded random number generator.
     pub rng: &'a mut Rng,
-    /// Where trace events go.
+    /// The sink for trace events.
     pub trace: &'a mut Trace,
-    /// Where effects go, in order.
+    /// The effects of this step, in order.
     pub effects: &'a mut Vec<Effect>,
     /// The next unused [`CallId`] of this node.
     pub next_call: &'a mut u64,
 }
 
 impl Ctx<'_> {
-    /// Answers a request.
+    /// Responds to a request.
     pub fn reply(&mut self, to: ReplyTo, response: impl Into<Response>) {
         self.effects.push(Effect::Reply { to, response: response.into() });
     }
 
-    /// Ends a request without an answer, closing its connection.
+    /// Closes a request's connection without responding.
     pub fn close(&mut self, to: ReplyTo) {
         self.effects.push(Effect::Close { to });
     }
 
-    /// Has a client's connection wait before its next request is begun (KIP-219). Answer the
-    /// request after this.
+    /// Mutes a client's connection for the given duration before its next request is processed
+    /// (KIP-219). Call this before responding to the request.
     pub fn throttle(&mut self, to: ReplyTo, by: Duration) {
         self.effects.push(Effect::Throttle { to, by });
     }
 
-    /// Asks another node; the answer comes to `on_response` under the returned id.
+    /// Sends a request to another node. The response is passed to `on_response` with the returned
+    /// id.
     pub fn send(&mut self, to: NodeId, api_version: i16, request: Request, timeout_ms: u32) -> CallId {
         self.send_for(None, to, api_version, request, timeout_ms)
     }
 
-    /// As [`Ctx::send`], with the client that the request is passed on for.
+    /// Like [`Ctx::send`], but forwards the request on behalf of a client.
     pub fn send_for(
         &mut self,
         asker: Option<Box<Asker>>,
@@ -69,18 +70,18 @@ impl Ctx<'_> {
         call
     }
 
-    /// Whether trace events are kept. Ask before building an event on a hot path.
+    /// Returns whether tracing is enabled. Check this before building an event on a hot path.
     pub const fn tracing(&self) -> bool {
         self.trace.is_enabled()
     }
 
-    /// Something goes off that was set earlier: what is decided and asked for from here on follows
-    /// from `cause`.
+    /// Attributes the following trace events and effects to `cause`. Call this when a timer or
+    /// delayed operation that was set up earlier fires.
     pub fn follow(&mut self, cause: Option<EventId>) {
         self.trace.turn(cause, self.effects.len());
     }
 
-    /// Records a decision.
+    /// Records a trace event.
     pub fn trace(&mut self, kind: impl Into<TraceKind>) {
         self.trace.record(self.now, Some(self.node), kind.into());
     }

@@ -1,4 +1,4 @@
-//! What reaches a node, and everything a node can do to the outside.
+//! A node's inputs (incoming requests) and outputs (effects).
 
 use std::time::Duration;
 
@@ -11,57 +11,55 @@ use crate::pause::PausePoint;
 use crate::principal::Principal;
 use crate::time::Timestamp;
 
-/// A call from one node to another; unique within the sending node's life, never reused.
+/// Identifies a request from one node to another. Unique within the sender's incarnation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CallId(pub u64);
 
-/// Where the answer to a request goes. Each is answered exactly once, with [`Effect::Reply`],
-/// [`Effect::Close`] or [`Effect::Refuse`].
+/// The destination of a response. Each request is completed exactly once, with [`Effect::Reply`],
+/// [`Effect::NoReply`], [`Effect::Close`] or [`Effect::FailAuthentication`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ReplyTo {
     /// A client's connection.
     Client {
-        /// The connection.
         connection: ConnectionId,
-        /// The request's ordinal on that connection.
+        /// The request's sequence number on that connection.
         ordinal: u64,
     },
     /// Another node.
     Node {
-        /// The caller.
+        /// The node that sent the request.
         node: NodeId,
-        /// The caller's name for the call.
+        /// The sender's id for the request.
         call: CallId,
     },
 }
 
-/// Who a request came from.
+/// The sender of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
-    /// A client, through a listener.
+    /// A client connected to a listener.
     Client {
-        /// The connection it came over.
         connection: ConnectionId,
-        /// The host that the client connected from, as Kafka prints it (without the leading slash).
+        /// The client's host as Kafka prints it, without the leading slash.
         host: StrBytes,
-        /// The port that it connected from, where one is known.
+        /// The client's port, if known.
         port: Option<u16>,
-        /// Whom the connection belongs to.
+        /// The principal of the connection.
         principal: Principal,
     },
     /// Another node of the cluster, through the inter-broker or controller listener.
     Node(NodeId),
-    /// A client, whose request another node passed on.
+    /// A client whose request was forwarded by another node.
     Forwarded {
-        /// The node.
+        /// The forwarding node.
         by: NodeId,
-        /// The client.
+        /// The original client.
         asker: Box<Asker>,
     },
 }
 
 impl Origin {
-    /// Who asks. Another node asks for nobody else.
+    /// Returns the principal of the request. A node's own requests are anonymous.
     pub fn principal(&self) -> Principal {
         match self {
             Self::Client { principal, .. } => principal.clone(),
@@ -71,121 +69,96 @@ impl Origin {
     }
 }
 
-/// A request, with what a handler needs to know of where it came from.
+/// An incoming request and its context.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Incoming {
-    /// Where the answer goes.
+    /// The destination of the response.
     pub reply_to: ReplyTo,
-    /// Who asks.
     pub origin: Origin,
-    /// The request's version.
     pub api_version: i16,
-    /// The `client.id` in the header.
+    /// The `client.id` from the request header.
     pub client_id: Option<StrBytes>,
-    /// The request. It is large, and goes through many hands.
+    /// Boxed because it is large and is moved often.
     pub request: Box<Request>,
-    /// For a Produce request: its records, inspected before the world was locked; `None` leaves
-    /// that to the handler.
+    /// The records of a Produce request, inspected before the world was locked. If `None`, the
+    /// handler inspects them.
     pub inspected: Option<InspectedProduce>,
-    /// When it was read, on the node's monotonic clock, if it has waited for the node since then;
-    /// `None` when it is handled at once.
+    /// The time at which the request was read, on the node's monotonic clock, if it was queued.
+    /// `None` if it is handled immediately.
     pub arrived: Option<Timestamp>,
 }
 
 impl Incoming {
-    /// For how long it has waited for the node.
+    /// Returns the time that the request spent queued.
     pub fn waited(&self, now: Timestamp) -> Duration {
         self.arrived.map_or(Duration::ZERO, |arrived| now.since(arrived))
     }
 }
 
-/// Why a call to another node brought no response.
+/// The error of a request to another node that got no response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SendError {
-    /// The connection was refused or broke: the peer is down, or the network is cut.
+    /// The connection failed or was closed, because the peer is down or the network is partitioned.
     #[error("disconnected before a response was received")]
     Disconnected,
-    /// No response came within the call's timeout.
+    /// The request timed out.
     #[error("no response within the timeout")]
     TimedOut,
 }
 
-/// Something a node does to the outside.
+/// An action of a node on the outside world.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Effect {
-    /// Sends a request to another node. The response, or why there is none, comes back through
-    /// `on_response` under `call`.
+    /// Sends a request to another node. The response or error is passed to `on_response` with the
+    /// id `call`.
     Send {
-        /// The node to ask.
         to: NodeId,
-        /// The sender's name for the call.
+        /// The sender's id for the request.
         call: CallId,
-        /// The version to speak.
         api_version: i16,
-        /// The request.
         request: Box<Request>,
         /// Milliseconds after which the call fails with [`SendError::TimedOut`].
         timeout_ms: u32,
-        /// The client that the request is passed on for; `None` for the sender's own.
+        /// The client on whose behalf the request is forwarded, or `None` for the node's own
+        /// request.
         asker: Option<Box<Asker>>,
     },
-    /// Answers a request.
-    Reply {
-        /// The request's return address.
-        to: ReplyTo,
-        /// The answer.
-        response: Response,
-    },
-    /// Begins no further request of the client's connection for a while: it was throttled
-    /// (KIP-219). Comes before the end of the request.
-    Throttle {
-        /// The request's return address.
-        to: ReplyTo,
-        /// For how long.
-        by: Duration,
-    },
-    /// Answers nothing: the request is done. A produce with acks=0 ends like this.
-    NoReply {
-        /// The request's return address.
-        to: ReplyTo,
-    },
-    /// Answers nothing and closes the connection that the request came over.
-    Close {
-        /// The request's return address.
-        to: ReplyTo,
-    },
-    /// Refuses a client that could not log in: after a while its request is answered, if with
-    /// anything, and the connection closed behind the answer.
+    /// Responds to a request.
+    Reply { to: ReplyTo, response: Response },
+    /// Mutes a throttled client's connection, so that no further request is processed for the given
+    /// duration (KIP-219). Must precede the effect that completes the request.
+    Throttle { to: ReplyTo, by: Duration },
+    /// Completes a request without a response, as for a Produce request with `acks=0`.
+    NoReply { to: ReplyTo },
+    /// Closes the request's connection without a response.
+    Close { to: ReplyTo },
+    /// Rejects a client whose authentication failed. After a delay, the response (if any) is sent
+    /// and the connection is closed.
     Refuse {
-        /// The request's return address.
         to: ReplyTo,
-        /// The answer.
         response: Option<Response>,
-        /// For how long the client waits.
+        /// The delay.
         after: Duration,
-        /// Why, for whoever looks after the client; `None` where that was said before.
+        /// The reason, for the operator. `None` if it has already been reported.
         cause: Option<String>,
     },
-    /// Says that a client's token is refused. Its request is answered, and it may come with another
-    /// one.
+    /// Reports that a client's OAUTHBEARER token was rejected. The request still gets a response,
+    /// and the client can retry with another token.
     TokenRefused {
-        /// The request's return address.
         to: ReplyTo,
-        /// Why, for whoever looks after the client.
+        /// The reason, for the operator.
         cause: String,
-        /// The key that it says that it is signed with, if the authority has told none of this
-        /// name: the URL of its keys, and the name.
+        /// The JWKS URL and the token's key id, if the JWKS has no key with that id.
         missing: Option<(StrBytes, StrBytes)>,
     },
-    /// Says that the node has come to a named point with a partition, where a breakpoint is armed.
+    /// Reports that a partition on this node has reached an armed breakpoint.
     Reached {
-        /// The breakpoint's fault.
+        /// The fault id of the breakpoint.
         fault: u32,
-        /// The point.
+        /// The breakpoint's location.
         at: PausePoint,
-        /// The partition.
         partition: TopicPartition,
     },
-    /// Ends this node's process in order: a controlled shutdown is complete.
+    /// Exits the node's process after a controlled shutdown has completed.
     Halt,
 }

@@ -1,8 +1,9 @@
-//! Era switches: single rules of replication and control that Kafka had once and replaced.
+//! Legacy behavior switches: individual replication and control rules that older Kafka releases had
+//! and later replaced.
 //!
-//! Each brings one old rule back (or takes one newer rule away), so that the loss that the newer
-//! rule prevents can be shown, and a checker of invariants can be tried on it. A switch is read
-//! where the rule is, in one branch.
+//! Each switch restores one old rule or disables one newer rule. This demonstrates the failure that
+//! the newer rule prevents, and tests that the invariant checker detects it. Each switch is read in
+//! a single branch, where its rule is implemented.
 
 use std::fmt;
 
@@ -10,39 +11,39 @@ use klamm_wire::KafkaVersion;
 
 use crate::config::edits;
 
-/// One switch, and what it is.
+/// The description of a legacy behavior switch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EraInfo {
     /// The switch.
     pub era: Era,
-    /// Its name in scenarios and on the command line: `truncate_to_hw`.
+    /// The name used in scenarios and on the command line, such as `truncate_to_hw`.
     pub name: &'static str,
-    /// Whether it is on where nothing is said, which is as the newest Kafka behaves.
+    /// Whether the switch is on in the newest Kafka release, which is the default.
     pub newest: bool,
-    /// The first release with a profile here that has the new rule: the oldest, where that is older
-    /// than all of them.
+    /// The first supported release that has the new rule. If the rule is older than all supported
+    /// releases, this is the oldest one.
     pub since: KafkaVersion,
-    /// The rule while it is set otherwise than the newest Kafka has it.
+    /// The legacy behavior, which applies when the switch differs from its default.
     pub old_rule: &'static str,
-    /// What replaced the old rule: KIP or JIRA, and the first release that has it.
+    /// The KIP or JIRA issue that replaced the old rule, and the first release with the change.
     pub replaced_by: &'static str,
-    /// What the old rule loses.
+    /// The failure that the old rule can cause.
     pub loss: &'static str,
-    /// The invariants that the old rule breaks, by their short names.
+    /// The ids of the invariants that the old rule violates.
     pub breaks: &'static [&'static str],
 }
 
 macro_rules! eras {
     ($($era:ident $name:literal, newest $newest:ident, since $since:ident, replaced $replaced:literal, breaks [$($breaks:literal),*],
        loss $loss:literal, rule $rule:literal;)*) => {
-        /// The switches.
+        /// A legacy behavior switch.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Era {
             $(#[doc = concat!("`", $name, "`: ", $rule, " Replaced by ", $replaced, ". ", $loss)] $era,)*
         }
 
         impl Era {
-            /// Every switch, the oldest rule first.
+            /// All switches, oldest rule first.
             pub const ALL: &[EraInfo] = &[$(EraInfo {
                 era: Self::$era,
                 name: $name,
@@ -61,54 +62,66 @@ macro_rules! eras {
 
 eras! {
     TruncateToHw "truncate_to_hw", newest off, since V3_3, replaced "KIP-101 (0.11)", breaks ["S16", "S2", "S1"],
-        loss "A committed record that a follower has but does not know to be committed is cut off; elected before it has \
-              fetched it again, the follower has lost it for all.",
-        rule "A replica that begins to follow truncates its log to its own high watermark, and never compares epochs.";
+        loss "A follower truncates a committed record that it does not yet know is committed. If it is \
+             elected before it fetches the record again, the record is lost.",
+        rule "A replica that becomes a follower truncates its log to its own high watermark and never \
+             compares leader epochs.";
     Kip101Only "kip101_only", newest off, since V3_3, replaced "KIP-279 (2.0)", breaks ["S1"],
-        loss "After two elections in quick succession the logs stay different for ever.",
-        rule "A replica that begins to follow asks once where its last epoch ends, and takes the first answer.";
+        loss "After two elections in quick succession, the logs diverge permanently.",
+        rule "A replica that becomes a follower requests the end offset of its latest epoch only once, \
+             and accepts the first response.";
     NoOffsetGuard "no_offset_guard", newest off, since V3_3, replaced "KIP-207 (2.2)", breaks ["S9"],
-        loss "The end offset that clients are told goes back after an election.",
-        rule "A new leader tells clients its high watermark before it has reached the start of its epoch.";
+        loss "The end offset reported to clients decreases after an election.",
+        rule "A new leader reports its high watermark to clients before it has reached the start \
+             offset of the leader's epoch.";
     NoFetchFencing "no_fetch_fencing", newest off, since V3_3, replaced "KIP-320 (2.1)", breaks ["S7", "S19"],
-        loss "A replica that missed an election goes on fetching with a log that has diverged, and counts as in sync.",
-        rule "Requests carry no leader epoch that is checked, and a follower compares its epochs only when it begins to \
-              follow.";
+        loss "A replica that missed an election keeps fetching with a diverged log and counts as in sync.",
+        rule "The leader epoch of requests is not validated, and a replica compares epochs only when \
+             it becomes a follower.";
     IsrExpandHwOnly "isr_expand_hw_only", newest off, since V3_3, replaced "KAFKA-7128 (2.1)", breaks ["S3"],
-        loss "A follower joins the ISR, and can be elected, without records that were committed before the present epoch.",
-        rule "A follower joins the ISR once it reaches the leader's high watermark, which may lag after an election.";
+        loss "A follower can join the ISR and be elected without records that were committed before \
+             the current epoch.",
+        rule "A follower joins the ISR as soon as it reaches the leader's high watermark, which can \
+             lag after an election.";
     NoMaximalIsr "no_maximal_isr", newest off, since V3_3, replaced "KIP-497 (2.7)", breaks ["S4", "S2"],
-        loss "A leader commits records alone whose ISR change the controller never saw; another replica is elected.",
-        rule "A leader counts a replica only while it is both in the committed ISR and in the one that it has proposed.";
+        loss "A leader commits records alone under an ISR change that the controller never received, \
+             and another replica is then elected.",
+        rule "A leader waits only for replicas that are in both the committed ISR and the proposed ISR.";
     NoIsrFencing "no_isr_fencing", newest off, since V3_3, replaced "KIP-841 (3.3)", breaks ["S15"],
-        loss "A broker that is fenced, or on its way down, is in the ISR.",
-        rule "A fenced broker, or one that shuts down, may join an ISR.";
+        loss "The ISR contains a broker that is fenced or shutting down.",
+        rule "A broker that is fenced or shutting down can join an ISR.";
     NoBrokerEpoch "no_broker_epoch", newest off, since V3_5, replaced "KIP-903 (3.5)", breaks ["S17", "S2"],
-        loss "A broker that lost records in a restart joins the ISR by a fetch that it sent before.",
-        rule "A follower's fetch does not say which incarnation of its broker sent it.";
+        loss "A broker that lost records in a restart joins the ISR because of a fetch that it sent \
+             before the restart.",
+        rule "A follower's Fetch request does not include its broker epoch.";
     EpochBumpOnShrink "epoch_bump_on_shrink", newest off, since V3_6, replaced "KAFKA-15021 (3.6)", breaks [],
-        loss "Nothing is lost; every shrink of an ISR sends its producers and consumers to look for the leader again.",
-        rule "The leader epoch grows whenever a replica leaves the ISR.";
+        loss "No data is lost, but every ISR shrink makes producers and consumers look up the leader again.",
+        rule "The leader epoch is bumped whenever a replica leaves the ISR.";
     StrictMinIsr "strict_min_isr", newest on, since V3_7, replaced "KAFKA-15583 (3.7)", breaks ["S10"],
-        loss "Records that too few replicas have are shown to consumers, and are gone with the last of them.",
-        rule "The high watermark moves though the ISR is smaller than min.insync.replicas, which is not bounded by the number \
-              of replicas.";
+        loss "Consumers can read records that are on too few replicas, and the records are lost with \
+             the last of those replicas.",
+        rule "The high watermark advances even if the ISR is smaller than min.insync.replicas, which \
+             is not capped at the number of replicas.";
     CheckQuorum "check_quorum", newest on, since V3_7, replaced "KAFKA-15489 (3.7)", breaks ["K11"],
-        loss "Brokers stay with a controller that can commit nothing.",
-        rule "A controller that no majority fetches from stays the quorum's leader.";
+        loss "Brokers keep using a controller that cannot commit anything.",
+        rule "A controller remains the quorum leader even if no majority fetches from it.";
     UncleanSweep "unclean_sweep", newest on, since V3_9, replaced "KAFKA-12670 (3.9)", breaks [],
-        loss "Nothing is lost; a partition without a leader stays without one until a broker comes or goes.",
-        rule "A topic that is allowed unclean elections while it has no leader is not looked at again.";
+        loss "No data is lost, but a leaderless partition stays leaderless until a broker joins or leaves.",
+        rule "Enabling unclean leader election for a topic does not trigger an election for partitions \
+             that are already leaderless.";
     Prevote "prevote", newest on, since V4_0, replaced "KIP-996 (4.0)", breaks ["K11"],
-        loss "A controller that was cut off comes back with a higher epoch and deposes a healthy leader.",
-        rule "A controller that hears from no leader stands for election at once.";
+        loss "A partitioned controller rejoins with a higher epoch and deposes a healthy leader.",
+        rule "A controller that has no contact with a leader starts an election immediately, without a \
+             pre-vote.";
     Elr "elr", newest on, since V4_1, replaced "KIP-966 (4.1)", breaks ["S5", "S17"],
-        loss "The last replica in the ISR loses power with unflushed records, is elected again, and everybody truncates to it.",
-        rule "Who leaves the ISR below min.insync.replicas is forgotten: only the last member may be elected cleanly.";
+        loss "The last replica in the ISR loses unflushed records in a power loss and is elected \
+             again, and all other replicas truncate to match it.",
+        rule "Replicas that leave the ISR while it is below min.insync.replicas are not tracked, so \
+             only the last ISR member is eligible for a clean election.";
 }
 
 impl Era {
-    /// What it is.
+    /// Returns the description of this switch.
     pub const fn info(self) -> &'static EraInfo {
         &Self::ALL[self as usize]
     }
@@ -136,9 +149,9 @@ impl std::str::FromStr for Era {
     }
 }
 
-/// A name that no switch has. Its message suggests the nearest.
+/// An unknown switch name. The message suggests the closest known name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no era switch {0:?}; did you mean {nearest}?", nearest = nearest(.0))]
+#[error("unknown legacy behavior {0:?}; did you mean {nearest}?", nearest = nearest(.0))]
 pub struct UnknownEra(pub String);
 
 fn nearest(name: &str) -> &'static str {
@@ -146,12 +159,12 @@ fn nearest(name: &str) -> &'static str {
     nearest.map_or("", |info| info.name)
 }
 
-/// Which switches are on. Begins as the newest Kafka behaves.
+/// The state of all switches. The default matches the newest Kafka release.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Eras(u32);
 
 impl Eras {
-    /// Everything as in the newest Kafka.
+    /// The behavior of the newest Kafka release.
     pub const NEWEST: Self = {
         let mut bits = 0;
         let mut at = 0;
@@ -164,7 +177,7 @@ impl Eras {
         Self(bits)
     };
 
-    /// The rules of a release.
+    /// Returns the behavior of a Kafka release.
     pub const fn of(release: KafkaVersion) -> Self {
         let mut eras = Self::NEWEST;
         let mut at = 0;
@@ -178,24 +191,24 @@ impl Eras {
         eras
     }
 
-    /// Whether a switch is on.
+    /// Returns whether a switch is on.
     pub const fn on(self, era: Era) -> bool {
         self.0 & era.bit() != 0
     }
 
-    /// These switches, but one set so.
+    /// Returns a copy with one switch turned on or off.
     #[must_use]
     pub const fn with(self, era: Era, on: bool) -> Self {
         if on { Self(self.0 | era.bit()) } else { Self(self.0 & !era.bit()) }
     }
 
-    /// These switches, but one set to the old rule.
+    /// Returns a copy with one switch set to its legacy behavior.
     #[must_use]
     pub const fn with_old(self, era: Era) -> Self {
         self.with(era, !era.info().newest)
     }
 
-    /// The switches that are set otherwise than the newest Kafka has them, and how.
+    /// Returns the switches that differ from the newest Kafka release, with their values.
     pub fn old(self) -> impl Iterator<Item = (Era, bool)> {
         Era::ALL
             .iter()
@@ -203,11 +216,12 @@ impl Eras {
             .map(move |info| (info.era, !info.newest))
     }
 
-    /// Reads `NAME=on`, `NAME=off` (also `true` and `false`) or `NAME`, which is the old rule, and
-    /// sets that switch.
+    /// Parses `NAME=on`, `NAME=off` (also `true` and `false`) or `NAME`, and sets that switch.
+    /// `NAME` alone selects the legacy behavior.
     ///
     /// # Errors
-    /// When no switch has that name, or the value is neither.
+    ///
+    /// Returns an error if the name is unknown or the value is invalid.
     pub fn set(&mut self, text: &str) -> Result<(), EraError> {
         let (name, value) = match text.split_once('=') {
             Some((name, value)) => (name.trim(), Some(value.trim())),
@@ -230,7 +244,8 @@ impl Default for Eras {
     }
 }
 
-/// What is not as in the newest Kafka: `truncate_to_hw=on, elr=off`; `newest` where nothing is.
+/// Lists the switches that differ from the newest Kafka release, such as
+/// `truncate_to_hw=on, elr=off`, or `newest` if none does.
 impl fmt::Display for Eras {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut separator = "";
@@ -248,18 +263,18 @@ impl fmt::Debug for Eras {
     }
 }
 
-/// Why a switch cannot be set.
+/// An error in a legacy behavior setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EraError {
-    /// No switch has that name.
+    /// The name is unknown.
     #[error(transparent)]
     Unknown(#[from] UnknownEra),
-    /// The value is neither on nor off.
-    #[error("era switch {era} is either on or off, not {value:?}")]
+    /// The value is neither `on` nor `off`.
+    #[error("invalid value {value:?} for legacy behavior {era}; use on or off")]
     Value {
         /// The switch.
         era: Era,
-        /// The value.
+        /// The invalid value.
         value: String,
     },
 }
@@ -287,7 +302,10 @@ mod tests {
             "strict_min_isr=off, check_quorum=off, unclean_sweep=off, prevote=off, elr=off"
         );
         assert!(Eras::of(KafkaVersion::V3_4).on(Era::NoBrokerEpoch));
-        assert!(!Eras::of(KafkaVersion::V3_3).on(Era::TruncateToHw), "older than any release with a profile");
+        assert!(
+            !Eras::of(KafkaVersion::V3_3).on(Era::TruncateToHw),
+            "the rule is older than every supported release"
+        );
     }
 
     #[test]
@@ -307,8 +325,8 @@ mod tests {
         let error = |text| Eras::default().set(text).unwrap_err().to_string();
         assert_eq!(
             error("no_fetch_fence=on"),
-            "there is no era switch \"no_fetch_fence\"; did you mean no_fetch_fencing?"
+            "unknown legacy behavior \"no_fetch_fence\"; did you mean no_fetch_fencing?"
         );
-        assert_eq!(error("elr=maybe"), "era switch elr is either on or off, not \"maybe\"");
+        assert_eq!(error("elr=maybe"), "invalid value \"maybe\" for legacy behavior elr; use on or off");
     }
 }

@@ -1,10 +1,10 @@
-//! What nodes of an idle cluster do to each other, so that a stretch of it can be passed over at
-//! once.
+//! Describes the background traffic of an idle cluster, so that the world can skip idle time in one
+//! step.
 //!
-//! Idle traffic goes round in laps: a fetch waits for its time, is answered with nothing and asked
-//! again; a heartbeat is sent and answered. After a lap everything is as before it, one lap later.
-//! A node tells which of its traffic may be of that kind, the world finds the two ends of each lap,
-//! and both ends are told how many laps have passed.
+//! Idle traffic is periodic: a fetch times out with an empty response and is sent again, and a
+//! heartbeat is sent and acknowledged. After each cycle the state is the same, only one period
+//! later. Each node reports the traffic that may be idle, the world matches the two ends of each
+//! cycle, and both ends are then advanced by the number of skipped cycles.
 
 use std::time::Duration;
 
@@ -14,68 +14,69 @@ use crate::effect::CallId;
 use crate::ids::NodeId;
 use crate::time::{Timestamp, WallTime};
 
-/// A fetch that waits at the node that it asks, and that will be answered with nothing.
+/// A delayed fetch that is waiting on this node and will get an empty response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ParkedFetch {
-    /// Who asks.
+    /// The fetching node.
     pub from: NodeId,
-    /// The asker's name for the call.
+    /// The fetching node's id for the request.
     pub call: CallId,
-    /// When it is answered, on the node's monotonic clock.
+    /// The time of the response, on this node's monotonic clock.
     pub until: Timestamp,
 }
 
-/// A node's own fetch, which it will repeat as it is when it is answered with nothing.
+/// A fetch sent by this node, which it will repeat unchanged after an empty response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RepeatedFetch {
-    /// The call that is under way.
+    /// The id of the in-flight request.
     pub call: CallId,
-    /// Who is asked.
+    /// The node being fetched from.
     pub to: NodeId,
-    /// How long the one who is asked waits.
+    /// The fetch's maximum wait time.
     pub wait: Duration,
 }
 
-/// A broker's next heartbeat, which says what the last one said.
+/// A broker's next heartbeat, which has the same contents as the last one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IdleHeartbeat {
-    /// The controller that it goes to.
+    /// The destination controller.
     pub controller: NodeId,
-    /// The broker's epoch.
+    /// The broker epoch.
     pub epoch: i64,
-    /// How far the broker has read the metadata.
+    /// The broker's current metadata offset.
     pub metadata_offset: i64,
-    /// When it is due, on the broker's monotonic clock.
+    /// The time at which the heartbeat is due, on the broker's monotonic clock.
     pub at: Timestamp,
-    /// How long after an answer the next is due.
+    /// The delay between a response and the next heartbeat.
     pub interval: Duration,
 }
 
-/// The traffic of a node that may be idle, if its other end agrees.
+/// A node's traffic that is idle if it is also idle at the other end.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct IdleTraffic {
-    /// Fetches that wait here.
+    /// Delayed fetches waiting on this node.
     pub parked: Vec<ParkedFetch>,
-    /// Fetches that this node has under way.
+    /// This node's in-flight fetches.
     pub fetches: Vec<RepeatedFetch>,
     /// A broker's next heartbeat.
     pub heartbeat: Option<IdleHeartbeat>,
 }
 
-/// Which of a node's traffic is idle at both ends.
+/// The subset of a node's traffic that is idle at both ends.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct IdlePeers {
-    /// Fetches that wait here, by asker and call.
+    /// Delayed fetches waiting on this node, by fetching node and request id.
     pub parked: SortedSet<(NodeId, CallId)>,
-    /// Fetches that this node has under way.
+    /// This node's in-flight fetches.
     pub fetches: SortedSet<CallId>,
-    /// The brokers whose heartbeats keep their sessions here, by broker and epoch.
+    /// The brokers whose idle heartbeats keep their sessions on this node alive, by broker id and
+    /// epoch.
     pub sessions: SortedSet<(NodeId, i64)>,
     /// Whether this broker's heartbeats are idle.
     pub heartbeat: bool,
 }
 
-/// A node's two clocks at one moment, from which follow their readings at others.
+/// Simultaneous readings of a node's two clocks, used to convert between them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IdleClock {
     /// The monotonic clock.
@@ -85,12 +86,13 @@ pub struct IdleClock {
 }
 
 impl IdleClock {
-    /// What the wall clock shows at a moment.
+    /// Returns the wall-clock time at the monotonic time `at`.
     pub const fn wall_at(&self, at: Timestamp) -> i64 {
         self.wall.millis() + (at.as_millis() - self.now.as_millis())
     }
 
-    /// The first moment from now on at which the wall clock shows `millis` or more.
+    /// Returns the earliest monotonic time, not before now, at which the wall clock is at least
+    /// `millis`.
     pub fn when(&self, millis: i64) -> Timestamp {
         let ahead = millis.saturating_sub(self.wall.millis());
         if ahead <= 0 {
@@ -101,8 +103,8 @@ impl IdleClock {
     }
 }
 
-/// When something that recurs every `period` from `at` on comes for the first time at `until` or
-/// later.
+/// Returns the first occurrence at or after `until` of an event that recurs every `period`,
+/// starting at `at`.
 pub fn first_from(at: Timestamp, period: Duration, until: Timestamp) -> Timestamp {
     let period = u64::try_from(period.as_nanos()).unwrap_or(u64::MAX).max(1);
     let behind = until.0.saturating_sub(at.0);
@@ -117,7 +119,7 @@ mod tests {
     fn laps_end_at_or_after_the_moment() {
         let second = Duration::from_secs(1);
         let at = Timestamp::from_millis;
-        assert_eq!(first_from(at(500), second, at(400)), at(500), "not before its time");
+        assert_eq!(first_from(at(500), second, at(400)), at(500), "never before the first occurrence");
         assert_eq!(first_from(at(500), second, at(500)), at(500));
         assert_eq!(first_from(at(500), second, at(501)), at(1_500));
         assert_eq!(first_from(at(500), second, at(9_500)), at(9_500));

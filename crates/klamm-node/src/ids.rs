@@ -1,4 +1,4 @@
-//! Names of nodes, connections and partitions.
+//! Identifiers of nodes, connections and partitions.
 
 use std::fmt;
 
@@ -14,21 +14,21 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// A client's connection to a broker; unique within a world, never reused.
+/// Identifies a client's connection to a broker. Unique within a world and never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConnectionId(pub u64);
 
-/// A partition by its topic's name.
+/// A partition, identified by topic name and index.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPartition {
-    /// The topic's name.
+    /// The topic name.
     pub topic: StrBytes,
-    /// The partition's index.
+    /// The partition index.
     pub partition: i32,
 }
 
 impl TopicPartition {
-    /// The partition `partition` of `topic`.
+    /// Creates an identifier for partition `partition` of `topic`.
     pub fn new(topic: impl Into<StrBytes>, partition: i32) -> Self {
         Self { topic: topic.into(), partition }
     }
@@ -40,16 +40,15 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// A partition by its topic's id: not confused by a topic that was deleted and created again.
+/// A partition, identified by topic id and index. Unlike a name, the id changes when a topic is
+/// deleted and recreated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicIdPartition {
-    /// The topic's id.
     pub topic_id: Uuid,
-    /// The partition's index.
     pub partition: i32,
 }
 
-/// An id as Kafka writes it: URL-safe base64 without padding (`Uuid.toString`).
+/// Formats a UUID as Kafka does: URL-safe base64 without padding (`Uuid.toString`).
 pub fn uuid_text(id: Uuid) -> StrBytes {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let bits = id.as_u128();

@@ -1,8 +1,9 @@
-//! What a node is handed, and all it may do.
+//! Types shared by brokers and controllers: the node context, effects, configuration and trace
+//! events.
 //!
-//! A broker or controller is a state machine: it is handed a [`Ctx`] with the time, a random stream
-//! and a trace, and everything it does to the outside is an [`Effect`] pushed into that context. It
-//! has no clock, socket, thread or file of its own.
+//! A broker or controller is a state machine. It receives a [`Ctx`] with the current time, a random
+//! number generator and a trace, and acts on the outside world only by pushing an [`Effect`] to
+//! that context. It has no clock, sockets, threads or files of its own.
 
 mod address;
 mod asker;

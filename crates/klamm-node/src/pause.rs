@@ -1,4 +1,4 @@
-//! Named points at which a test can hold a node.
+//! Breakpoints: named points at which a test can pause part of a node's work.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,29 +9,32 @@ use crate::ctx::Ctx;
 use crate::effect::Effect;
 use crate::ids::TopicPartition;
 
-/// A named point. What follows it is held while a breakpoint is armed there.
+/// The location of a breakpoint. While a breakpoint is armed, the work after this point is paused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PausePoint {
-    /// A leader has appended a produced batch; its answer has not left.
+    /// A leader has appended a produced batch but has not sent the response.
     AfterAppendBeforeAck,
-    /// A leader's high watermark has moved; the operations that wait for it have not looked.
+    /// A leader's high watermark has advanced, but the delayed operations that wait for it have not
+    /// been checked.
     AfterHwAdvanceBeforePurgatory,
-    /// A leader has proposed another ISR; the controller has not seen it.
+    /// A leader has sent an AlterPartition request, but the controller has not received it.
     AlterPartitionInFlight,
-    /// The controller has decided on a proposed ISR; the leader has not heard.
+    /// The controller has handled an AlterPartition request, but the leader has not received the
+    /// response.
     AlterPartitionAnswerInFlight,
-    /// A follower has truncated its log; its next fetch has not left.
+    /// A follower has truncated its log but has not sent its next fetch.
     BetweenTruncateAndFetch,
-    /// A leader has read for a follower's fetch; the follower has not got the answer.
+    /// A leader has handled a follower's fetch, but the follower has not received the response.
     FollowerFetchAnswerInFlight,
-    /// A coordinator was elected; it has not read its partition's log.
+    /// A coordinator has been elected but has not loaded its partition's log.
     CoordinatorLoading,
-    /// The active controller has appended metadata; no other controller has fetched it.
+    /// The active controller has appended metadata records, but no other controller has fetched
+    /// them.
     AfterMetadataAppendBeforeReplication,
 }
 
 impl PausePoint {
-    /// Every point.
+    /// All breakpoint locations.
     pub const ALL: &'static [Self] = &[
         Self::AfterAppendBeforeAck,
         Self::AfterHwAdvanceBeforePurgatory,
@@ -43,7 +46,7 @@ impl PausePoint {
         Self::AfterMetadataAppendBeforeReplication,
     ];
 
-    /// Its name, as tests and scenarios write it.
+    /// Returns the name used in tests and scenarios.
     pub const fn name(self) -> &'static str {
         match self {
             Self::AfterAppendBeforeAck => "after_append_before_ack",
@@ -64,11 +67,11 @@ impl fmt::Display for PausePoint {
     }
 }
 
-/// A name that no point has.
+/// An unknown breakpoint name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no breakpoint {name:?}; there are {}", names())]
+#[error("unknown breakpoint {name:?}; expected one of: {}", names())]
 pub struct UnknownPausePoint {
-    /// The name.
+    /// The name that was given.
     pub name: String,
 }
 
@@ -86,7 +89,7 @@ impl FromStr for PausePoint {
     }
 }
 
-/// The breakpoints that are armed within one node. Empty, it costs one branch at a point.
+/// The armed breakpoints of one node. If there are none, checking a location costs one branch.
 #[derive(Debug, Clone, Default)]
 pub struct Pauses {
     armed: Vec<Armed>,
@@ -97,49 +100,49 @@ struct Armed {
     fault: u32,
     at: PausePoint,
     partition: Option<TopicPartition>,
-    /// How many arrivals pass first.
+    /// The number of hits to ignore before pausing.
     skip: u32,
-    /// Where it holds, each partition once.
+    /// The partitions paused at this breakpoint.
     held: SortedSet<TopicPartition>,
 }
 
-/// What a node is to do at a point.
+/// The result of reaching a breakpoint location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pause {
-    /// Go on.
+    /// Continue.
     No,
-    /// Stop here, and tell the world that this fault did it.
+    /// Pause, and report to the world that the breakpoint with this fault id was hit.
     Arrived(u32),
-    /// Stop here, as before.
+    /// Stay paused. The hit has already been reported.
     Held,
 }
 
 impl Pauses {
-    /// Whether none is armed.
+    /// Returns whether no breakpoint is armed.
     pub const fn is_empty(&self) -> bool {
         self.armed.is_empty()
     }
 
-    /// Arms a breakpoint.
+    /// Arms a breakpoint that pauses from the `nth` hit on.
     pub fn arm(&mut self, fault: u32, at: PausePoint, partition: Option<TopicPartition>, nth: u32) {
         self.armed.push(Armed { fault, at, partition, skip: nth.saturating_sub(1), held: SortedSet::new() });
     }
 
-    /// Ends a breakpoint; its point and the partitions that it held there.
+    /// Disarms a breakpoint. Returns its location and the partitions that were paused there.
     pub fn disarm(&mut self, fault: u32) -> Option<(PausePoint, SortedSet<TopicPartition>)> {
         let armed = self.armed.iter().position(|armed| armed.fault == fault);
         armed.map(|armed| self.armed.remove(armed)).map(|armed| (armed.at, armed.held))
     }
 
-    /// What was held at a point with a partition will not go on: the next to come there arrives
-    /// anew.
+    /// Discards the paused state of a partition whose work will not resume. The next time that the
+    /// partition reaches this location counts as a new hit.
     pub fn give_up(&mut self, at: PausePoint, partition: &TopicPartition) {
         for armed in self.armed.iter_mut().filter(|armed| armed.at == at) {
             armed.held.remove(partition);
         }
     }
 
-    /// The node has come to a point with a partition.
+    /// Checks whether a partition that has reached a location must pause.
     pub fn arrive(&mut self, at: PausePoint, partition: &TopicPartition) -> Pause {
         for armed in &mut self.armed {
             if armed.at != at || armed.partition.as_ref().is_some_and(|only| only != partition) {
@@ -158,7 +161,8 @@ impl Pauses {
         Pause::No
     }
 
-    /// As [`Pauses::arrive`], telling the world of a new arrival. Whether to stop here.
+    /// Like [`Breakpoints::check`], but also reports a new hit to the world. Returns whether to
+    /// pause.
     pub fn tell(&mut self, ctx: &mut Ctx<'_>, at: PausePoint, partition: &TopicPartition) -> bool {
         match self.arrive(at, partition) {
             Pause::No => false,
@@ -170,12 +174,12 @@ impl Pauses {
         }
     }
 
-    /// Whether a breakpoint holds a partition at a point.
+    /// Returns whether a partition is paused at a location.
     pub fn holds(&self, at: PausePoint, partition: &TopicPartition) -> bool {
         self.armed.iter().any(|armed| armed.at == at && armed.held.contains(partition))
     }
 
-    /// How many partitions a breakpoint holds.
+    /// Returns the number of partitions paused at a breakpoint.
     pub fn held(&self, fault: u32) -> usize {
         self.armed.iter().filter(|armed| armed.fault == fault).map(|armed| armed.held.len()).sum()
     }

@@ -1,4 +1,4 @@
-//! Who a client is.
+//! The authenticated identity of a client.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -6,30 +6,30 @@ use std::hash::{Hash, Hasher};
 
 use klamm_wire::StrBytes;
 
-/// Whom a connection belongs to (`KafkaPrincipal`). Whoever came by a token is the same as without
-/// it.
+/// The principal of a connection (`KafkaPrincipal`). Comparisons ignore whether a delegation token
+/// was used.
 #[derive(Debug, Clone)]
 pub struct Principal {
-    /// What kind of one it is: `User`.
+    /// The principal type, such as `User`.
     pub kind: StrBytes,
-    /// What it is called.
+    /// The principal name.
     pub name: StrBytes,
-    /// Whether they logged in with a delegation token.
+    /// Whether the client authenticated with a delegation token.
     pub by_token: bool,
 }
 
 impl Principal {
-    /// Everybody who did not say who they are.
+    /// The principal of unauthenticated connections.
     pub const ANONYMOUS: Self = Self::user(StrBytes::from_static_str("ANONYMOUS"));
-    /// The kind of everybody who logs in.
+    /// The principal type of all authenticated clients.
     pub const USER: &str = "User";
 
-    /// A user.
+    /// Creates a principal of type `User`.
     pub const fn user(name: StrBytes) -> Self {
         Self { kind: StrBytes::from_static_str(Self::USER), name, by_token: false }
     }
 
-    /// Reads `User:alice`; `None` for a text without a colon.
+    /// Parses a principal such as `User:alice`. Returns `None` if there is no colon.
     pub fn parse(text: &str) -> Option<Self> {
         let (kind, name) = text.split_once(':')?;
         Some(Self { kind: kind.to_owned().into(), name: name.to_owned().into(), by_token: false })
@@ -66,7 +66,7 @@ impl Hash for Principal {
     }
 }
 
-/// As Kafka writes one: `User:alice`.
+/// Formats the principal as Kafka does: `User:alice`.
 impl fmt::Display for Principal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.kind, self.name)

@@ -1,9 +1,9 @@
-//! How fast something happens that a quota is about (`Rate`).
+//! Rate measurement for quotas (`Rate`).
 
 use crate::samples::Samples;
 
-/// Units a second over the last samples, as if the time before the first had been quiet: all but
-/// one sample are taken to have passed.
+/// A rate in units per second over the most recent samples. The measured window is padded to at
+/// least all but one of the samples, as if nothing had happened before the first.
 #[derive(Debug, Clone)]
 pub struct Rate {
     samples: Samples,
@@ -12,35 +12,35 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// Over so many samples, each of so many milliseconds.
+    /// Creates a rate over `max_samples` samples of `window_ms` milliseconds each.
     pub const fn new(max_samples: usize, window_ms: i64) -> Self {
         Self { samples: Samples::new(max_samples, window_ms), max_samples, window_ms }
     }
 
-    /// Notes so many units at a time in milliseconds.
+    /// Records `value` units at `now_ms`.
     pub fn record(&mut self, value: f64, now_ms: i64) {
         self.samples.record(value, now_ms);
     }
 
-    /// Whether nothing is left of what was recorded.
+    /// Returns whether all recorded values have expired.
     pub fn is_stale(&self, now_ms: i64) -> bool {
         self.samples.is_stale(now_ms)
     }
 
-    /// How long nothing may be recorded until the rate is down to `bound` again, in milliseconds
-    /// (`QuotaUtils.throttleTime`); 0 when it is not above.
+    /// Returns the throttle time in milliseconds that brings the rate back down to `bound`, or 0 if
+    /// the rate is not above it (`QuotaUtils.throttleTime`).
     pub fn throttle_ms(&mut self, bound: f64, now_ms: i64) -> i64 {
         let (rate, window) = self.measure(now_ms);
         if rate > bound { ((rate - bound) / bound * window).round() as i64 } else { 0 }
     }
 
-    /// Units a second.
+    /// Returns the rate in units per second.
     pub fn per_second(&self, now_ms: i64) -> f64 {
-        // Measuring begins old samples anew.
+        // Measuring resets expired samples, so measure a copy.
         self.clone().measure(now_ms).0
     }
 
-    /// Units a second, and over how many milliseconds.
+    /// Returns the rate in units per second and the measured window in milliseconds.
     fn measure(&mut self, now_ms: i64) -> (f64, f64) {
         let (total, mut elapsed) = self.samples.measure(now_ms);
         let (full, least) = (elapsed / self.window_ms, self.max_samples as i64 - 1);
@@ -60,10 +60,10 @@ mod tests {
     fn the_time_to_wait_is_what_is_above_the_bound_over_ten_seconds() {
         let mut rate = Rate::new(11, 1_000);
         rate.record(10_000.0, 5_000);
-        assert_eq!(rate.throttle_ms(1_000.0, 5_000), 0, "ten seconds' worth at once is allowed");
+        assert_eq!(rate.throttle_ms(1_000.0, 5_000), 0, "a burst of ten seconds of quota is allowed");
         rate.record(2_000.0, 5_000);
         assert_eq!(rate.throttle_ms(1_000.0, 5_000), 2_000);
-        // Part of a window has passed: it counts on top of the ten that are taken for granted.
+        // A partial sample window is added to the minimum of ten.
         assert_eq!(rate.throttle_ms(1_000.0, 5_500), 1_500);
         assert_eq!(rate.throttle_ms(1_000.0, 7_000), 2_000);
     }

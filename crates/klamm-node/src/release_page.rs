@@ -1,4 +1,4 @@
-//! The page `docs/kafka-versions.md`, written from the tables.
+//! Generates `docs/kafka-versions.md` from the release and legacy behavior tables.
 
 use std::fmt::Write as _;
 
@@ -8,33 +8,34 @@ use klamm_wire::api::{APIS, Api};
 use crate::config::OLDER_DEFAULTS;
 use crate::era::{Era, Eras};
 
-const HEAD: &str = "\
-# Behaving as an older Kafka
+const HEAD: &str = "# Emulating older Kafka versions
 
-This page is written from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-node/src/era.rs` and
-`crates/klamm-node/src/config/mod.rs`; a test keeps them equal.
+This page is generated from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-node/src/era.rs` and
+`crates/klamm-node/src/config/mod.rs`. A test checks that it is up to date.
 
-A **profile** is a release of Kafka: its versions of each API, its features, its defaults and its rules of replication and control.
-The newest is the default.
+klamm behaves like the newest supported Kafka release by default. To emulate an older release, select its **profile**, which sets
+that release's API versions, features, configuration defaults, and replication and control rules:
 
     klamm serve --kafka-version 3.6
     Cluster::builder().kafka_version(\"3.6\")
 
-An **era switch** sets a single rule otherwise than the profile does, so that the loss that a newer rule prevents can be seen.
+A **legacy behavior** switch overrides a single rule of the profile. Use it to reproduce the failure that a newer rule prevents:
 
-    klamm serve --era elr=off --era truncate_to_hw=on
+    klamm serve --legacy-behavior elr=off --legacy-behavior truncate_to_hw=on
     Cluster::builder().era(\"elr=off\")
 
 ";
 
 const TAIL: &str = "
-## What stays as in the newest release
+## Limitations
 
-- Bounds of configuration values, and which keys there are.
-- The formats of metadata records and of what is kept on disk, whatever the level of `metadata.version`. The level is the
-  release's, or klamm's own highest where that is lower. Committed offsets are written as the release writes them: in version 3 of
-  `OffsetCommitValue` until 3.9, in version 4 since 4.0.
-- Record batches of the formats 0 and 1, and with them Produce 0–2 and Fetch 0–3, are not served, although Kafka served them until 3.9.
+These are the same in every profile:
+
+- The set of configuration keys and their valid values are those of the newest release.
+- Metadata records and on-disk files use the newest formats, regardless of `metadata.version`. The reported `metadata.version` is the
+  release's, capped at the highest that klamm supports. Committed offsets do follow the release: `OffsetCommitValue` version 3 up to
+  3.9, and version 4 since 4.0.
+- Message formats 0 and 1 are not supported, and neither are Produce 0–2 and Fetch 0–3, although Kafka supported them up to 3.9.
 ";
 
 fn page() -> String {
@@ -48,7 +49,8 @@ fn page() -> String {
 
 fn releases(page: &mut String) {
     page.push_str(
-        "## Profiles\n\n| release | metadata.version | rules that differ from the newest | defaults that differ |\n|---|---|---|---|\n",
+        "## Profiles\n\n| Release | metadata.version | Legacy behaviors | Defaults that differ from \
+         the newest release |\n|---|---|---|---|\n",
     );
     for release in KafkaVersion::ALL {
         let old =
@@ -61,28 +63,31 @@ fn releases(page: &mut String) {
         let defaults = defaults.map(|(key, _, value)| format!("`{key}={value}`"));
         let (old, defaults) = (old.collect::<Vec<_>>().join(" "), defaults.collect::<Vec<_>>().join(" "));
         writeln!(page, "| {release} | {} | {old} | {defaults} |", release.metadata_version())
-            .expect("a string");
+            .expect("writing to a string cannot fail");
     }
 }
 
 fn switches(page: &mut String) {
     page.push_str(
-        "\n## Era switches\n\nThe invariants are those of the simulator.\n\n\
-         | switch | in the newest | the old rule | replaced by | what it loses | breaks |\n|---|---|---|---|---|---|\n",
+        "\n## Legacy behaviors\n\nThe last column lists the simulator's invariants that the legacy \
+         behavior violates.\n\n| Switch | Default | Legacy behavior | Replaced by | Consequence | \
+         Violates |\n|---|---|---|---|---|---|\n",
     );
     for info in Era::ALL {
         let newest = if info.newest { "on" } else { "off" };
         let cells = [info.old_rule, info.replaced_by, info.loss];
         let cells = cells.map(|cell| cell.split_whitespace().collect::<Vec<_>>().join(" ")).join(" | ");
         let breaks = info.breaks.join(", ");
-        writeln!(page, "| `{}` | {newest} | {cells} | {breaks} |", info.name).expect("a string");
+        writeln!(page, "| `{}` | {newest} | {cells} | {breaks} |", info.name)
+            .expect("writing to a string cannot fail");
     }
 }
 
 fn apis(page: &mut String) {
     page.push_str(
-        "\n## Versions of the APIs\n\nThe versions that a broker serves, from the release on in which they changed. APIs that are the same in all \
-         profiles are left out.\n\n| API | versions |\n|---|---|\n",
+        "\n## API versions\n\nThe table lists the versions that a broker supports, starting from each \
+         release in which they changed. APIs that are the same in all profiles are omitted.\n\n| API | \
+         Versions |\n|---|---|\n",
     );
     for api in APIS.iter().filter(|api| api.is_advertised_by_broker()) {
         let mut changes = Vec::new();
@@ -98,23 +103,25 @@ fn apis(page: &mut String) {
             }
         }
         if changes.len() > 1 || !changes.iter().any(|change| change.starts_with("3.3")) {
-            writeln!(page, "| {} | {} |", api.name, changes.join(", ")).expect("a string");
+            writeln!(page, "| {} | {} |", api.name, changes.join(", "))
+                .expect("writing to a string cannot fail");
         }
     }
 }
 
-/// To write the page anew: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page`.
+/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page`.
 #[test]
 fn the_kafka_versions_page_is_written_from_the_tables() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kafka-versions.md");
-    #[expect(clippy::disallowed_methods, reason = "a test of a file in the repository")]
+    #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(file, page()).unwrap();
     }
-    #[expect(clippy::disallowed_methods, reason = "a test of a file in the repository")]
+    #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
     let written = std::fs::read(file).unwrap();
     assert!(
         String::from_utf8(written).unwrap() == page(),
-        "docs/kafka-versions.md is old: KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page"
+        "docs/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+         kafka_versions_page"
     );
 }

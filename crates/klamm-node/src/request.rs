@@ -1,4 +1,4 @@
-//! Who asked, as the handler of a request keeps it until the answer is known.
+//! The request context that a handler keeps until it responds.
 
 use klamm_wire::StrBytes;
 
@@ -6,33 +6,31 @@ use crate::asker::Asker;
 use crate::effect::{Origin, ReplyTo};
 use crate::principal::Principal;
 
-/// Who asked, in which version, and where the answer goes. The answer may come much later:
-/// keep `reply_to` and call [`Ctx::reply`](crate::Ctx::reply) when it is known.
+/// The sender, API version and response destination of a request. To respond later, keep `reply_to`
+/// and pass it to [`Ctx::reply`](crate::Ctx::reply).
 #[derive(Debug, Clone)]
 pub struct RequestContext {
-    /// Where the answer goes.
+    /// The destination of the response.
     pub reply_to: ReplyTo,
-    /// Who asks.
     pub origin: Origin,
-    /// The version of the request.
     pub api_version: i16,
-    /// The `client.id` in the header.
+    /// The `client.id` from the request header.
     pub client_id: Option<StrBytes>,
 }
 
 impl RequestContext {
-    /// The `client.id`, empty when there is none.
+    /// Returns the `client.id`, or an empty string if there is none.
     pub fn client_id(&self) -> StrBytes {
         self.client_id.clone().unwrap_or_default()
     }
 
-    /// Who asks. Another node asks for nobody else.
+    /// Returns the principal of the request. A node's own requests are anonymous.
     pub fn principal(&self) -> Principal {
         self.origin.principal()
     }
 
-    /// The client, for a request that is passed on; `None` where another node asks on its own
-    /// account.
+    /// Returns the client's identity for forwarding the request, or `None` for another node's own
+    /// request.
     pub fn asker(&self) -> Option<Box<Asker>> {
         let asker = match &self.origin {
             Origin::Client { principal, host, .. } => {
@@ -44,8 +42,8 @@ impl RequestContext {
         Some(Box::new(asker))
     }
 
-    /// The host of the client as Kafka prints an address: with a leading slash. Empty for another
-    /// node.
+    /// Returns the client's host as Kafka prints an address, with a leading slash. Empty for
+    /// another node's own request.
     pub fn client_host(&self) -> StrBytes {
         match &self.origin {
             Origin::Client { host, .. } => StrBytes::from(format!("/{host}")),

@@ -1,6 +1,6 @@
-//! What happened within the last samples of time (`SampledStat` and `WindowedSum`).
+//! A sum over a sliding window of samples (`SampledStat` and `WindowedSum`).
 
-/// A stretch of time.
+/// The values recorded in one sample window.
 #[derive(Debug, Clone, Copy)]
 struct Sample {
     start_ms: i64,
@@ -14,11 +14,11 @@ impl Sample {
     }
 }
 
-/// A sum over the last samples.
+/// A sum over the most recent samples.
 #[derive(Debug, Clone)]
 pub struct Samples {
-    /// A place more than samples that count, for the one that overlaps the beginning of the
-    /// measured time.
+    /// A ring buffer of `max_samples + 1` entries. The extra one overlaps the start of the measured
+    /// window.
     samples: Vec<Sample>,
     current: usize,
     max_samples: usize,
@@ -31,7 +31,7 @@ impl Samples {
         Self { samples: Vec::new(), current: 0, max_samples, window_ms }
     }
 
-    /// Notes a value at a time in milliseconds.
+    /// Records a value at `now_ms`.
     pub fn record(&mut self, value: f64, now_ms: i64) {
         if self.samples.is_empty() {
             self.samples.push(Sample::new(now_ms));
@@ -48,8 +48,8 @@ impl Samples {
         sample.last_event_ms = now_ms;
     }
 
-    /// The sum, and how many milliseconds ago the oldest sample began. Samples without an event in
-    /// all of the measured time are begun anew.
+    /// Returns the sum and the age of the oldest sample in milliseconds. Samples without an event
+    /// in the whole measured window are reset first.
     pub fn measure(&mut self, now_ms: i64) -> (f64, i64) {
         let expire_age = self.expire_age_ms();
         for sample in &mut self.samples {
@@ -61,7 +61,7 @@ impl Samples {
         (self.samples.iter().map(|sample| sample.value).sum(), now_ms - oldest)
     }
 
-    /// Whether nothing is left of what was recorded, as if it were new.
+    /// Returns whether all recorded values have expired.
     pub fn is_stale(&self, now_ms: i64) -> bool {
         let expire_age = self.expire_age_ms();
         self.samples.iter().all(|sample| now_ms - sample.last_event_ms >= expire_age)

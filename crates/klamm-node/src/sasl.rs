@@ -1,5 +1,5 @@
-//! How a client proves who it is: PLAIN (RFC 4616), and SCRAM, by which the broker proves that it
-//! knows the password, too (RFC 5802, `ScramSaslClient`).
+//! The client side of SASL authentication: PLAIN (RFC 4616) and SCRAM (RFC 5802,
+//! `ScramSaslClient`). SCRAM also authenticates the broker to the client.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -7,26 +7,27 @@ use base64::engine::general_purpose::STANDARD;
 use crate::Rng;
 use crate::scram::{ITERATIONS, ScramMechanism, is_same};
 
-/// How many signs a nonce has: 130 bits and more.
+/// The nonce length in base-36 digits, which gives more than 130 bits.
 const NONCE: usize = 26;
-/// More would keep the client busy for longer than any honest broker has it.
+/// The maximum accepted SCRAM iteration count, so that a broker cannot keep the client hashing. No
+/// legitimate broker uses more.
 const MOST_ITERATIONS: i32 = 1_000_000;
 
-/// A way to log in.
+/// A SASL mechanism.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mechanism {
-    /// PLAIN: name and password as they are.
+    /// PLAIN, which sends the user name and password in clear text.
     Plain,
-    /// SCRAM: a proof that one has the password.
+    /// SCRAM, which sends a proof of the password.
     Scram(ScramMechanism),
 }
 
 impl Mechanism {
-    /// All of them.
+    /// All supported mechanisms.
     pub const ALL: [Self; 3] =
         [Self::Plain, Self::Scram(ScramMechanism::Sha256), Self::Scram(ScramMechanism::Sha512)];
 
-    /// Its name, such as `PLAIN`.
+    /// Returns the mechanism's name, such as `PLAIN`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Plain => "PLAIN",
@@ -34,21 +35,21 @@ impl Mechanism {
         }
     }
 
-    /// The one of a name.
+    /// Returns the mechanism with this name, if it is supported.
     pub fn of(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|mechanism| mechanism.name() == name)
     }
 }
 
-/// A text that nobody can guess who does not know the seed.
+/// Generates a random nonce. It is unpredictable without the seed.
 pub fn nonce(rng: &mut Rng) -> String {
     (0..NONCE).filter_map(|_| char::from_digit(rng.below(36) as u32, 36)).collect()
 }
 
-/// What a client and a broker say to each other, from the client's side.
+/// The client's state in a SASL exchange.
 #[derive(Debug, Clone)]
 pub struct Exchange {
-    /// With PLAIN the first message says it all.
+    /// `None` for PLAIN, which needs only the initial message.
     scram: Option<Scram>,
 }
 
@@ -56,15 +57,15 @@ pub struct Exchange {
 struct Scram {
     mechanism: ScramMechanism,
     nonce: String,
-    /// What is signed of the first message.
+    /// The `client-first-message-bare`, which is part of the signed `AuthMessage`.
     first: String,
-    /// What the broker has to answer at the end.
+    /// The server signature expected in the broker's final message.
     expected: Option<Vec<u8>>,
 }
 
 impl Exchange {
-    /// Begins with the client's first message. Nobody may have seen the `nonce` before. With
-    /// `by_token`, name and password are those of a delegation token (KIP-48).
+    /// Starts an exchange and returns it with the client's initial message. `nonce` must be fresh.
+    /// With `token_auth`, the user and password are those of a delegation token (KIP-48).
     pub fn begin(
         mechanism: Mechanism,
         user: &str,
@@ -82,10 +83,13 @@ impl Exchange {
         (Self { scram: Some(Scram { mechanism, nonce, first, expected: None }) }, hello)
     }
 
-    /// Answers the broker's next message; `None` when there is nothing left to say.
+    /// Evaluates the broker's next message and returns the response, or `None` if the exchange is
+    /// complete.
     ///
     /// # Errors
-    /// Why the client wants nothing to do with this broker, for a person.
+    ///
+    /// Returns a human-readable message if the broker's message is invalid or the broker cannot be
+    /// authenticated.
     pub fn answer(&mut self, password: &str, message: &[u8]) -> Result<Option<Vec<u8>>, String> {
         self.scram.as_mut().map_or(Ok(None), |scram| scram.answer(password, message))
     }
@@ -93,7 +97,8 @@ impl Exchange {
 
 impl Scram {
     fn answer(&mut self, password: &str, message: &[u8]) -> Result<Option<Vec<u8>>, String> {
-        let text = str::from_utf8(message).map_err(|_| "it does not speak SCRAM".to_owned())?;
+        let text =
+            str::from_utf8(message).map_err(|_| "the broker sent a malformed SCRAM message".to_owned())?;
         let part = |name: &str| text.split(',').find_map(|part| part.strip_prefix(name));
         if let Some(error) = part("e=") {
             return Err(error.to_owned());
@@ -102,27 +107,28 @@ impl Scram {
             let signature = part("v=").and_then(|text| STANDARD.decode(text).ok()).unwrap_or_default();
             return match is_same(&signature, expected) {
                 true => Ok(None),
-                false => Err("it does not know this user's password either: whoever answers there may be \
-                              somebody else than the cluster"
+                false => Err("the broker's SCRAM signature is invalid: it does not know this user's \
+                     credentials and may be impersonating the cluster"
                     .to_owned()),
             };
         }
         let parts = (part("r="), part("s=").and_then(|text| STANDARD.decode(text).ok()), part("i="));
         let (Some(nonce), Some(salt), Some(iterations)) = parts else {
-            return Err("it does not speak SCRAM".to_owned());
+            return Err("the broker sent a malformed SCRAM message".to_owned());
         };
         if !nonce.starts_with(&self.nonce) {
-            return Err("it answers another client's SCRAM message".to_owned());
+            return Err("the broker's SCRAM nonce does not start with the client's nonce".to_owned());
         }
-        // Fewer make it too easy to try passwords.
+        // Too few iterations would make it cheap to brute-force the password.
         let can_be = ITERATIONS..=MOST_ITERATIONS;
         let iterations = iterations.parse().ok().filter(|count| can_be.contains(count)).ok_or_else(|| {
             format!(
-                "it wants the password hashed {iterations} times; from {ITERATIONS} to {MOST_ITERATIONS} can be"
+                "the broker requested {iterations} SCRAM iterations; expected {ITERATIONS} to \
+                 {MOST_ITERATIONS}"
             )
         })?;
         let salted = self.mechanism.salt(password, &salt, iterations);
-        // "biws" is the header of the first message: no channel is bound.
+        // "biws" is the base64 of the GS2 header "n,,", which means no channel binding.
         let last = format!("c=biws,r={nonce}");
         let said = format!("{},{text},{last}", self.first);
         let (proof, signature) = self.mechanism.prove(&salted, &said);
@@ -161,7 +167,9 @@ mod tests {
         for wrong in ["v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G5=", "v=", ""] {
             let (mut exchange, _) = begun();
             exchange.answer("pencil", CHALLENGE.as_bytes()).unwrap();
-            assert!(exchange.answer("pencil", wrong.as_bytes()).unwrap_err().contains("somebody else"));
+            assert!(
+                exchange.answer("pencil", wrong.as_bytes()).unwrap_err().contains("signature is invalid")
+            );
         }
     }
 
@@ -170,10 +178,10 @@ mod tests {
         let error = |challenge: &[u8]| begun().0.answer("pencil", challenge).unwrap_err();
         for count in ["0", "4095", "1000001", "99999999999", "-1", "many"] {
             let error = error(CHALLENGE.replace("4096", count).as_bytes());
-            assert!(error.contains(&format!("hashed {count} times")), "{error}");
+            assert!(error.contains(&format!("requested {count} SCRAM iterations")), "{error}");
         }
-        assert!(error(b"r=another,s=W22Z,i=4096").contains("another client"));
-        assert_eq!(error(b"\xff"), "it does not speak SCRAM");
+        assert!(error(b"r=another,s=W22Z,i=4096").contains("client's nonce"));
+        assert_eq!(error(b"\xff"), "the broker sent a malformed SCRAM message");
         assert_eq!(error(b"e=unknown-user"), "unknown-user");
     }
 

@@ -1,4 +1,4 @@
-//! What SCRAM makes of a password (RFC 5802; Kafka's `ScramFormatter` and `ScramMechanism`).
+//! SCRAM password hashing and proofs (RFC 5802; Kafka's `ScramFormatter` and `ScramMechanism`).
 
 use std::fmt;
 
@@ -7,11 +7,11 @@ use hmac::{Hmac, Mac as _};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialUpsertion;
 use sha2::{Digest as _, Sha256, Sha512};
 
-/// How many times a new password is hashed: as often as Kafka wants at least
+/// The iteration count for new credentials, which is Kafka's minimum
 /// (`ScramMechanism.minIterations`).
 pub const ITERATIONS: i32 = 4096;
 
-/// One of the two ways to log in with a hashed password.
+/// A SCRAM mechanism.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ScramMechanism {
     /// SCRAM-SHA-256.
@@ -21,10 +21,10 @@ pub enum ScramMechanism {
 }
 
 impl ScramMechanism {
-    /// Both.
+    /// All SCRAM mechanisms.
     pub const ALL: [Self; 2] = [Self::Sha256, Self::Sha512];
 
-    /// Its name, such as `SCRAM-SHA-256`.
+    /// Returns the mechanism's name, such as `SCRAM-SHA-256`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Sha256 => "SCRAM-SHA-256",
@@ -32,7 +32,7 @@ impl ScramMechanism {
         }
     }
 
-    /// Its number in requests and records.
+    /// Returns the mechanism's id in requests and metadata records.
     pub const fn id(self) -> i8 {
         match self {
             Self::Sha256 => 1,
@@ -40,12 +40,12 @@ impl ScramMechanism {
         }
     }
 
-    /// The one of a number.
+    /// Returns the mechanism with this id.
     pub fn of_id(id: i8) -> Option<Self> {
         Self::ALL.into_iter().find(|mechanism| mechanism.id() == id)
     }
 
-    /// The keyed hash of a text.
+    /// Computes the HMAC of `text`.
     pub fn hmac(self, key: &[u8], text: &[u8]) -> Vec<u8> {
         match self {
             Self::Sha256 => mac::<Hmac<Sha256>>(key, text),
@@ -53,7 +53,7 @@ impl ScramMechanism {
         }
     }
 
-    /// The hash of some bytes.
+    /// Computes the hash of `bytes`.
     pub fn hash(self, bytes: &[u8]) -> Vec<u8> {
         match self {
             Self::Sha256 => Sha256::digest(bytes).to_vec(),
@@ -61,7 +61,7 @@ impl ScramMechanism {
         }
     }
 
-    /// A password, salted and hashed `iterations` times: what a client sends to have it kept.
+    /// Computes the `SaltedPassword`, which a client sends to create a credential.
     pub fn salt(self, password: &str, salt: &[u8], iterations: i32) -> Vec<u8> {
         match self {
             Self::Sha256 => salted::<Hmac<Sha256>>(password.as_bytes(), salt, iterations),
@@ -69,8 +69,8 @@ impl ScramMechanism {
         }
     }
 
-    /// What an administrator sends to give a user a password. The salt is made of the name and
-    /// `seed`: it is the same in each run.
+    /// Builds the AlterUserScramCredentials entry that sets a user's password. The salt is derived
+    /// from the user name and `seed`, so it is deterministic.
     pub fn upsertion(self, user: &str, password: &str, seed: &[u8]) -> ScramCredentialUpsertion {
         let salt = &self.hmac(seed, user.as_bytes())[..16];
         ScramCredentialUpsertion::default()
@@ -81,8 +81,7 @@ impl ScramMechanism {
             .with_salted_password(self.salt(password, salt, ITERATIONS).into())
     }
 
-    /// What a client proves with that it has a salted password, once all this was `said`, and what
-    /// the broker then proves the same with.
+    /// Computes the `ClientProof` and `ServerSignature` for a salted password and an `AuthMessage`.
     pub fn prove(self, salted: &[u8], said: &str) -> (Vec<u8>, Vec<u8>) {
         let mut proof = self.hmac(salted, b"Client Key");
         let signature = self.hmac(&self.hash(&proof), said.as_bytes());
@@ -91,7 +90,7 @@ impl ScramMechanism {
         (proof, self.hmac(&server_key, said.as_bytes()))
     }
 
-    /// What is kept of a salted password.
+    /// Derives the stored credential from a salted password.
     pub fn credential(self, salted: &[u8], salt: Bytes, iterations: i32) -> ScramCredential {
         ScramCredential {
             salt,
@@ -103,7 +102,7 @@ impl ScramMechanism {
 }
 
 fn mac<M: hmac::Mac + hmac::digest::KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
-    let mac = <M as hmac::digest::KeyInit>::new_from_slice(key).expect("a key may have any length");
+    let mac = <M as hmac::digest::KeyInit>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.chain_update(text).finalize().into_bytes().to_vec()
 }
 
@@ -112,7 +111,8 @@ fn salted<M: hmac::Mac + hmac::digest::KeyInit + Clone>(
     salt: &[u8],
     iterations: i32,
 ) -> Vec<u8> {
-    let keyed = <M as hmac::digest::KeyInit>::new_from_slice(password).expect("a key may have any length");
+    let keyed =
+        <M as hmac::digest::KeyInit>::new_from_slice(password).expect("HMAC accepts keys of any length");
     let hash = |text: &[u8]| keyed.clone().chain_update(text).finalize().into_bytes();
     let mut last = hash(&[salt, &1_u32.to_be_bytes()].concat());
     let mut salted = last.to_vec();
@@ -123,14 +123,14 @@ fn salted<M: hmac::Mac + hmac::digest::KeyInit + Clone>(
     salted
 }
 
-/// Flips those bits of `bytes` that are set in `others`.
+/// XORs `others` into `bytes`.
 pub fn xor(bytes: &mut [u8], others: &[u8]) {
     for (byte, other) in bytes.iter_mut().zip(others) {
         *byte ^= other;
     }
 }
 
-/// Whether two secrets are the same. It takes as long whichever bytes differ.
+/// Compares two secrets in constant time.
 pub fn is_same(secret: &[u8], other: &[u8]) -> bool {
     let hash = |bytes: &[u8]| Hmac::<Sha256>::new_from_slice(b"klamm").map(|mac| mac.chain_update(bytes));
     match (hash(secret), hash(other)) {
@@ -139,20 +139,20 @@ pub fn is_same(secret: &[u8], other: &[u8]) -> bool {
     }
 }
 
-/// What a cluster keeps of a user's password (`ScramCredential`).
+/// The stored form of a user's password (`ScramCredential`).
 #[derive(Clone, PartialEq, Eq)]
 pub struct ScramCredential {
-    /// What the password was salted with.
+    /// The salt.
     pub salt: Bytes,
-    /// By this the cluster knows that a client has the password.
+    /// The key with which the broker verifies a client's proof.
     pub stored_key: Bytes,
-    /// By this the client knows that the cluster knows the password.
+    /// The key with which the broker authenticates itself to the client.
     pub server_key: Bytes,
-    /// How many times the password was hashed.
+    /// The iteration count.
     pub iterations: i32,
 }
 
-/// Nobody reads secrets.
+/// Omits the secrets.
 impl fmt::Debug for ScramCredential {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ScramCredential").field("iterations", &self.iterations).finish_non_exhaustive()

@@ -1,6 +1,6 @@
-//! What happened lately, on the cluster's clock.
+//! A metrics sensor over a sliding window of the cluster's clock.
 
-/// How long a sample lasts, in milliseconds (`metrics.sample.window.ms`).
+/// The length of a sample window in milliseconds (`metrics.sample.window.ms`).
 const WINDOW_MS: i64 = 30_000;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
@@ -10,8 +10,8 @@ struct Sample {
     max: f64,
 }
 
-/// Values that were recorded in this half of a minute and in the one before: as many samples as
-/// Kafka's sensors keep (`metrics.num.samples`).
+/// The values recorded in the current and the previous 30-second window. Kafka's sensors also keep
+/// two samples (`metrics.num.samples`).
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Sensor {
     window: i64,
@@ -20,7 +20,7 @@ pub struct Sensor {
 }
 
 impl Sensor {
-    /// Notes a value at a time on the node's wall clock, in milliseconds.
+    /// Records a value. `now_ms` is the node's wall-clock time.
     pub fn record(&mut self, now_ms: i64, value: f64) {
         let (now, before) = self.at(now_ms);
         self.window = now_ms.div_euclid(WINDOW_MS);
@@ -32,27 +32,27 @@ impl Sensor {
         };
     }
 
-    /// How much was recorded a second (`Rate`).
+    /// Returns the recorded amount per second (`Rate`).
     pub fn rate(&self, now_ms: i64) -> f64 {
         let (now, before) = self.at(now_ms);
         let elapsed = WINDOW_MS + now_ms.rem_euclid(WINDOW_MS);
         (now.sum + before.sum) * 1000.0 / elapsed as f64
     }
 
-    /// The average of what was recorded (`Avg`); `None` where nothing was.
+    /// Returns the average recorded value (`Avg`), or `None` if there is none.
     pub fn average(&self, now_ms: i64) -> Option<f64> {
         let (now, before) = self.at(now_ms);
         let count = now.count + before.count;
         (count > 0).then(|| (now.sum + before.sum) / count as f64)
     }
 
-    /// The greatest value that was recorded (`Max`); `None` where none was.
+    /// Returns the largest recorded value (`Max`), or `None` if there is none.
     pub fn max(&self, now_ms: i64) -> Option<f64> {
         let (now, before) = self.at(now_ms);
         (now.count + before.count > 0).then(|| now.max.max(before.max))
     }
 
-    /// Both samples as they are at a moment.
+    /// Returns the current and previous sample as of `now_ms`.
     fn at(&self, now_ms: i64) -> (Sample, Sample) {
         match now_ms.div_euclid(WINDOW_MS) - self.window {
             0 => (self.now, self.before),

@@ -1,4 +1,4 @@
-//! Where clients come from.
+//! The remote address of a client.
 
 use std::fmt::{self, Display};
 
@@ -6,16 +6,16 @@ use klamm_wire::StrBytes;
 
 use crate::address::host_port;
 
-/// Where a client connects from.
+/// The address that a client connects from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// The host, as Kafka prints it (without the leading slash).
+    /// The host as Kafka prints it, without the leading slash.
     pub host: StrBytes,
-    /// The port, where one is known.
+    /// The port, if known.
     pub port: Option<u16>,
 }
 
-/// `HOST:PORT`, or the host alone.
+/// Formats `HOST:PORT`, or only the host if the port is unknown.
 impl Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.port {

@@ -1,30 +1,30 @@
-//! The two clocks that Kafka's code uses: a monotonic one and the wall.
+//! The two clocks that Kafka's code uses: the monotonic clock and the wall clock.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-/// A point on a monotonic clock: nanoseconds since the world began.
+/// A point in time on a monotonic clock, in nanoseconds since the world started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Timestamp(pub u64);
 
 impl Timestamp {
-    /// The moment the world began.
+    /// The start of the world.
     pub const ZERO: Self = Self(0);
-    /// A moment that never comes.
+    /// A time that is never reached.
     pub const MAX: Self = Self(u64::MAX);
 
-    /// The moment `millis` milliseconds after the beginning.
+    /// Returns the time `millis` milliseconds after the start.
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis * 1_000_000)
     }
 
-    /// Whole milliseconds since the beginning.
+    /// Returns the whole milliseconds since the start.
     pub const fn as_millis(self) -> i64 {
         (self.0 / 1_000_000) as i64
     }
 
-    /// The time from `earlier` to this, zero when `earlier` is later.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later.
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
@@ -33,7 +33,7 @@ impl Timestamp {
 impl Add<Duration> for Timestamp {
     type Output = Self;
     fn add(self, rhs: Duration) -> Self {
-        // Not `as_nanos`, which multiplies 128 bits: deadlines are added up everywhere.
+        // Avoid `as_nanos`, which uses 128-bit multiplication. Deadlines are computed on hot paths.
         let nanos = rhs.as_secs().saturating_mul(1_000_000_000).saturating_add(u64::from(rhs.subsec_nanos()));
         Self(self.0.saturating_add(nanos))
     }
@@ -58,13 +58,13 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// A reading of a node's wall clock: milliseconds since the Unix epoch. It may be skewed, and it
-/// may jump.
+/// A reading of a node's wall clock, in milliseconds since the Unix epoch. The clock can be skewed
+/// and can jump.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct WallTime(pub i64);
 
 impl WallTime {
-    /// Milliseconds since the Unix epoch.
+    /// Returns the milliseconds since the Unix epoch.
     pub const fn millis(self) -> i64 {
         self.0
     }

@@ -1,26 +1,26 @@
-//! A table of deadlines, each under a key that says why, with the event that it follows from.
+//! A table of timers. Each has a key, a deadline and the trace event that caused it.
 
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::time::Timestamp;
 use crate::trace::EventId;
 
-/// Deadlines by key; a key has at most one. Due timers come out in order of (time, key).
+/// Timers by key, with at most one per key. Due timers fire in (deadline, key) order.
 ///
-/// A timer follows from the last event of the step that set it, as a message does
-/// ([`TimerTable::stamp`]). One that a step without events moves follows from what it followed from
-/// before; and so does one that is set again while it goes off, so that a task which comes again
-/// and again follows from what began it.
+/// Like a message, a timer's cause is the last event of the step that set it
+/// ([`TimerTable::assign_cause`]). A timer keeps its previous cause if it is moved in a step
+/// without events, or if it is set again while it is firing. A periodic task therefore keeps the
+/// cause that started it.
 #[derive(Debug, Clone)]
 pub struct TimerTable<K> {
     at: SortedMap<K, Deadline>,
     order: SortedSet<(Timestamp, K)>,
-    /// The time of the first in `order`: a broker asks all its tables after each step.
-    /// [`Timestamp::MAX`] when no timer is set.
+    /// The earliest deadline, or [`Timestamp::MAX`] if no timer is set. Cached because a broker
+    /// polls all its tables after each step.
     next: Timestamp,
-    /// The timers that this step has set. They get their cause when the step ends.
+    /// The timers set in the current step. Their cause is assigned when the step ends.
     fresh: Vec<K>,
-    /// The timer that goes off, and what it follows from.
+    /// The timer that is currently firing, and its cause.
     firing: Option<(K, Option<EventId>)>,
 }
 
@@ -62,11 +62,11 @@ impl<K: Ord + Clone> TimerTable<K> {
         self.note_next();
     }
 
-    /// Ends a step: what was set in it follows from `cause`, its last event or else what the step
-    /// follows from. The timer that went off in it is over.
+    /// Ends a step and assigns `cause` to the timers set in it. `cause` is the step's last event,
+    /// or the step's own cause if it had no events. No timer is firing afterwards.
     #[inline]
     pub fn stamp(&mut self, cause: Option<EventId>) {
-        // Most steps set no timer here.
+        // Most steps set no timer in this table.
         if self.firing.is_some() || !self.fresh.is_empty() {
             self.end_step(cause);
         }
@@ -83,7 +83,7 @@ impl<K: Ord + Clone> TimerTable<K> {
         }
     }
 
-    /// Removes the deadline of `key`; false when it had none.
+    /// Cancels the timer `key`. Returns `false` if it was not set.
     pub fn cancel(&mut self, key: &K) -> bool {
         let Some(deadline) = self.at.remove(key) else { return false };
         let removed = self.order.remove(&(deadline.at, key.clone()));
@@ -91,12 +91,12 @@ impl<K: Ord + Clone> TimerTable<K> {
         removed
     }
 
-    /// The deadline of `key`.
+    /// Returns the deadline of `key`.
     pub fn deadline(&self, key: &K) -> Option<Timestamp> {
         self.at.get(key).map(|deadline| deadline.at)
     }
 
-    /// The earliest deadline.
+    /// Returns the earliest deadline.
     #[inline]
     pub fn next(&self) -> Option<Timestamp> {
         (self.next != Timestamp::MAX).then_some(self.next)
@@ -106,8 +106,8 @@ impl<K: Ord + Clone> TimerTable<K> {
         self.next = self.order.first().map_or(Timestamp::MAX, |(at, _)| *at);
     }
 
-    /// Takes the earliest timer that is due at `now`, and what it follows from. It goes off until
-    /// the step ends or the next one is asked for.
+    /// Removes and returns the earliest timer that is due at `now`, with its cause. The timer
+    /// counts as firing until the step ends or this is called again.
     pub fn pop_due(&mut self, now: Timestamp) -> Option<(K, Option<EventId>)> {
         self.firing = None;
         if self.next()? > now {
@@ -120,13 +120,12 @@ impl<K: Ord + Clone> TimerTable<K> {
         Some((key, cause))
     }
 
-    /// Every timer with its deadline, in order of (time, key).
+    /// Iterates over the timers and their deadlines in (deadline, key) order.
     pub fn iter(&self) -> impl Iterator<Item = (&K, Timestamp)> {
         self.order.iter().map(|(at, key)| (key, *at))
     }
 
-    /// Moves the deadline of `key`, if it has one, in no step: it follows from what it followed
-    /// from before.
+    /// Moves the deadline of `key`, if it is set, outside of any step. The timer keeps its cause.
     pub fn postpone(&mut self, key: &K, at: Timestamp) {
         if let Some(deadline) = self.at.get_mut(key) {
             self.order.remove(&(deadline.at, key.clone()));
@@ -136,7 +135,7 @@ impl<K: Ord + Clone> TimerTable<K> {
         }
     }
 
-    /// Removes every deadline.
+    /// Cancels all timers.
     pub fn clear(&mut self) {
         self.at.clear();
         self.order.clear();
@@ -145,12 +144,12 @@ impl<K: Ord + Clone> TimerTable<K> {
         self.firing = None;
     }
 
-    /// How many timers are set.
+    /// Returns the number of timers.
     pub fn len(&self) -> usize {
         self.at.len()
     }
 
-    /// Whether no timer is set.
+    /// Returns whether no timer is set.
     pub fn is_empty(&self) -> bool {
         self.at.is_empty()
     }
@@ -178,7 +177,7 @@ mod tests {
         assert_eq!(
             timers.pop_due(at(6)),
             Some(("a", Some(EventId(1)))),
-            "a step without events only moved it"
+            "a step without events keeps the cause"
         );
         assert_eq!(timers.pop_due(at(6)), None);
     }
@@ -198,6 +197,10 @@ mod tests {
         assert_eq!(timers.pop_due(at(2)), None);
         timers.set("sweep", at(3));
         timers.stamp(Some(EventId(9)));
-        assert_eq!(timers.pop_due(at(3)), Some(("sweep", Some(EventId(9)))), "set by somebody else");
+        assert_eq!(
+            timers.pop_due(at(3)),
+            Some(("sweep", Some(EventId(9)))),
+            "set by another step, not while firing"
+        );
     }
 }

@@ -1,29 +1,30 @@
-//! What only the authorizer reads (`StandardAuthorizer.configure`): to Kafka these are a plug-in's
-//! properties, and no keys of its own.
+//! Properties read only by the authorizer (`StandardAuthorizer.configure`). Kafka treats them as
+//! plugin properties, not as broker configuration keys.
 
 use super::ConfigError;
 
-/// The `authorizer.class.name` that klamm has.
+/// The only `authorizer.class.name` that klamm implements.
 pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-/// Who may do everything, as in `User:alice;User:bob`.
+/// The principals that are allowed to do everything, such as `User:alice;User:bob`.
 pub const SUPER_USERS: &str = "super.users";
-/// Whether everybody may do what no ACL is about.
+/// Whether a resource without ACLs is accessible to everyone.
 pub const ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND: &str = "allow.everyone.if.no.acl.found";
 
-/// Whether the authorizer reads a property of this name.
+/// Returns whether `name` is an authorizer property.
 pub(super) fn is_authorizers(name: &str) -> bool {
     matches!(name, SUPER_USERS | ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND)
 }
 
-/// Those whom `super.users` names, each by type and name.
+/// Parses `super.users` into principals of the form `Type:name`.
 ///
 /// # Errors
-/// When one has no type.
+///
+/// Returns an error if a principal has no type.
 pub fn super_users(value: &str) -> Result<Vec<&str>, ConfigError> {
     let users: Vec<&str> = value.split(';').map(str::trim).filter(|user| !user.is_empty()).collect();
     match users.iter().find(|user| !user.contains(':')) {
         Some(wrong) => Err(ConfigError::Rule(format!(
-            "{SUPER_USERS}={value}: {wrong:?} has no type; give users as in User:alice;User:bob"
+            "{SUPER_USERS}={value}: {wrong:?} has no principal type; use the form User:alice;User:bob"
         ))),
         None => Ok(users),
     }

@@ -1,13 +1,13 @@
-//! Classes that Kafka loads by their names: which of them klamm has.
+//! The plugin classes that klamm implements. Kafka loads these by name.
 
 use super::authorizer::STANDARD_AUTHORIZER;
 use super::broker;
 
-/// The `replica.selector.class` that klamm has.
+/// The only `replica.selector.class` that klamm implements.
 pub const RACK_AWARE_REPLICA_SELECTOR: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
-/// Whether a value names an authorizer or a replica selector that klamm does not have, and so
-/// passes over.
+/// Returns whether `value` is an authorizer or replica selector class that klamm does not implement
+/// and therefore ignores.
 pub fn is_other_class(name: &str, value: &str) -> bool {
     let known = [
         (broker::AUTHORIZER_CLASS_NAME.name(), STANDARD_AUTHORIZER),

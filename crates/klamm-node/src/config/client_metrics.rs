@@ -1,4 +1,4 @@
-//! The keys of a subscription to client metrics (Kafka's `ClientMetricsConfigs`, KIP-714).
+//! The configuration keys of a client metrics subscription (`ClientMetricsConfigs`, KIP-714).
 
 use klamm_sorted::SortedMap;
 
@@ -7,24 +7,27 @@ use super::find;
 use super::view::{ConfigSource, Described, DescribedSynonym};
 
 config_keys! {
-    /// The keys of a subscription to client metrics, by name.
+    /// The configuration keys of a client metrics subscription, sorted by name.
     CLIENT_METRICS_KEYS {
-        /// How often clients push their metrics, in milliseconds: from 100 to an hour.
+        /// The interval at which clients push metrics, in milliseconds. Must be between 100 ms and
+        /// one hour.
         INTERVAL_MS: i32 = "interval.ms", default "300000", Valid::Any, Medium, ClusterWide;
-        /// Which clients are meant, as in
-        /// `client_software_name=apache-kafka-java,client_id=web-.*`. Nothing means all.
+        /// The patterns that select clients, such as
+        /// `client_software_name=apache-kafka-java,client_id=web-.*`. An empty list matches all
+        /// clients.
         MATCH: Vec<String> = "match", default "", Valid::ListOf(&[]), Medium, ClusterWide;
-        /// What the names of the metrics begin with that are asked for; `*` asks for all.
+        /// The name prefixes of the requested metrics, or `*` for all metrics.
         METRICS: Vec<String> = "metrics", default "", Valid::ListOf(&[]), Medium, ClusterWide;
     }
 }
 
-/// The definition of a subscription's key.
+/// Returns the definition of a client metrics configuration key.
 pub fn client_metrics_key(name: &str) -> Option<&'static ConfigKey> {
     find(CLIENT_METRICS_KEYS, name)
 }
 
-/// Every key of a subscription on which `set` is set, as DescribeConfigs lists them.
+/// Describes all keys of a subscription as DescribeConfigs reports them. `set` contains the
+/// subscription's explicit values.
 pub fn describe_client_metrics(set: &SortedMap<String, String>) -> Vec<Described> {
     let describe = |key: &'static ConfigKey| {
         let own = set.get(key.name).and_then(|value| key.parse(value).ok()).map(|value| value.to_string());

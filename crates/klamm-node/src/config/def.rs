@@ -1,6 +1,7 @@
-//! What a configuration key is: its type, its bounds, who may change it, and how a value is read.
+//! The definition of a configuration key: its type, valid values, update mode and parsing.
 //!
-//! Answers to Kafka's `ConfigDef`; the messages are its own, because people search for them.
+//! Corresponds to Kafka's `ConfigDef`. The error messages match Kafka's, because users search for
+//! them.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -9,7 +10,7 @@ use super::duration_ms;
 
 /// The type of a key's value (`ConfigDef.Type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "Kafka's names for its types")]
+#[expect(missing_docs, reason = "the variants are Kafka's type names")]
 pub enum ConfigKind {
     Boolean,
     String,
@@ -23,7 +24,8 @@ pub enum ConfigKind {
 }
 
 impl ConfigKind {
-    /// The number in a DescribeConfigs response (`DescribeConfigsResponse.ConfigType`).
+    /// Returns the type id used in DescribeConfigs responses
+    /// (`DescribeConfigsResponse.ConfigType`).
     pub const fn id(self) -> i8 {
         match self {
             Self::Boolean => 1,
@@ -38,7 +40,7 @@ impl ConfigKind {
         }
     }
 
-    /// Kafka's name for it, as in `Not a number of type LONG`.
+    /// Returns Kafka's name for the type, as in `Not a number of type LONG`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Boolean => "BOOLEAN",
@@ -54,65 +56,64 @@ impl ConfigKind {
     }
 }
 
-/// How likely a user is to want to change a key (`ConfigDef.Importance`).
+/// The importance of a key to users (`ConfigDef.Importance`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the names say it")]
+#[expect(missing_docs, reason = "the variant names are self-explanatory")]
 pub enum Importance {
     High,
     Medium,
     Low,
 }
 
-/// Whether, and for whom, a broker key can be changed while the broker runs
-/// (`DynamicBrokerConfig`).
+/// The dynamic update mode of a broker key (`DynamicBrokerConfig`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope {
-    /// Set when the broker starts.
+    /// Can be set only at startup.
     ReadOnly,
-    /// Can be changed for one broker only.
+    /// Can be updated for a single broker.
     PerBroker,
-    /// Can be changed for one broker or as the default of all.
+    /// Can be updated for a single broker or as a cluster-wide default.
     ClusterWide,
-    /// Follows from the shape of the cluster (its brokers, ports and disks); klamm sets it, a user
+    /// Derived from the cluster topology (brokers, ports and disks). klamm sets it, and users
     /// cannot.
     Managed,
 }
 
-/// Which values of a key's type are accepted (`ConfigDef.Validator`).
+/// The validator of a key's value (`ConfigDef.Validator`).
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Valid {
-    /// All.
+    /// Any value.
     Any,
-    /// Numbers from here on.
+    /// A number that is at least this value.
     AtLeast(i64),
-    /// Numbers between these, both included.
+    /// A number in this inclusive range.
     Between(i64, i64),
-    /// Numbers from 0 to this one.
+    /// A number from 0 to this value.
     UpTo(f64),
-    /// Text that is not empty.
+    /// A non-empty string.
     NonEmpty,
-    /// One of these words, in this spelling.
+    /// One of these strings, case-sensitive.
     OneOf(&'static [&'static str]),
-    /// One of these words; case does not matter.
+    /// One of these strings, case-insensitive.
     WordOf(&'static [&'static str]),
-    /// Any number of these words.
+    /// A list of these strings. An empty slice allows any non-empty entries.
     ListOf(&'static [&'static str]),
-    /// At least one of these words.
+    /// Like `ListOf`, but with at least one entry.
     NonEmptyListOf(&'static [&'static str]),
-    /// 1 to 9, or -1 for the codec's own default.
+    /// 1 to 9, or -1 for the codec's default.
     GzipLevel,
     /// `*`, or `partition:broker` pairs.
     ThrottledReplicas,
-    /// `earliest`, `latest`, or `by_duration:` and a duration as ISO 8601 writes it.
+    /// `earliest`, `latest`, or `by_duration:` followed by an ISO 8601 duration.
     ShareOffsetReset,
 }
 
-/// A broker key that stands in for a topic key, or one broker key for another (`ConfigSynonym`).
+/// A broker key that provides the value of a topic key or of another broker key (`ConfigSynonym`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Synonym {
-    /// The broker key.
+    /// The name of the broker key.
     pub name: &'static str,
-    /// What one unit of the broker key is, in units of the key it stands in for.
+    /// The factor that converts the synonym's unit to the unit of the original key.
     pub factor: i64,
 }
 
@@ -129,7 +130,7 @@ impl Synonym {
         Self { name, factor: 3_600_000 }
     }
 
-    /// The broker key's value, in the unit of the key it stands in for.
+    /// Converts the synonym's value to the unit of the original key.
     pub(super) fn convert(self, value: &str) -> Option<String> {
         if self.factor == 1 {
             return Some(value.to_owned());
@@ -138,45 +139,45 @@ impl Synonym {
     }
 }
 
-/// The definition of one key.
+/// The definition of a configuration key.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct ConfigKey {
-    /// Its name, such as `min.insync.replicas`.
+    /// The key's name, such as `min.insync.replicas`.
     pub name: &'static str,
-    /// The type of its value.
+    /// The type of the value.
     pub kind: ConfigKind,
-    /// Its value where nobody set one; `None` is Kafka's null.
+    /// The default value. `None` is Kafka's null.
     pub default: Option<&'static str>,
-    /// Which values it accepts.
+    /// The validator.
     pub valid: Valid,
-    /// How likely a user is to want to change it.
     pub importance: Importance,
-    /// Whether it can be changed while a broker runs. Topic and group keys always can.
+    /// The dynamic update mode. Topic and group keys can always be updated.
     pub scope: Scope,
-    /// For a topic or group key, the broker keys that hold its default; for a broker key, the keys
-    /// that express the same setting, itself included. The first that is set wins.
+    /// For a topic or group key, the broker keys that provide its default. For a broker key, all
+    /// keys for the same setting, including itself. The first one that is set takes precedence.
     pub synonyms: &'static [Synonym],
-    /// Whether DescribeConfigs hides it unless it was set.
+    /// Whether DescribeConfigs omits the key unless it is set.
     pub internal: bool,
-    /// What it does, in one sentence.
+    /// A short description.
     pub doc: &'static str,
 }
 
 impl ConfigKey {
-    /// Whether its value must not be shown.
+    /// Returns whether the value must be hidden.
     pub fn is_sensitive(&self) -> bool {
         self.kind == ConfigKind::Password
     }
 
-    /// What it does, in one sentence.
+    /// Returns the key's description.
     pub fn documentation(&self) -> &'static str {
         self.doc.trim()
     }
 
-    /// Reads and checks a value.
+    /// Parses and validates a value.
     ///
     /// # Errors
-    /// [`ConfigError::Invalid`] when the value is not of the key's type or outside its bounds.
+    ///
+    /// Returns [`ConfigError::Invalid`] if the value has the wrong type or is out of range.
     pub fn parse(&self, value: &str) -> Result<Value, ConfigError> {
         let parsed = self.read(value)?;
         self.check(&parsed)?;
@@ -321,7 +322,7 @@ impl ConfigKey {
     }
 }
 
-/// Splits a list as Kafka does: at commas, blanks around them dropped, a repeated entry kept once.
+/// Parses a list as Kafka does: splits at commas, trims whitespace and removes duplicates.
 fn read_list(trimmed: &str) -> Vec<String> {
     if trimmed.is_empty() {
         return Vec::new();
@@ -336,18 +337,15 @@ fn read_list(trimmed: &str) -> Vec<String> {
     entries
 }
 
-/// A value of a key. `Display` gives the form in which Kafka shows it.
+/// A parsed configuration value. `Display` formats it as Kafka does.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
-    /// Of a key of type boolean.
     Boolean(bool),
-    /// Of a key of type short, int or long.
+    /// A short, int or long.
     Integer(i64),
-    /// Of a key of type double.
     Double(f64),
-    /// Of a key of type string, class or password.
+    /// A string, class name or password.
     String(String),
-    /// Of a key of type list.
     List(Vec<String>),
 }
 
@@ -356,8 +354,7 @@ impl fmt::Display for Value {
         match self {
             Self::Boolean(value) => value.fmt(f),
             Self::Integer(value) => value.fmt(f),
-            // Java prints a double with its fraction, even a whole one.
-            // As Java writes it.
+            // Match Java's format: always a fractional part, and an uppercase exponent.
             Self::Double(value) => f.write_str(&format!("{value:?}").replace('e', "E")),
             Self::String(value) => f.write_str(value),
             Self::List(values) => f.write_str(&values.join(",")),
@@ -365,39 +362,36 @@ impl fmt::Display for Value {
     }
 }
 
-/// Why a configuration was refused. `Display` gives Kafka's message.
+/// An invalid configuration. `Display` gives Kafka's message where Kafka has one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
-    /// No topic key has this name.
+    /// An unknown topic configuration key.
     #[error("Unknown topic config name: {0}")]
     UnknownTopicKey(String),
-    /// No broker key has this name.
+    /// An unknown broker configuration key.
     #[error("{}", unknown_broker_key(.name, .nearest.as_deref()))]
     UnknownBrokerKey {
-        /// The name.
         name: String,
-        /// The known key that was most likely meant.
+        /// The most similar known key.
         nearest: Option<String>,
     },
-    /// The key follows from the shape of the cluster and cannot be set.
+    /// The key is derived from the cluster topology and cannot be set.
     #[error("{name} is set by klamm itself{}", hint(.instead))]
     Managed {
-        /// The key.
         name: String,
-        /// What to use instead, or nothing.
+        /// The option to use instead, or an empty string.
         instead: &'static str,
     },
-    /// The value is not of the key's type, or outside its bounds.
+    /// The value has the wrong type or is out of range.
     #[error("Invalid value {value} for configuration {name}: {reason}")]
     Invalid {
-        /// The key.
         name: String,
-        /// The value.
         value: String,
-        /// What it must be.
+        /// The requirement that the value violates.
         reason: String,
     },
-    /// The values are good one by one but break a rule; the text is Kafka's.
+    /// Any other violation, such as a conflict between keys. The message is Kafka's where Kafka has
+    /// one.
     #[error("{0}")]
     Rule(String),
 }
@@ -413,7 +407,7 @@ fn hint(instead: &str) -> String {
     if instead.is_empty() { String::new() } else { format!("; use {instead}") }
 }
 
-/// A key with the Rust type of its value, so that reading it cannot ask for the wrong type.
+/// A key name with the Rust type of its value, for type-safe reads.
 #[derive(Debug)]
 pub struct Key<T> {
     name: &'static str,
@@ -433,19 +427,18 @@ impl<T> Key<T> {
         Self { name, value: PhantomData }
     }
 
-    /// The key's name.
     pub const fn name(self) -> &'static str {
         self.name
     }
 }
 
-/// A Rust type that a key's value can have. `Option` is for keys whose default is null.
+/// The Rust type of a configuration value. `Option` is for keys whose default is null.
 pub trait ConfigType: Sized {
-    /// Kafka's type.
+    /// The corresponding Kafka type.
     const KIND: ConfigKind;
 
-    /// The value as this type; `None` for the null of a key that cannot be null, and for another
-    /// type's value.
+    /// Converts a value to this type. Returns `None` for a value of another type, or for null if
+    /// this type is not an `Option`.
     fn from_value(value: Option<&Value>) -> Option<Self>;
 }
 
@@ -499,7 +492,7 @@ impl ConfigType for String {
     }
 }
 
-/// A value that nobody is shown.
+/// A secret value that is hidden in `Debug` output.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Password(pub String);
 
@@ -539,7 +532,7 @@ impl<T: ConfigType> ConfigType for Option<T> {
     }
 }
 
-/// `null`, or a default in the form in which Kafka shows it.
+/// Expands to `None` for `null`, and otherwise to the default in Kafka's canonical format.
 macro_rules! default_value {
     (null) => {
         None
@@ -576,7 +569,7 @@ macro_rules! is_given {
     };
 }
 
-/// Defines keys: for each a typed [`Key`] constant and a row of the table.
+/// Defines a table of keys and a typed [`Key`] constant for each key.
 macro_rules! config_keys {
     ($(#[doc = $table_doc:literal])+ $table:ident {
         $($(#[doc = $doc:literal])+ $name:ident: $ty:ty = $key:literal, default $default:tt, $valid:expr, $importance:ident, $scope:ident

@@ -1,7 +1,7 @@
-//! Durations as ISO 8601 writes them.
+//! ISO 8601 durations.
 
-/// Reads `PnDTnHnMn.nS` in milliseconds, as `Duration.parse` does; `None` for what is negative or
-/// no duration.
+/// Parses `PnDTnHnMn.nS` to milliseconds, like Java's `Duration.parse`. Returns `None` for a
+/// negative or malformed duration.
 pub fn duration_ms(text: &str) -> Option<i64> {
     let (days, time) = match text.to_ascii_uppercase().strip_prefix('P')?.split_once('T') {
         Some((days, time)) if !time.is_empty() => (days.to_owned(), time.to_owned()),

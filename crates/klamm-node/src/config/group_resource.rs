@@ -1,5 +1,5 @@
-//! The keys that one group can have of its own (Kafka's `GroupConfig`), and the broker keys that
-//! bound them.
+//! Group-level configuration keys (`GroupConfig`), and their validation against the broker's
+//! limits.
 
 use klamm_sorted::SortedMap;
 
@@ -12,90 +12,92 @@ const fn same(name: &'static str) -> Synonym {
 }
 
 config_keys! {
-    /// The keys of a group, by name.
+    /// The group-level configuration keys, sorted by name.
     GROUP_KEYS {
-        /// How far apart the group's targets are at least, in milliseconds.
+        /// The minimum interval between target assignment updates of the consumer group, in
+        /// milliseconds.
         CONSUMER_ASSIGNMENT_INTERVAL_MS: i32 = "consumer.assignment.interval.ms", default "1000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.consumer.assignment.interval.ms")];
-        /// How often the group's members send heartbeats, in milliseconds.
+        /// The heartbeat interval for members of the consumer group, in milliseconds.
         CONSUMER_HEARTBEAT_INTERVAL_MS: i32 = "consumer.heartbeat.interval.ms", default "5000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.consumer.heartbeat.interval.ms")];
-        /// How long a member of the group may be silent, in milliseconds.
+        /// The session timeout for members of the consumer group, in milliseconds.
         CONSUMER_SESSION_TIMEOUT_MS: i32 = "consumer.session.timeout.ms", default "45000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.consumer.session.timeout.ms")];
-        /// Whether the share group's dead-letter queue gets the keys and values of records, not
-        /// only where they are.
+        /// Whether the share group's dead-letter queue receives each record's key and value in
+        /// addition to its location.
         ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE: bool = "errors.deadletterqueue.copy.record.enable", default "false", Valid::Any, Medium, ClusterWide;
-        /// The topic that is the share group's dead-letter queue: it is told of records that were
-        /// rejected or delivered too often.
+        /// The share group's dead-letter queue topic, for records that were rejected or exceeded
+        /// the delivery count limit.
         ERRORS_DEADLETTERQUEUE_TOPIC_NAME: String = "errors.deadletterqueue.topic.name", default "", Valid::Any, Medium, ClusterWide;
-        /// How far apart two assignments of the share group are at least, in milliseconds.
+        /// The minimum interval between target assignment updates of the share group, in
+        /// milliseconds.
         SHARE_ASSIGNMENT_INTERVAL_MS: i32 = "share.assignment.interval.ms", default "1000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.share.assignment.interval.ms")];
-        /// Where the share group begins in a partition that it has not read: at its first record,
-        /// after its last, or at the first that is at most so old.
+        /// The start offset for a partition that the share group has not read yet: `earliest`,
+        /// `latest`, or `by_duration:` followed by the maximum record age.
         SHARE_AUTO_OFFSET_RESET: String = "share.auto.offset.reset", default "latest", Valid::ShareOffsetReset, Medium, ClusterWide;
-        /// How often a record is delivered to the share group before it is given up.
+        /// The maximum number of delivery attempts for a record in the share group.
         SHARE_DELIVERY_COUNT_LIMIT: i32 = "share.delivery.count.limit", default "5", Valid::AtLeast(2), Medium, ClusterWide,
             synonyms &[same("group.share.delivery.count.limit")];
-        /// How often the share group's members send heartbeats, in milliseconds.
+        /// The heartbeat interval for members of the share group, in milliseconds.
         SHARE_HEARTBEAT_INTERVAL_MS: i32 = "share.heartbeat.interval.ms", default "5000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.share.heartbeat.interval.ms")];
-        /// Whether the share group gets the records of aborted and undecided transactions, or only
-        /// of those that committed.
+        /// The share group's isolation level. `read_committed` excludes the records of aborted and
+        /// open transactions.
         SHARE_ISOLATION_LEVEL: String = "share.isolation.level", default "read_uncommitted",
             Valid::OneOf(&["read_committed", "read_uncommitted"]), Medium, ClusterWide;
-        /// How many records of one partition may be in flight to the share group at a time.
+        /// The maximum number of in-flight records per partition for the share group.
         SHARE_PARTITION_MAX_RECORD_LOCKS: i32 = "share.partition.max.record.locks", default "2000", Valid::AtLeast(100), Medium, ClusterWide,
             synonyms &[same("group.share.partition.max.record.locks")];
-        /// How long a member of the share group may hold a record before it is given to another, in
-        /// milliseconds.
+        /// The duration of a record's acquisition lock in the share group, after which the record
+        /// can be delivered to another member, in milliseconds.
         SHARE_RECORD_LOCK_DURATION_MS: i32 = "share.record.lock.duration.ms", default "30000", Valid::AtLeast(1_000), Medium, ClusterWide,
             synonyms &[same("group.share.record.lock.duration.ms")];
-        /// Whether members of the share group may begin the time anew for which they hold a record.
+        /// Whether members of the share group can renew the acquisition lock of a record.
         SHARE_RENEW_ACKNOWLEDGE_ENABLE: bool = "share.renew.acknowledge.enable", default "true", Valid::Any, Medium, ClusterWide;
-        /// How long a member of the share group may be silent, in milliseconds.
+        /// The session timeout for members of the share group, in milliseconds.
         SHARE_SESSION_TIMEOUT_MS: i32 = "share.session.timeout.ms", default "45000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.share.session.timeout.ms")];
-        /// How many records a member may be behind in a changelog and still count as ready for its
-        /// task.
+        /// The maximum changelog lag, in records, at which a member counts as caught up for a task.
         STREAMS_ACCEPTABLE_RECOVERY_LAG: i64 = "streams.acceptable.recovery.lag", default "10000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.streams.acceptable.recovery.lag")];
-        /// How far apart the streams group's targets are at least, in milliseconds.
+        /// The minimum interval between target assignment updates of the streams group, in
+        /// milliseconds.
         STREAMS_ASSIGNMENT_INTERVAL_MS: i32 = "streams.assignment.interval.ms", default "1000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.streams.assignment.interval.ms")];
-        /// The task assignor of the streams group; there is one.
+        /// The task assignor of the streams group. Only `sticky` is available.
         STREAMS_ASSIGNOR_NAME: String = "streams.assignor.name", default "sticky", Valid::Any, Medium, ClusterWide,
             synonyms &[same("group.streams.assignors")];
-        /// How often the streams group's members send heartbeats, in milliseconds.
+        /// The heartbeat interval for members of the streams group, in milliseconds.
         STREAMS_HEARTBEAT_INTERVAL_MS: i32 = "streams.heartbeat.interval.ms", default "5000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.streams.heartbeat.interval.ms")];
-        /// How long the first target of the streams group waits for more members, in milliseconds.
+        /// The time that the first assignment of the streams group waits for more members, in
+        /// milliseconds.
         STREAMS_INITIAL_REBALANCE_DELAY_MS: i32 = "streams.initial.rebalance.delay.ms", default "0", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.streams.initial.rebalance.delay.ms")];
-        /// How many copies of the state of each of the streams group's tasks are kept beside the
-        /// task itself.
+        /// The number of standby replicas for each task of the streams group.
         STREAMS_NUM_STANDBY_REPLICAS: i32 = "streams.num.standby.replicas", default "0", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("group.streams.num.standby.replicas")];
         /// The client tags that members of the streams group must have.
         STREAMS_RACK_AWARE_ASSIGNMENT_TAGS: Vec<String> = "streams.rack.aware.assignment.tags", default "", Valid::ListOf(&[]), Low, ClusterWide,
             synonyms &[same("group.streams.rack.aware.assignment.tags")];
-        /// How long a member of the streams group may be silent, in milliseconds.
+        /// The session timeout for members of the streams group, in milliseconds.
         STREAMS_SESSION_TIMEOUT_MS: i32 = "streams.session.timeout.ms", default "45000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.streams.session.timeout.ms")];
-        /// How far apart the streams group's members report how far they are in their changelogs,
-        /// in milliseconds.
+        /// The interval at which members of the streams group report their changelog offsets, in
+        /// milliseconds.
         STREAMS_TASK_OFFSET_INTERVAL_MS: i32 = "streams.task.offset.interval.ms", default "60000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("group.streams.task.offset.interval.ms")];
     }
 }
 
-/// The definition of a group's key.
+/// Returns the definition of a group-level configuration key.
 pub fn group_key(name: &str) -> Option<&'static ConfigKey> {
     find(GROUP_KEYS, name)
 }
 
-/// A group's key, with the broker keys between whose values it must lie.
+/// A group-level key, and the broker keys for its minimum and maximum.
 type Bounded = (Key<i32>, Key<i32>, Key<i32>);
 
 const BOUNDED: &[Bounded] = &[
@@ -161,8 +163,8 @@ const BOUNDED: &[Bounded] = &[
     ),
 ];
 
-/// A group's session timeout and heartbeat interval, each with the broker's own; the first is the
-/// longer one.
+/// For each group type, the (group key, broker key) of the session timeout and of the heartbeat
+/// interval. The session timeout must be the larger one.
 const SESSIONS: &[[(Key<i32>, Key<i32>); 2]] = &[
     [
         (CONSUMER_SESSION_TIMEOUT_MS, group::GROUP_CONSUMER_SESSION_TIMEOUT_MS),
@@ -178,10 +180,11 @@ const SESSIONS: &[[(Key<i32>, Key<i32>); 2]] = &[
     ],
 ];
 
-/// Checks all of a group's own configuration, as `GroupConfig.validate` does for the controller.
+/// Validates a group's configuration, as `GroupConfig.validate` does on the controller.
 ///
 /// # Errors
-/// Kafka answers each with INVALID_CONFIG.
+///
+/// Returns the first violation. Kafka responds to all of them with `INVALID_CONFIG`.
 pub fn validate_group_configs(
     broker: &BrokerConfig,
     configs: &SortedMap<String, String>,
@@ -219,7 +222,7 @@ pub fn validate_group_configs(
     Ok(())
 }
 
-/// Checks what only streams groups have, which is bounded on one side.
+/// Validates the keys specific to streams groups, which have only one bound.
 fn validate_streams(broker: &BrokerConfig, configs: &SortedMap<String, String>) -> Result<(), ConfigError> {
     let own = |name: &str| configs.get(name).map(|value| value.trim());
     let number = |key: &Key<i32>| own(key.name()).and_then(|value| value.parse::<i32>().ok());
@@ -247,11 +250,13 @@ fn validate_streams(broker: &BrokerConfig, configs: &SortedMap<String, String>) 
     }
 }
 
-/// Checks a broker's defaults for groups against their own bounds, as `GroupCoordinatorConfig`
-/// does when a broker starts and when one of them is changed.
+/// Validates a broker's group defaults against their limits, as `GroupCoordinatorConfig` does at
+/// startup and on dynamic updates.
 ///
 /// # Errors
-/// When one lies outside, or a session is not longer than the time between two heartbeats.
+///
+/// Returns an error if a default is out of range, or a session timeout is not greater than the
+/// heartbeat interval.
 pub fn validate_group_defaults(broker: &BrokerConfig) -> Result<(), ConfigError> {
     let refuse = |name: &str, relation: &str, other: &str| {
         Err(ConfigError::Rule(format!("{name} must be {relation} {other}")))
@@ -277,7 +282,8 @@ pub fn validate_group_defaults(broker: &BrokerConfig) -> Result<(), ConfigError>
     Ok(())
 }
 
-/// Every key of a group that has `overrides` of its own, as DescribeConfigs lists them.
+/// Describes all keys of a group as DescribeConfigs reports them. `overrides` contains the group's
+/// explicit values.
 pub fn describe_group(broker: &BrokerConfig, overrides: &SortedMap<String, String>) -> Vec<Described> {
     let describe = |key: &'static ConfigKey| {
         let own = overrides.get(key.name).and_then(|value| key.parse(value).ok());
@@ -377,8 +383,16 @@ mod tests {
         let heartbeat = ("consumer.heartbeat.interval.ms", "7000");
         assert_eq!(check(&[heartbeat, ("consumer.session.timeout.ms", "7000")]), refused);
         assert_eq!(check(&[heartbeat, ("consumer.session.timeout.ms", "7001")]), Ok(()));
-        assert_eq!(check(&[("consumer.heartbeat.interval.ms", "45000")]), refused, "the broker's session");
-        assert_eq!(check(&[heartbeat, ("share.session.timeout.ms", "6000")]), Ok(()), "another kind's");
+        assert_eq!(
+            check(&[("consumer.heartbeat.interval.ms", "45000")]),
+            refused,
+            "the broker's default session timeout applies"
+        );
+        assert_eq!(
+            check(&[heartbeat, ("share.session.timeout.ms", "6000")]),
+            Ok(()),
+            "the share session timeout is independent"
+        );
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! The options of login modules (`JaasConfig`). Those of PLAIN are its users
-//! (`PlainServerCallbackHandler`).
+//! Parses JAAS login module options (`JaasConfig`). The options of the PLAIN module define its
+//! users (`PlainServerCallbackHandler`).
 
 use std::fmt::{self, Write as _};
 use std::iter::Peekable;
@@ -9,31 +9,35 @@ use klamm_sorted::SortedMap;
 
 use super::ConfigError;
 
-/// The module that knows users by `user_NAME="PASSWORD"`.
+/// The PLAIN login module, which defines users as `user_NAME="PASSWORD"`.
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const USER: &str = "user_";
-/// The module whose options say what tokens have to be.
+/// The OAUTHBEARER login module, whose options configure token validation.
 const OAUTHBEARER: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 
-/// The users and passwords in the value of `listener.name.NAME.plain.sasl.jaas.config`.
+/// Parses the users and passwords from the value of `listener.name.NAME.plain.sasl.jaas.config`.
 ///
 /// # Errors
-/// When it has another form. The error does not show the value, for it holds passwords.
+///
+/// Returns an error if the value is malformed. The error omits the value because it contains
+/// passwords.
 pub fn plain_users(config: &str) -> Result<SortedMap<String, String>, ConfigError> {
     let options = read(config, PLAIN).ok_or_else(|| {
         ConfigError::Rule(format!(
-            "plain.sasl.jaas.config has another form than {PLAIN} required user_alice=\"PASSWORD\"; \
-             (its value is not shown)"
+            "invalid plain.sasl.jaas.config (value hidden); expected the form {PLAIN} required \
+             user_alice=\"PASSWORD\";"
         ))
     })?;
     let user = |(name, password): (String, String)| Some((name.strip_prefix(USER)?.to_owned(), password));
     Ok(options.into_iter().filter_map(user).collect())
 }
 
-/// The options in the value of `listener.name.NAME.oauthbearer.sasl.jaas.config`.
+/// Parses the options from the value of `listener.name.NAME.oauthbearer.sasl.jaas.config`.
 ///
 /// # Errors
-/// When it has another form. The error does not show the value, for it may hold a secret.
+///
+/// Returns an error if the value is malformed. The error omits the value because it may contain a
+/// secret.
 pub(super) fn token_options(config: &str) -> Result<SortedMap<String, String>, ConfigError> {
     read(config, OAUTHBEARER).ok_or_else(|| {
         ConfigError::Rule(format!(
@@ -43,7 +47,7 @@ pub(super) fn token_options(config: &str) -> Result<SortedMap<String, String>, C
     })
 }
 
-/// The value of `plain.sasl.jaas.config` by which these users can log in.
+/// Builds a `plain.sasl.jaas.config` value that defines these users.
 pub fn plain_jaas_config<'a>(users: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     let mut config = format!("{PLAIN} required");
     for (user, password) in users {
@@ -53,7 +57,7 @@ pub fn plain_jaas_config<'a>(users: impl IntoIterator<Item = (&'a str, &'a str)>
     config + ";"
 }
 
-/// What a client of Kafka's own library sets as `sasl.jaas.config` to log in with PLAIN.
+/// Builds the `sasl.jaas.config` value with which a Java client authenticates using PLAIN.
 pub fn client_jaas_config(user: &str, password: &str) -> String {
     format!("{PLAIN} required username={} password={};", quoted(user), quoted(password))
 }
@@ -62,16 +66,16 @@ fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// What a client's `sasl.jaas.config` says: how it logs in, and as whom.
+/// A parsed `sasl.jaas.config`: the JAAS login module and its options.
 #[derive(Clone, PartialEq, Eq)]
 pub struct LoginModule {
     /// The class, such as `org.apache.kafka.common.security.scram.ScramLoginModule`.
     pub class: String,
-    /// Its options by name, such as `username` and `password`.
+    /// The options by name, such as `username` and `password`.
     pub options: SortedMap<String, String>,
 }
 
-/// Nobody reads a password.
+/// Omits the options, which contain passwords.
 impl fmt::Debug for LoginModule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("LoginModule").field("class", &self.class).finish_non_exhaustive()
@@ -79,8 +83,8 @@ impl fmt::Debug for LoginModule {
 }
 
 impl LoginModule {
-    /// Reads the value of `sasl.jaas.config`; `None` where it has another form than `CLASS required
-    /// NAME="VALUE" …;`.
+    /// Parses a `sasl.jaas.config` value. Returns `None` unless it has the form
+    /// `CLASS required NAME="VALUE" …;`.
     pub fn read(config: &str) -> Option<Self> {
         let mut tokens = Tokens(config.chars().peekable());
         let class = tokens.next()?.word()?;
@@ -101,7 +105,7 @@ impl LoginModule {
     }
 }
 
-/// The options of a login module.
+/// Returns the options in `config` if its login module class is `expected`.
 fn read(config: &str, expected: &str) -> Option<SortedMap<String, String>> {
     LoginModule::read(config).filter(|module| module.class == expected).map(|module| module.options)
 }
@@ -120,7 +124,7 @@ impl Token {
     }
 }
 
-/// Words, texts in quotes, and single signs, as Java's `StreamTokenizer` takes them.
+/// A tokenizer for words, quoted strings and single symbols, like Java's `StreamTokenizer`.
 struct Tokens<'a>(Peekable<Chars<'a>>);
 
 impl Iterator for Tokens<'_> {
@@ -145,7 +149,7 @@ impl Iterator for Tokens<'_> {
 }
 
 impl Tokens<'_> {
-    /// What stands before the closing quote; a sign of its own where there is none.
+    /// Reads up to the closing quote. Returns `None` if there is none.
     fn quoted(&mut self, quote: char) -> Option<String> {
         let mut text = String::new();
         loop {

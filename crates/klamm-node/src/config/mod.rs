@@ -1,9 +1,10 @@
-//! Configuration: each key defined once, and how a value is resolved through its layers.
+//! Configuration: the definition of each key, and the resolution of values through Kafka's
+//! configuration layers.
 //!
-//! [`TOPIC_KEYS`], [`BROKER_KEYS`], [`GROUP_COORDINATOR_KEYS`], [`SHARE_KEYS`], [`STREAMS_KEYS`],
-//! [`TLS_KEYS`], [`TRANSACTION_COORDINATOR_KEYS`] and [`UNUSED_KEYS`] are the tables; the constants
-//! in [`topic`], [`broker`], [`group`], [`share`], [`streams`] and [`transaction`] read single keys
-//! with their Rust type:
+//! The keys are defined in the tables [`TOPIC_KEYS`], [`BROKER_KEYS`], [`GROUP_COORDINATOR_KEYS`],
+//! [`SHARE_KEYS`], [`STREAMS_KEYS`], [`TLS_KEYS`], [`TRANSACTION_COORDINATOR_KEYS`] and
+//! [`UNUSED_KEYS`]. The constants in [`topic`], [`broker`], [`group`], [`share`], [`streams`] and
+//! [`transaction`] give typed access to single keys:
 //!
 //! ```
 //! use klamm_node::config::{BrokerConfig, group, topic};
@@ -14,8 +15,7 @@
 //! # Ok::<(), klamm_node::config::ConfigError>(())
 //! ```
 //!
-//! Reading parses the value again each time: read when a configuration changes, and keep what was
-//! read.
+//! Every read parses the value again, so read values when the configuration changes and cache them.
 
 use klamm_wire::KafkaVersion;
 
@@ -74,12 +74,12 @@ pub use validate::{
 };
 pub use view::{BrokerConfig, ConfigSource, Described, DescribedSynonym, TopicConfig};
 
-/// The definition of a topic's key.
+/// Returns the definition of a topic configuration key.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {
     find(TOPIC_KEYS, name)
 }
 
-/// The tables of a broker's keys. What nobody reads while a cluster runs comes last.
+/// The tables of broker keys. Keys that are never read at run time come last.
 static BROKER_TABLES: &[&[ConfigKey]] = &[
     BROKER_KEYS,
     GROUP_COORDINATOR_KEYS,
@@ -90,80 +90,81 @@ static BROKER_TABLES: &[&[ConfigKey]] = &[
     UNUSED_KEYS,
 ];
 
-/// The definition of a broker's key, the coordinators' and those without effect included.
+/// Returns the definition of a broker configuration key, including coordinator keys and unused
+/// keys.
 pub fn broker_key(name: &str) -> Option<&'static ConfigKey> {
     BROKER_TABLES.iter().find_map(|keys| find(keys, name))
 }
 
-/// Every key of a broker, the coordinators' and those without effect included, by name.
+/// Returns all broker configuration keys sorted by name, including coordinator keys and unused
+/// keys.
 pub fn broker_keys() -> Vec<&'static ConfigKey> {
     let mut keys: Vec<_> = BROKER_TABLES.iter().copied().flatten().collect();
     keys.sort_by_key(|key| key.name);
     keys
 }
 
-/// A default that is not Kafka's.
+/// A default that differs from Kafka's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DifferentDefault {
-    /// The key.
+    /// The configuration key.
     pub name: &'static str,
     /// Kafka's default.
     pub kafka: &'static str,
-    /// What klamm does.
+    /// klamm's default.
     pub klamm: &'static str,
-    /// Why.
+    /// The reason for the difference.
     pub reason: &'static str,
 }
 
-/// Every default that is not Kafka's. `docs/defaults.md` shows this table.
+/// All defaults that differ from Kafka's. `docs/defaults.md` is generated from this table.
 pub static DIFFERENT_DEFAULTS: &[DifferentDefault] = &[
     DifferentDefault {
         name: "group.initial.rebalance.delay.ms",
         kafka: "3000",
         klamm: "0",
-        reason: "a test's group has its members when it needs them; three seconds on every first join is most of a \
-                 test's run",
+        reason: "A three-second delay on each group's first rebalance would dominate a test's run time.",
     },
     DifferentDefault {
         name: "group.streams.initial.rebalance.delay.ms",
         kafka: "3000",
         klamm: "0",
-        reason: "as above",
+        reason: "Same as above.",
     },
     DifferentDefault {
         name: "log.dir",
         kafka: "/tmp/kafka-logs",
         klamm: "/logs",
-        reason: "it is a directory within each broker's own disk",
+        reason: "The path is relative to each broker's own disk.",
     },
     DifferentDefault {
         name: "offsets.topic.replication.factor",
         kafka: "3",
-        klamm: "3, or the number of brokers where there are fewer",
-        reason: "a cluster of one broker can have consumer groups without being configured for it",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Consumer groups work on a single broker without extra configuration.",
     },
     DifferentDefault {
         name: "share.coordinator.state.topic.replication.factor",
         kafka: "3",
-        klamm: "3, or the number of brokers where there are fewer",
-        reason: "a cluster of one broker can have share groups without being configured for it",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Share groups work on a single broker without extra configuration.",
     },
     DifferentDefault {
         name: "transaction.state.log.min.isr",
         kafka: "2",
-        klamm: "2, or 1 where there is one broker",
-        reason: "a cluster of one broker can have transactions without being configured for it",
+        klamm: "2, or 1 with a single broker",
+        reason: "Transactions work on a single broker without extra configuration.",
     },
     DifferentDefault {
         name: "transaction.state.log.replication.factor",
         kafka: "3",
-        klamm: "3, or the number of brokers where there are fewer",
-        reason: "a cluster of one broker can have transactions without being configured for it",
+        klamm: "3, or the number of brokers if fewer",
+        reason: "Transactions work on a single broker without extra configuration.",
     },
 ];
 
-/// Defaults that were others in older releases: the key, the first release without that default,
-/// and the default. Of a key that changed twice, the oldest comes first.
+/// Defaults of older Kafka releases, as (key, first release without this default, default). If a
+/// default changed twice, the oldest entry comes first.
 pub static OLDER_DEFAULTS: &[(&str, KafkaVersion, &str)] = &[
     ("log.message.timestamp.after.max.ms", KafkaVersion::V4_0, "9223372036854775807"),
     ("group.consumer.assignment.interval.ms", KafkaVersion::V4_3, "0"),
@@ -171,11 +172,12 @@ pub static OLDER_DEFAULTS: &[(&str, KafkaVersion, &str)] = &[
     ("group.coordinator.rebalance.protocols", KafkaVersion::V4_0, "classic"),
     ("group.coordinator.rebalance.protocols", KafkaVersion::V4_1, "classic,consumer"),
     ("group.streams.assignment.interval.ms", KafkaVersion::V4_3, "0"),
-    // There was no such key, nor what it is about (KIP-890).
+    // Neither the key nor transaction verification existed before (KIP-890).
     ("transaction.partition.verification.enable", KafkaVersion::V3_6, "false"),
 ];
 
-/// Server properties that a cluster of `brokers` brokers starts with, below whatever its user sets.
+/// Returns the default server properties for a cluster with `brokers` brokers. The user's
+/// properties override them.
 pub fn properties_of_size(brokers: usize) -> Vec<(&'static str, String)> {
     match brokers {
         0..3 => {
@@ -217,12 +219,17 @@ mod tests {
             for key in table {
                 if let Some(default) = key.default {
                     let value = key.parse(default).unwrap_or_else(|error| panic!("{}: {error}", key.name));
-                    assert_eq!(value.to_string(), default, "{} is not in Kafka's form", key.name);
+                    assert_eq!(
+                        value.to_string(),
+                        default,
+                        "the default of {} is not in Kafka's canonical format",
+                        key.name
+                    );
                 }
             }
         }
         let names: Vec<_> = broker_keys().iter().map(|key| key.name).collect();
-        assert!(names.is_sorted_by(|a, b| a < b), "a key is in two tables");
+        assert!(names.is_sorted_by(|a, b| a < b), "a key is defined in two tables");
     }
 
     #[test]

@@ -1,10 +1,11 @@
-//! What the name of a server property says, where it is not simply that of a key.
+//! Classifies server property names that are not plain broker keys: per-listener, plugin and
+//! third-party properties.
 
 use super::authorizer::is_authorizers;
 use super::nearest::edits;
 use super::{ConfigKey, TLS_KEYS, UNUSED_KEYS, broker_key, broker_keys, find, topic_key};
 
-/// Keys that are set for one way to authenticate on a listener: `listener.name.NAME.MECHANISM.KEY`
+/// Keys that are set per listener and SASL mechanism, as `listener.name.NAME.MECHANISM.KEY`
 /// (`DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`).
 const OF_A_MECHANISM: &[&str] = &[
     "connections.max.reauth.ms",
@@ -14,7 +15,7 @@ const OF_A_MECHANISM: &[&str] = &[
     "sasl.server.callback.handler.class",
 ];
 
-/// What can be set for one listener with effect: how clients log in there.
+/// The per-listener SASL keys that klamm implements.
 const OF_LOGINS: &[&str] = &[
     "connections.max.reauth.ms",
     "oauthbearer.connections.max.reauth.ms",
@@ -39,10 +40,10 @@ const OF_LOGINS: &[&str] = &[
     "scram-sha-512.connections.max.reauth.ms",
 ];
 
-/// What names begin with that Kafka hands to its plug-ins.
+/// The prefixes of properties that Kafka passes to its plugins.
 const OF_PLUG_INS: &[&str] = &["config.providers.", "metrics.context.", "rlmm.config.", "rsm.config."];
 
-/// What names in a `server.properties` of Kafka 3 begin with that Kafka 4 does not know.
+/// The prefixes of Kafka 3 server properties that were removed in Kafka 4.
 const FORMER: &[&str] = &[
     "auto.include.jmx.reporter",
     "broker.id.generation.enable",
@@ -62,20 +63,20 @@ const FORMER: &[&str] = &[
     "zookeeper.",
 ];
 
-/// What `listener.name.NAME.KEY` sets for one listener, whether or not there is such a key.
+/// Returns `KEY` from `listener.name.NAME.KEY`, whether or not it is a known key.
 pub(super) fn set_for_a_listener(name: &str) -> Option<&str> {
     name.strip_prefix("listener.name.")?.split_once('.').map(|(_, key)| key)
 }
 
-/// The key that `listener.name.NAME.KEY` sets for one listener.
+/// Returns the definition of the key in `listener.name.NAME.KEY`.
 pub fn listener_key(name: &str) -> Option<&'static ConfigKey> {
     let key = set_for_a_listener(name)?;
     let of_a_mechanism = || OF_A_MECHANISM.iter().find(|known| key.ends_with(*known));
     broker_key(key).or_else(|| broker_key(of_a_mechanism()?))
 }
 
-/// Whether a server property is accepted and shown, but has no effect here: a key without one, a
-/// setting for a single listener that is neither about logins nor about TLS, or a plug-in's.
+/// Returns whether a server property is accepted and reported but has no effect: an unused key, a
+/// per-listener setting other than SASL or TLS, or a plugin property.
 pub fn is_unused(name: &str) -> bool {
     let of_a_listener = || listener_key(name).and_then(|_| set_for_a_listener(name));
     find(UNUSED_KEYS, name).is_some()
@@ -83,18 +84,18 @@ pub fn is_unused(name: &str) -> bool {
         || of_a_listener().is_some_and(|key| !OF_LOGINS.contains(&key) && find(TLS_KEYS, key).is_none())
 }
 
-/// Whether a server property is about TLS, of all listeners or of one.
+/// Returns whether a server property is a TLS setting, either global or per listener.
 pub fn is_about_tls(name: &str) -> bool {
     find(TLS_KEYS, set_for_a_listener(name).unwrap_or(name)).is_some()
 }
 
-/// Whether Kafka hands a property of this name to a plug-in.
+/// Returns whether Kafka passes this property to a plugin.
 pub(super) fn is_plug_ins(name: &str) -> bool {
     OF_PLUG_INS.iter().any(|prefix| name.starts_with(prefix))
 }
 
-/// Whether a name that is no broker key is nobody's misspelling of one, but a key of Kafka 3 or
-/// somebody else's, such as `confluent.license.topic`. Kafka 4 passes over both.
+/// Returns whether an unknown name is a removed Kafka 3 key or a third-party key (such as
+/// `confluent.license.topic`), rather than a misspelled broker key. Kafka 4 ignores both kinds.
 pub fn is_foreign(name: &str) -> bool {
     if is_authorizers(name) {
         return false;

@@ -1,12 +1,12 @@
-//! The known key that a misspelt one most likely means.
+//! Suggests the known key that a misspelled one most likely means.
 
 use super::{broker_keys, topic_key};
 
-/// No key is as long, in bytes: there is nothing to look for.
+/// Names longer than this many bytes get no suggestion. No key is this long.
 const LONGEST: usize = 200;
 
-/// The broker key that `name` most likely means: for a topic's key the broker key that holds its
-/// default, else the one that takes the fewest edits, if they are few.
+/// Suggests a broker key for `name`. For a topic key, this is the broker key that provides its
+/// default. Otherwise it is the key with the smallest edit distance, if that is small enough.
 pub fn nearest(name: &str) -> Option<&'static str> {
     if name.len() > LONGEST {
         return None;
@@ -25,7 +25,7 @@ pub fn nearest(name: &str) -> Option<&'static str> {
         .map(|(_, key)| key)
 }
 
-/// Levenshtein's distance.
+/// Returns the Levenshtein distance between two strings.
 pub fn edits(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

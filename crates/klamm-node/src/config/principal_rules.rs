@@ -1,26 +1,28 @@
-//! Who a client is that shows a certificate: `ssl.principal.mapping.rules` (`SslPrincipalMapper`).
+//! Maps a client certificate's distinguished name to a principal name:
+//! `ssl.principal.mapping.rules` (`SslPrincipalMapper`).
 
 use regex::{Captures, Regex};
 
 use super::ConfigError;
 
-/// A rule: `DEFAULT`, or `RULE:PATTERN/REPLACEMENT/` with `L` or `U` behind it. Anything else
-/// matches as nothing.
+/// Matches one rule: `DEFAULT`, or `RULE:PATTERN/REPLACEMENT/` with an optional `L` or `U` suffix.
+/// Anything else matches the last alternative, which captures nothing.
 const RULE: &str = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|.*?";
 
-/// Rules that make a user's name of a certificate's distinguished name. The first that fits counts.
+/// Rules that map a certificate's distinguished name to a principal name. The first matching rule
+/// applies.
 #[derive(Debug, Clone)]
 pub struct PrincipalRules {
     rules: Vec<Rule>,
-    /// As they were written.
+    /// The original configuration value.
     text: String,
 }
 
 #[derive(Debug, Clone)]
 enum Rule {
-    /// The name stays as it is.
+    /// Uses the distinguished name unchanged.
     Default,
-    /// A pattern that has to fit the whole name, and what is put in its place.
+    /// A pattern that must match the whole name, and its replacement.
     Replace { whole: Regex, pattern: Regex, replacement: String, letters: Letters },
 }
 
@@ -32,17 +34,19 @@ enum Letters {
 }
 
 impl PrincipalRules {
-    /// The key that has them.
+    /// The configuration key.
     pub const KEY: &str = "ssl.principal.mapping.rules";
 
-    /// Reads the value of `ssl.principal.mapping.rules`.
+    /// Parses the value of `ssl.principal.mapping.rules`.
     ///
     /// # Errors
-    /// When it has something that is no rule.
+    ///
+    /// Returns an error if it contains an invalid rule.
     pub fn read(text: &str) -> Result<Self, ConfigError> {
         let wrong = |why: String| ConfigError::Rule(format!("{}={text}: {why}", Self::KEY));
-        let splitter = Regex::new(&format!(r"\s*({RULE})\s*(?:,\s*|$)")).expect("a pattern of ours");
-        let parser = Regex::new(&format!("^(?:{RULE})")).expect("a pattern of ours");
+        let splitter =
+            Regex::new(&format!(r"\s*({RULE})\s*(?:,\s*|$)")).expect("the built-in pattern is valid");
+        let parser = Regex::new(&format!("^(?:{RULE})")).expect("the built-in pattern is valid");
         let mut rules = Vec::new();
         for part in splitter.captures_iter(text.trim()) {
             let part = part.get(1).map_or("", |part| part.as_str());
@@ -56,7 +60,8 @@ impl PrincipalRules {
             } else if let Some(pattern) = found.get(2) {
                 let pattern = pattern.as_str();
                 let compile = |text: &str| {
-                    Regex::new(text).map_err(|_| wrong(format!("klamm cannot read the pattern {pattern}")))
+                    Regex::new(text)
+                        .map_err(|_| wrong(format!("invalid or unsupported regular expression {pattern}")))
                 };
                 rules.push(Rule::Replace {
                     whole: compile(&format!("^(?:{pattern})$"))?,
@@ -73,10 +78,12 @@ impl PrincipalRules {
         Ok(Self { rules, text: text.to_owned() })
     }
 
-    /// The user's name.
+    /// Returns the principal name for a distinguished name.
     ///
     /// # Errors
-    /// When no rule fits, and when one refers to a group that its pattern does not have.
+    ///
+    /// Returns an error if no rule matches, or if the replacement refers to a group that the
+    /// pattern does not have.
     pub fn apply(&self, distinguished_name: &str) -> Result<String, String> {
         for rule in &self.rules {
             let (whole, pattern, replacement, letters) = match rule {
@@ -98,15 +105,15 @@ impl PrincipalRules {
     }
 }
 
-/// Makes references to groups that a pattern does not have into text, if it has any group. Kafka
-/// looks for them in the replacement as it was, and so do we.
+/// Escapes references to groups that the pattern does not have, unless it has no groups at all.
+/// Like Kafka, this uses the references' positions in the original replacement.
 fn literal(replacement: &str, pattern: &Regex) -> String {
     let groups = pattern.captures_len() - 1;
     let mut literal = replacement.to_owned();
     if groups == 0 {
         return literal;
     }
-    let reference = Regex::new(r"\$([0-9]+)").expect("a pattern of ours");
+    let reference = Regex::new(r"\$([0-9]+)").expect("the built-in pattern is valid");
     for found in reference.captures_iter(replacement) {
         let mut group: usize = found[1].parse().unwrap_or(usize::MAX);
         while group > groups && group >= 10 {
@@ -120,7 +127,8 @@ fn literal(replacement: &str, pattern: &Regex) -> String {
     literal
 }
 
-/// As `String.replaceAll` in Java: an empty match counts right behind another, too.
+/// Replaces all matches like Java's `String.replaceAll`, which also replaces an empty match
+/// directly after another match.
 fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String, String> {
     let (mut result, mut copied, mut next) = (String::new(), 0, 0);
     while let Some(found) = pattern.captures_at(text, next) {
@@ -138,7 +146,7 @@ fn replace_all(pattern: &Regex, text: &str, replacement: &str) -> Result<String,
     Ok(result)
 }
 
-/// Writes a replacement with its groups: `$1`, and `\` before what is meant literally.
+/// Appends a replacement, expanding group references such as `$1` and `\` escapes.
 fn append(result: &mut String, replacement: &str, found: &Captures<'_>) -> Result<(), String> {
     let mut letters = replacement.chars().peekable();
     while let Some(letter) = letters.next() {
@@ -174,7 +182,7 @@ mod tests {
         PrincipalRules::read(rules).map_err(|error| error.to_string())?.apply(distinguished_name)
     }
 
-    /// As `SslPrincipalMapperTest` has them, and what Java's `replaceAll` does besides.
+    /// The cases of `SslPrincipalMapperTest`, and some edge cases of Java's `replaceAll`.
     #[test]
     fn the_first_rule_that_fits_says_who_a_client_is() {
         let rules = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/L, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),\
@@ -191,7 +199,7 @@ mod tests {
             ("RULE:.*/x/", "CN=a", "xx"),
             ("RULE:CN=(ä*)/$0/U", "CN=ä", "CN=Ä"),
         ] {
-            assert_eq!(name(rules, from).as_deref(), Ok(to), "{rules} of {from}");
+            assert_eq!(name(rules, from).as_deref(), Ok(to), "{rules} applied to {from}");
         }
     }
 
@@ -205,7 +213,9 @@ mod tests {
                 "{error}"
             );
         }
-        assert!(name("RULE:(/b/", "CN=a").unwrap_err().contains("cannot read the pattern ("));
+        assert!(
+            name("RULE:(/b/", "CN=a").unwrap_err().contains("invalid or unsupported regular expression (")
+        );
         let error = name("RULE:^OU=.*$/b/", "CN=a").unwrap_err();
         assert_eq!(error, "No rules apply to CN=a, rules RULE:^OU=.*$/b/");
         assert_eq!(name("RULE:CN=a/$1/", "CN=a"), Err("No group 1".to_owned()));

@@ -1,36 +1,37 @@
-//! Java's `.properties` files, as `Properties.load` reads them.
+//! Parses Java `.properties` files like `Properties.load`.
 
 use std::char::{REPLACEMENT_CHARACTER, decode_utf16};
 
-/// What Java takes for blank within a line.
+/// The characters that Java treats as whitespace within a line.
 const BLANK: [char; 3] = [' ', '\t', '\x0C'];
 
 /// One entry of a `.properties` file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Property {
-    /// Its name.
     pub name: String,
-    /// Its value, with the blanks at its end.
+    /// The value, including trailing whitespace.
     pub value: String,
-    /// The line that it begins on; the first is 1.
+    /// The 1-based number of the line on which the entry starts.
     pub line: usize,
 }
 
-/// Why a file is no `.properties` file.
+/// A syntax error in a `.properties` file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {why}")]
 pub struct PropertiesError {
-    /// The line; the first is 1.
+    /// The 1-based line number.
     pub line: usize,
-    /// What is wrong with it.
+    /// A description of the error.
     pub why: String,
 }
 
-/// Reads a `.properties` file: UTF-16 as Windows saves it, or else UTF-8, with lines in Latin-1
-/// where they are no UTF-8. A name that is there twice is given twice; Java goes by the last one.
+/// Parses a `.properties` file. The encoding is UTF-16 (as saved by Windows) or UTF-8, with a
+/// fallback to Latin-1 for lines that are not valid UTF-8. Duplicate names are all returned; Java
+/// uses the last one.
 ///
 /// # Errors
-/// When it is no text, or has a `\u` without four hexadecimal digits behind it.
+///
+/// Returns an error if the file is binary or has a `\u` escape without four hexadecimal digits.
 pub fn read_properties(bytes: &[u8]) -> Result<Vec<Property>, PropertiesError> {
     let text = decode(bytes);
     let mut lines = (1..).zip(lines(&text));
@@ -38,7 +39,7 @@ pub fn read_properties(bytes: &[u8]) -> Result<Vec<Property>, PropertiesError> {
     while let Some((line, first)) = lines.next() {
         let wrong = |why: String| PropertiesError { line, why };
         if first.contains('\0') {
-            return Err(wrong("this is no text".to_owned()));
+            return Err(wrong("not a text file (found a NUL character)".to_owned()));
         }
         let mut part = first.trim_start_matches(BLANK);
         if part.is_empty() || part.starts_with(['#', '!']) {
@@ -65,13 +66,13 @@ fn decode(bytes: &[u8]) -> String {
     match bytes {
         [0xFF, 0xFE, rest @ ..] => wide(rest, u16::from_le_bytes),
         [0xFE, 0xFF, rest @ ..] => wide(rest, u16::from_be_bytes),
-        // Without a mark: the first character is an ASCII one.
+        // Without a byte order mark, assume that the first character is ASCII.
         [_, 0, ..] => wide(bytes, u16::from_le_bytes),
         [0, _, ..] => wide(bytes, u16::from_be_bytes),
         _ => {
             let rest = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
-            // Line by line: one that somebody added in another encoding leaves the others as they
-            // are.
+            // Decode each line separately, so that a line added in another encoding does not affect
+            // the others.
             let lines =
                 rest.split_inclusive(|byte| *byte == b'\n').map(|line| match std::str::from_utf8(line) {
                     Ok(text) => text.to_owned(),
@@ -82,17 +83,17 @@ fn decode(bytes: &[u8]) -> String {
     }
 }
 
-/// The lines of a text, whether they end as on Unix, on Windows, or as on the first Macs.
+/// Splits text into lines that end with LF, CRLF or CR.
 fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.split('\n').flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'))
 }
 
-/// Whether a line ends with a backslash that is not itself escaped.
+/// Returns whether a line ends with an unescaped backslash.
 fn goes_on(line: &str) -> bool {
     line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
-/// The name and the value, apart at the first `=`, `:` or blank that is not escaped.
+/// Splits a line into name and value at the first unescaped `=`, `:` or whitespace.
 fn split(line: &str) -> (&str, &str) {
     let mut escaped = false;
     let end = line.find(|c| {
@@ -109,7 +110,7 @@ fn unescape(text: &str) -> Result<String, String> {
     if !text.contains('\\') {
         return Ok(text.to_owned());
     }
-    // In UTF-16, since `\uD83D\uDE00` is one character.
+    // Collect UTF-16 code units, because a surrogate pair such as `\uD83D\uDE00` is one character.
     let mut units: Vec<u16> = Vec::with_capacity(text.len());
     let mut rest = text.chars();
     while let Some(c) = rest.next() {
@@ -118,13 +119,14 @@ fn unescape(text: &str) -> Result<String, String> {
                 Some('u') => {
                     let after = rest.as_str();
                     let digits = after.get(..4).filter(|four| four.bytes().all(|b| b.is_ascii_hexdigit()));
-                    let unit = digits.and_then(|four| u16::from_str_radix(four, 16).ok()).ok_or_else(|| {
-                        let seen: String = after.chars().take(4).collect();
-                        format!(
-                            "\\u{seen} is no character: four hexadecimal digits follow \\u. A backslash itself is written \\\\, \
-                             and a path can have / instead"
-                        )
-                    })?;
+                    let unit =
+                        digits.and_then(|four| u16::from_str_radix(four, 16).ok()).ok_or_else(|| {
+                            let seen: String = after.chars().take(4).collect();
+                            format!(
+                                "invalid escape \\u{seen}: \\u must be followed by four hexadecimal \
+                             digits. Write a literal backslash as \\\\, or use / in paths"
+                            )
+                        })?;
                     units.push(unit);
                     rest = after[4..].chars();
                     continue;
@@ -155,7 +157,7 @@ mod tests {
         entries.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
-    /// What `Properties.load` of Java 17 makes of the same text.
+    /// The expected values are the result of `Properties.load` in Java 17.
     #[test]
     fn reads_what_java_reads() {
         let text = "# a comment \\\n! another\n\n  a = 1 \nb:2\nc 3\nd\t=\t4\ne==5\nf\n\\=g\\ h\\::=6\n\
@@ -205,11 +207,13 @@ mod tests {
         let error = |bytes: &[u8]| read_properties(bytes).unwrap_err().to_string();
         let path = error(b"a=1\nlog.dirs=C:\\users\\me\n");
         assert!(
-            path.starts_with("line 2: \\users is no character: four hexadecimal digits follow \\u"),
+            path.starts_with(
+                "line 2: invalid escape \\users: \\u must be followed by four hexadecimal digits"
+            ),
             "{path}"
         );
         assert!(error(b"a=\\u+123").contains("\\u+123"));
         assert!(error("a=\\u12é4".as_bytes()).contains("\\u12é4"));
-        assert_eq!(error(b"PK\x03\x04\0\0\0\0"), "line 1: this is no text");
+        assert_eq!(error(b"PK\x03\x04\0\0\0\0"), "line 1: not a text file (found a NUL character)");
     }
 }

@@ -1,17 +1,17 @@
-//! The reference page, written from the tables.
+//! Generates the configuration reference, `docs/defaults.md`, from the key tables.
 
 use std::fmt::Write as _;
 
 use super::topic::NO_EFFECT;
 use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid, broker_keys};
 
-/// The text of `docs/defaults.md`.
+/// Returns the contents of `docs/defaults.md`.
 pub fn reference() -> String {
     let mut page = String::from(
-        "# Configuration keys and their defaults\n\n\
-         This page is written from the tables in `crates/klamm-node/src/config/`; a test keeps the two equal.\n\n\
-         ## Where a default is not Kafka's\n\n\
-         | key | Kafka | klamm | why |\n|---|---|---|---|\n",
+        "# Configuration reference\n\n\
+         This page is generated from the tables in `crates/klamm-node/src/config/`. A test checks that it is up to date.\n\n\
+         ## Defaults that differ from Kafka\n\n\
+         | Key | Kafka | klamm | Reason |\n|---|---|---|---|\n",
     );
     for different in DIFFERENT_DEFAULTS {
         row(
@@ -20,11 +20,11 @@ pub fn reference() -> String {
         );
     }
     page.push_str(
-        "\nEvery other default is that of Apache Kafka 4.4.\n\n\
-         ## Topics\n\n\
-         Every key that Kafka has. A topic's default is the broker's, where the broker key in the last column is set. Keys \
-         marked * are kept and shown but have no effect.\n\n\
-         | key | type | default | valid | what it does | broker key |\n|---|---|---|---|---|---|\n",
+        "\nAll other defaults match Apache Kafka 4.4.\n\n\
+         ## Topic configuration\n\n\
+         klamm accepts all of Kafka's topic keys. If the broker key in the last column is set, its value is the \
+         topic's default. Keys marked * are stored and reported, but have no effect.\n\n\
+         | Key | Type | Default | Valid values | Description | Broker key |\n|---|---|---|---|---|---|\n",
     );
     for key in TOPIC_KEYS {
         let mark = if NO_EFFECT.contains(&key.name) { " *" } else { "" };
@@ -32,20 +32,24 @@ pub fn reference() -> String {
         key_row(&mut page, key, mark, &brokers.join(", "));
     }
     page.push_str(
-        "\n## Brokers\n\n\
-         The keys that have an effect. \"At start\" keys are set in a properties file (`klamm serve --properties`), with \
-         `--config` or `Cluster::builder().config`, dynamic ones also while the cluster runs. \"Shape\" marks what is one \
-         broker's own: it is set at the start and says where the first broker is, and the others follow it.\n\n\
-         | key | type | default | valid | what it does | set |\n|---|---|---|---|---|---|\n",
+        "\n## Broker configuration\n\n\
+         These keys have an effect. Set them at startup in a properties file (`klamm serve --properties`), with \
+         `--config`, or with `Cluster::builder().config`. The last column shows when a key can be changed:\n\n\
+         - **read-only**: only at startup.\n\
+         - **per-broker**: also at run time, for one broker.\n\
+         - **cluster-wide**: also at run time, for one broker or as the default for all brokers.\n\
+         - **topology**: only at startup. The value differs for each broker: it configures the first broker, and \
+         klamm derives the values of the others from it.\n\n\
+         | Key | Type | Default | Valid values | Description | Update mode |\n|---|---|---|---|---|---|\n",
     );
     for key in broker_keys().into_iter().filter(|key| !UNUSED_KEYS.contains(key)) {
         key_row(&mut page, key, "", set(key));
     }
     page.push_str(
-        "\n## Brokers, without effect\n\n\
-         Every other key that Kafka has. It is accepted and shown, and `klamm serve` names those that were set. What is in \
-         neither table is refused, with the nearest key.\n\n\
-         | key | type | default | valid | set |\n|---|---|---|---|---|\n",
+        "\n## Broker keys without effect\n\n\
+         klamm accepts and reports all other broker keys of Kafka, but ignores their values. `klamm serve` lists the \
+         ones that you set. A key that is in neither table is rejected, and the error suggests the closest known key.\n\n\
+         | Key | Type | Default | Valid values | Update mode |\n|---|---|---|---|---|\n",
     );
     for key in UNUSED_KEYS {
         let [name, kind, default, valid, _] = cells(key, "");
@@ -56,10 +60,10 @@ pub fn reference() -> String {
 
 fn set(key: &ConfigKey) -> &'static str {
     match key.scope {
-        Scope::ReadOnly => "at start",
-        Scope::PerBroker => "dynamic, one broker",
-        Scope::ClusterWide => "dynamic",
-        Scope::Managed => "shape",
+        Scope::ReadOnly => "read-only",
+        Scope::PerBroker => "per-broker",
+        Scope::ClusterWide => "cluster-wide",
+        Scope::Managed => "topology",
     }
 }
 
@@ -87,43 +91,46 @@ fn cells(key: &ConfigKey, mark: &str) -> [String; 5] {
 fn valid(valid: Valid) -> String {
     match valid {
         Valid::Any | Valid::ListOf([]) => String::new(),
-        Valid::AtLeast(min) => format!("from {min}"),
+        Valid::AtLeast(min) => format!("at least {min}"),
         Valid::Between(min, max) => format!("{min} to {max}"),
         Valid::UpTo(max) => format!("0 to {max}"),
-        Valid::NonEmpty => "not empty".to_owned(),
+        Valid::NonEmpty => "non-empty".to_owned(),
         Valid::OneOf(words) | Valid::WordOf(words) => words.join(", "),
         Valid::ListOf(words) => format!("any of {}", words.join(", ")),
-        Valid::NonEmptyListOf([]) => "not empty".to_owned(),
+        Valid::NonEmptyListOf([]) => "non-empty".to_owned(),
         Valid::NonEmptyListOf(words) => format!("one or more of {}", words.join(", ")),
         Valid::GzipLevel => "1 to 9, or -1".to_owned(),
         Valid::ThrottledReplicas => "`*`, or `partition:broker` pairs".to_owned(),
-        Valid::ShareOffsetReset => "earliest, latest, or `by_duration:` and a duration (`PT1H`)".to_owned(),
+        Valid::ShareOffsetReset => {
+            "earliest, latest, or `by_duration:` with an ISO 8601 duration such as `PT1H`".to_owned()
+        }
     }
 }
 
 fn row(page: &mut String, cells: &[&str]) {
     let cells: Vec<String> =
         cells.iter().map(|cell| cell.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
-    writeln!(page, "| {} |", cells.join(" | ")).expect("writing to a string does not fail");
+    writeln!(page, "| {} |", cells.join(" | ")).expect("writing to a string cannot fail");
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// To write the page anew: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page`.
+    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page`.
     #[test]
     fn the_defaults_page_is_written_from_the_tables() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/defaults.md");
-        #[expect(clippy::disallowed_methods, reason = "a test of a file in the repository")]
+        #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
         if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
             std::fs::write(page, reference()).unwrap();
         }
-        #[expect(clippy::disallowed_methods, reason = "a test of a file in the repository")]
+        #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
         let written = std::fs::read(page).unwrap();
         assert!(
             String::from_utf8(written).unwrap() == reference(),
-            "docs/defaults.md is old: KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page"
+            "docs/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+             defaults_page"
         );
     }
 

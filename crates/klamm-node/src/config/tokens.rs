@@ -1,65 +1,65 @@
-//! What tokens of OAUTHBEARER have to be on a listener.
+//! The OAUTHBEARER token validation settings of a listener.
 
 use super::jaas::token_options;
 use super::{BrokerConfig, ConfigError, broker};
 
-/// The mechanism's name.
+/// The name of the SASL mechanism.
 pub const OAUTHBEARER: &str = "OAUTHBEARER";
 
 const HANDLER: &str = "oauthbearer.sasl.server.callback.handler.class";
 const UNSECURED: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const SIGNED: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
 
-/// What tokens have to be on a listener.
+/// The token validation settings of a listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TokenRules {
-    /// Tokens that nobody has signed (`OAuthBearerUnsecuredValidatorCallbackHandler`).
+    /// Unsecured (unsigned) JWTs (`OAuthBearerUnsecuredValidatorCallbackHandler`).
     Unsecured(UnsecuredTokens),
-    /// Tokens that an authority has signed (`OAuthBearerValidatorCallbackHandler`).
+    /// JWTs signed by an OAuth issuer (`OAuthBearerValidatorCallbackHandler`).
     Signed(SignedTokens),
 }
 
-/// What tokens have to be that nobody has signed.
+/// The validation settings for unsecured JWTs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnsecuredTokens {
-    /// The claim that says who it is.
+    /// The name of the claim that contains the principal.
     pub principal_claim: String,
-    /// The claim that holds the scopes.
+    /// The name of the claim that contains the scopes.
     pub scope_claim: String,
-    /// The scopes that there must be.
+    /// The required scopes.
     pub required_scope: Vec<String>,
-    /// How far the client's clock may be off, in milliseconds.
+    /// The allowed clock skew in milliseconds.
     pub clock_skew_ms: i32,
 }
 
-/// What tokens have to be that an authority has signed.
+/// The validation settings for signed JWTs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedTokens {
-    /// The URL of the authority's keys.
+    /// The URL of the issuer's JWKS.
     pub keys: String,
-    /// How often keys are read anew, in milliseconds.
+    /// The JWKS refresh interval in milliseconds.
     pub refresh_ms: i64,
-    /// How long it takes at first until keys that could not be read are asked for again, and how
-    /// long at most, in milliseconds.
+    /// The initial and maximum backoff between attempts to fetch the JWKS, in milliseconds.
     pub retry_backoff_ms: (i64, i64),
-    /// Whom a token may be for; for anybody where it is empty.
+    /// The accepted audiences. If empty, any audience is accepted.
     pub audiences: Vec<String>,
-    /// Who must have signed it; `None` for anybody.
+    /// The expected issuer, or `None` to accept any issuer.
     pub issuer: Option<String>,
-    /// How far the authority's clock may be off, in seconds.
+    /// The allowed clock skew in seconds.
     pub clock_skew_seconds: i32,
-    /// The claim that holds the scopes.
+    /// The name of the claim that contains the scopes.
     pub scope_claim: String,
-    /// The claim that says who it is.
+    /// The name of the claim that contains the subject.
     pub sub_claim: String,
 }
 
 impl TokenRules {
-    /// The rules of a listener.
+    /// Reads the settings of a listener.
     ///
     /// # Errors
-    /// When its configuration is one that Kafka would not start with, or names a class that is not
-    /// Kafka's.
+    ///
+    /// Returns an error if Kafka would not start with this configuration, or if it names a callback
+    /// handler class that is not one of Kafka's.
     pub fn read(config: &BrokerConfig, listener: &str) -> Result<Self, ConfigError> {
         match config.set_for(listener, HANDLER).map(str::trim) {
             None | Some(UNSECURED) => {
@@ -98,7 +98,7 @@ impl UnsecuredTokens {
     }
 }
 
-/// A scope as `OAuthBearerScopeUtils` has them.
+/// Validates a scope as `OAuthBearerScopeUtils` does.
 fn valid_scope(scope: &str) -> Result<String, ConfigError> {
     if scope.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'\\')) {
         return Ok(scope.to_owned());
@@ -107,7 +107,7 @@ fn valid_scope(scope: &str) -> Result<String, ConfigError> {
 }
 
 impl SignedTokens {
-    /// As `BrokerJwtValidator` and `RefreshingHttpsJwks` have it.
+    /// Reads the settings used by `BrokerJwtValidator` and `RefreshingHttpsJwks`.
     fn read(config: &BrokerConfig, listener: &str) -> Result<Self, ConfigError> {
         let text = |key| {
             let value: Option<String> = config.get_for(listener, OAUTHBEARER, key);
@@ -194,13 +194,15 @@ mod tests {
 
     #[test]
     fn unsecured_tokens_need_no_configuration() {
-        let Ok(TokenRules::Unsecured(usual)) = read(&[]) else { panic!("other rules") };
+        let Ok(TokenRules::Unsecured(usual)) = read(&[]) else { panic!("expected unsecured JWT settings") };
         assert_eq!((&*usual.principal_claim, &*usual.scope_claim, usual.clock_skew_ms), ("sub", "scope", 0));
         let set = format!(
             "{MODULE} unsecuredValidatorPrincipalClaimName=\"email\" unsecuredValidatorRequiredScope=\" a  b \" \
              unsecuredValidatorAllowableClockSkewMs=\"3000\";"
         );
-        let Ok(TokenRules::Unsecured(rules)) = unsecured(&set) else { panic!("other rules") };
+        let Ok(TokenRules::Unsecured(rules)) = unsecured(&set) else {
+            panic!("expected unsecured JWT settings")
+        };
         assert_eq!(rules.principal_claim, "email");
         assert_eq!((rules.required_scope, rules.clock_skew_ms), (vec!["a".to_owned(), "b".to_owned()], 3000));
         for (wrong, why) in [
@@ -226,7 +228,7 @@ mod tests {
             assert!(said.contains(missing), "{said}");
             set.push((key, value));
         }
-        let Ok(TokenRules::Signed(rules)) = read(&set) else { panic!("other rules") };
+        let Ok(TokenRules::Signed(rules)) = read(&set) else { panic!("expected signed JWT settings") };
         assert_eq!(rules.audiences, ["kafka", "klamm"]);
         assert_eq!((rules.clock_skew_seconds, rules.refresh_ms), (30, 3_600_000));
         set[0].1 = "com.example.Validator";

@@ -1,4 +1,4 @@
-//! Every key of a topic (`TopicConfig`, `LogConfig`), as DescribeConfigs lists them.
+//! All topic configuration keys (`TopicConfig`, `LogConfig`), as DescribeConfigs lists them.
 
 use super::def::{Synonym, Valid, config_keys};
 
@@ -7,146 +7,150 @@ const fn same(name: &'static str) -> Synonym {
 }
 
 config_keys! {
-    /// The keys of a topic, by name.
+    /// The topic configuration keys, sorted by name.
     TOPIC_KEYS {
-        /// What happens to old segments: `delete` discards them, `compact` keeps the newest record
-        /// of each key, both do both, and an empty list keeps everything.
+        /// The cleanup policy for old segments. `delete` discards them, and `compact` retains the
+        /// latest record of each key. Both can be combined, and an empty list retains everything.
         CLEANUP_POLICY: Vec<String> = "cleanup.policy", default "delete", Valid::ListOf(&["compact", "delete"]), Medium, ClusterWide,
             synonyms &[same("log.cleanup.policy")];
-        /// The gzip level with which the broker recompresses when `compression.type` is gzip; -1 is
-        /// zlib's own choice.
+        /// The compression level that the broker uses when `compression.type` is `gzip`. -1 selects
+        /// zlib's default.
         COMPRESSION_GZIP_LEVEL: i32 = "compression.gzip.level", default "-1", Valid::GzipLevel, Medium, ClusterWide,
             synonyms &[same("compression.gzip.level")];
-        /// The lz4 level with which the broker recompresses when `compression.type` is lz4.
+        /// The compression level that the broker uses when `compression.type` is `lz4`.
         COMPRESSION_LZ4_LEVEL: i32 = "compression.lz4.level", default "9", Valid::Between(1, 17), Medium, ClusterWide,
             synonyms &[same("compression.lz4.level")];
-        /// The codec that batches are stored with: `producer` keeps the one they came with, any
-        /// other recompresses.
+        /// The compression codec for stored batches. `producer` keeps the producer's codec; any
+        /// other value recompresses batches that use a different one.
         COMPRESSION_TYPE: String = "compression.type", default "producer",
             Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), Medium, ClusterWide,
             synonyms &[same("compression.type")];
-        /// The zstd level with which the broker recompresses when `compression.type` is zstd.
+        /// The compression level that the broker uses when `compression.type` is `zstd`.
         COMPRESSION_ZSTD_LEVEL: i32 = "compression.zstd.level", default "3", Valid::Between(-131_072, 22), Medium, ClusterWide,
             synonyms &[same("compression.zstd.level")];
-        /// How long a compacted topic keeps tombstones and transaction markers after they have been
-        /// cleaned once, in milliseconds.
+        /// The time for which a compacted topic retains tombstones and transaction markers after
+        /// they are first compacted, in milliseconds.
         DELETE_RETENTION_MS: i64 = "delete.retention.ms", default "86400000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.cleaner.delete.retention.ms")];
         /// Whether share groups may use the topic as a dead-letter queue.
         ERRORS_DEADLETTERQUEUE_GROUP_ENABLE: bool = "errors.deadletterqueue.group.enable", default "false", Valid::Any, Medium, ClusterWide;
-        /// How long a deleted segment's files stay on disk, renamed, before they are removed, in
+        /// The delay before the renamed files of a deleted segment are removed from disk, in
         /// milliseconds.
         FILE_DELETE_DELAY_MS: i64 = "file.delete.delay.ms", default "60000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.segment.delete.delay.ms")];
-        /// After how many records a partition's log is flushed to disk.
+        /// The number of records after which a partition's log is flushed to disk.
         FLUSH_MESSAGES: i64 = "flush.messages", default "9223372036854775807", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("log.flush.interval.messages")];
-        /// After how many milliseconds without a flush a partition's log is flushed to disk.
+        /// The time since the last flush after which a partition's log is flushed to disk, in
+        /// milliseconds.
         FLUSH_MS: i64 = "flush.ms", default "9223372036854775807", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.flush.interval.ms"), same("log.flush.scheduler.interval.ms")];
-        /// Which replicas' outgoing fetches count as throttled on the follower: `*`, or
+        /// The replicas whose replication is throttled on the follower side: `*`, or
         /// `partition:broker` pairs.
         FOLLOWER_REPLICATION_THROTTLED_REPLICAS: Vec<String> = "follower.replication.throttled.replicas", default "",
             Valid::ThrottledReplicas, Medium, ClusterWide;
-        /// After how many bytes of log the offset index, and with it the time index, gets its next
-        /// entry.
+        /// The number of log bytes between entries of the offset index and the time index.
         INDEX_INTERVAL_BYTES: i32 = "index.interval.bytes", default "4096", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.index.interval.bytes")];
-        /// A segment size below the 1 MiB that `segment.bytes` allows, for tests; where set, it
-        /// wins.
+        /// A segment size for tests, which can be below the 1 MiB minimum of `segment.bytes`. If
+        /// set, it takes precedence.
         INTERNAL_SEGMENT_BYTES: Option<i32> = "internal.segment.bytes", default null, Valid::Any, Medium, ClusterWide, internal true;
-        /// Which replicas' fetches count as throttled on the leader: `*`, or `partition:broker`
-        /// pairs.
+        /// The replicas whose replication is throttled on the leader side: `*`, or
+        /// `partition:broker` pairs.
         LEADER_REPLICATION_THROTTLED_REPLICAS: Vec<String> = "leader.replication.throttled.replicas", default "",
             Valid::ThrottledReplicas, Medium, ClusterWide;
-        /// With tiered storage, how many bytes a partition keeps on local disk; -2 follows
+        /// With tiered storage, the number of bytes that a partition retains on local disk. -2 uses
         /// `retention.bytes`.
         LOCAL_RETENTION_BYTES: i64 = "local.retention.bytes", default "-2", Valid::AtLeast(-2), Medium, ClusterWide,
             synonyms &[same("log.local.retention.bytes")];
-        /// With tiered storage, how long a segment stays on local disk in milliseconds; -2 follows
-        /// `retention.ms`.
+        /// With tiered storage, the time for which a segment is retained on local disk, in
+        /// milliseconds. -2 uses `retention.ms`.
         LOCAL_RETENTION_MS: i64 = "local.retention.ms", default "-2", Valid::AtLeast(-2), Medium, ClusterWide,
             synonyms &[same("log.local.retention.ms")];
-        /// The longest a record may stay uncompacted, in milliseconds; it also bounds how long a
-        /// segment stays active.
+        /// The maximum time that a record can remain uncompacted, in milliseconds. It also limits
+        /// the age of the active segment.
         MAX_COMPACTION_LAG_MS: i64 = "max.compaction.lag.ms", default "9223372036854775807", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("log.cleaner.max.compaction.lag.ms")];
-        /// The largest record that the broker accepts, in bytes once it is decompressed.
+        /// The maximum size of a record after decompression, in bytes.
         MAX_DECOMPRESSED_MESSAGE_BYTES: i32 = "max.decompressed.message.bytes", default "2147483639", Valid::Between(1, 2_147_483_639), Medium, ClusterWide,
             synonyms &[same("max.decompressed.message.bytes")];
-        /// The largest record batch that the broker accepts, in bytes as it comes over the wire.
+        /// The maximum size of a record batch as sent over the wire, in bytes.
         MAX_MESSAGE_BYTES: i32 = "max.message.bytes", default "1048588", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("message.max.bytes")];
-        /// How far a record's timestamp may lie ahead of the broker's clock, in milliseconds; not
-        /// with `LogAppendTime`.
+        /// The maximum time by which a record's timestamp can be ahead of the broker's clock, in
+        /// milliseconds. Ignored with `LogAppendTime`.
         MESSAGE_TIMESTAMP_AFTER_MAX_MS: i64 = "message.timestamp.after.max.ms", default "3600000", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.message.timestamp.after.max.ms")];
-        /// How far a record's timestamp may lie behind the broker's clock, in milliseconds; not
-        /// with `LogAppendTime`.
+        /// The maximum time by which a record's timestamp can be behind the broker's clock, in
+        /// milliseconds. Ignored with `LogAppendTime`.
         MESSAGE_TIMESTAMP_BEFORE_MAX_MS: i64 = "message.timestamp.before.max.ms", default "9223372036854775807", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.message.timestamp.before.max.ms")];
-        /// Whose time a record carries: the producer's (`CreateTime`) or the broker's at the append
-        /// (`LogAppendTime`).
+        /// The source of record timestamps: the producer (`CreateTime`), or the broker at append
+        /// time (`LogAppendTime`).
         MESSAGE_TIMESTAMP_TYPE: String = "message.timestamp.type", default "CreateTime",
             Valid::OneOf(&["CreateTime", "LogAppendTime"]), Medium, ClusterWide,
             synonyms &[same("log.message.timestamp.type")];
-        /// Which share of a compacted log must be uncleaned before it is worth cleaning.
+        /// The fraction of a log that must be uncompacted before the log is eligible for
+        /// compaction.
         MIN_CLEANABLE_DIRTY_RATIO: f64 = "min.cleanable.dirty.ratio", default "0.5", Valid::Between(0, 1), Medium, ClusterWide,
             synonyms &[same("log.cleaner.min.cleanable.ratio")];
-        /// The least time that a record stays uncompacted, in milliseconds.
+        /// The minimum time that a record remains uncompacted, in milliseconds.
         MIN_COMPACTION_LAG_MS: i64 = "min.compaction.lag.ms", default "0", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.cleaner.min.compaction.lag.ms")];
-        /// How many replicas must be in sync, the leader among them, for a produce with acks=all to
-        /// be accepted.
+        /// The minimum number of in-sync replicas, including the leader, required to accept a write
+        /// with `acks=all`.
         MIN_INSYNC_REPLICAS: i32 = "min.insync.replicas", default "1", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("min.insync.replicas")];
-        /// Whether the file of a new segment takes its full size on disk at once; a log in memory
-        /// takes nothing before it is used.
+        /// Whether the file of a new segment is preallocated to its full size. This has no effect
+        /// on in-memory logs.
         PREALLOCATE: bool = "preallocate", default "false", Valid::Any, Medium, ClusterWide,
             synonyms &[same("log.preallocate")];
-        /// With tiered storage, how many newer bytes must follow a segment before it is copied; -1
-        /// follows local retention.
+        /// With tiered storage, the number of newer bytes that must follow a segment before it is
+        /// copied. -1 uses the local retention.
         REMOTE_COPY_LAG_BYTES: i64 = "remote.copy.lag.bytes", default "-1", Valid::AtLeast(-1), Medium, ClusterWide,
             synonyms &[same("log.remote.copy.lag.bytes")];
-        /// With tiered storage, how old a segment must be in milliseconds before it is copied; -1
-        /// follows local retention.
+        /// With tiered storage, the age that a segment must reach before it is copied, in
+        /// milliseconds. -1 uses the local retention.
         REMOTE_COPY_LAG_MS: i64 = "remote.copy.lag.ms", default "0", Valid::AtLeast(-1), Medium, ClusterWide,
             synonyms &[same("log.remote.copy.lag.ms")];
-        /// With tiered storage, whether no more segments are copied to it.
+        /// With tiered storage, whether copying segments to remote storage is disabled.
         REMOTE_LOG_COPY_DISABLE: bool = "remote.log.copy.disable", default "false", Valid::Any, Medium, ClusterWide;
-        /// Whether a topic's remote segments are deleted when its tiered storage is switched off.
+        /// Whether a topic's remote segments are deleted when tiered storage is disabled for it.
         REMOTE_LOG_DELETE_ON_DISABLE: bool = "remote.log.delete.on.disable", default "false", Valid::Any, Medium, ClusterWide;
         /// Whether the topic uses tiered storage.
         REMOTE_STORAGE_ENABLE: bool = "remote.storage.enable", default "false", Valid::Any, Medium, ClusterWide;
-        /// How large a partition may grow in bytes before `delete` discards its oldest segments; -1
-        /// is no limit.
+        /// The maximum size of a partition before the `delete` policy discards its oldest segments,
+        /// in bytes. -1 means no limit.
         RETENTION_BYTES: i64 = "retention.bytes", default "-1", Valid::Any, Medium, ClusterWide,
             synonyms &[same("log.retention.bytes")];
-        /// How old a segment may grow in milliseconds before `delete` discards it; -1 is no limit.
+        /// The maximum age of a segment before the `delete` policy discards it, in milliseconds. -1
+        /// means no limit.
         RETENTION_MS: i64 = "retention.ms", default "604800000", Valid::AtLeast(-1), Medium, ClusterWide,
             synonyms &[same("log.retention.ms"), Synonym::minutes("log.retention.minutes"), Synonym::hours("log.retention.hours")];
-        /// The size in bytes at which a segment is closed and the next begins.
+        /// The size at which a new segment is rolled, in bytes.
         SEGMENT_BYTES: i32 = "segment.bytes", default "1073741824", Valid::AtLeast(1_048_576), Medium, ClusterWide,
             synonyms &[same("log.segment.bytes")];
-        /// The size of a segment's offset index in bytes; a segment whose index is full is closed.
+        /// The maximum size of a segment's offset index, in bytes. A new segment is rolled when the
+        /// index is full.
         SEGMENT_INDEX_BYTES: i32 = "segment.index.bytes", default "10485760", Valid::AtLeast(4), Medium, ClusterWide,
             synonyms &[same("log.index.size.max.bytes")];
-        /// The largest random part subtracted from `segment.ms`, so that many partitions do not
-        /// roll at one moment.
+        /// The maximum random jitter subtracted from `segment.ms`, so that many partitions do not
+        /// roll at the same time.
         SEGMENT_JITTER_MS: i64 = "segment.jitter.ms", default "0", Valid::AtLeast(0), Medium, ClusterWide,
             synonyms &[same("log.roll.jitter.ms"), Synonym::hours("log.roll.jitter.hours")];
-        /// The age in milliseconds at which a segment is closed even if it is not full.
+        /// The age at which a new segment is rolled even if the active one is not full, in
+        /// milliseconds.
         SEGMENT_MS: i64 = "segment.ms", default "604800000", Valid::AtLeast(1), Medium, ClusterWide,
             synonyms &[same("log.roll.ms"), Synonym::hours("log.roll.hours")];
-        /// Whether a replica outside the in-sync set may become leader when no other can, at the
-        /// price of records.
+        /// Whether a replica outside the ISR can be elected leader as a last resort, which can lose
+        /// records.
         UNCLEAN_LEADER_ELECTION_ENABLE: bool = "unclean.leader.election.enable", default "false", Valid::Any, Medium, ClusterWide,
             synonyms &[same("unclean.leader.election.enable")];
     }
 }
 
-/// Keys that are kept and shown, because tools expect every topic to have them, but change nothing:
-/// klamm has no tiered storage.
+/// Tiered storage keys. They are stored and reported because tools expect every topic to have them,
+/// but have no effect because klamm has no tiered storage.
 pub static NO_EFFECT: &[&str] = &[
     "local.retention.bytes",
     "local.retention.ms",

@@ -1,12 +1,12 @@
-//! Every key that Kafka's brokers have and klamm's have no use for: about threads, sockets,
-//! security, tiered storage, plug-ins.
+//! The Kafka broker keys that have no effect in klamm: threads, sockets, some security settings,
+//! tiered storage and plugins.
 //!
-//! They are accepted and shown, so that a configuration that was written for Kafka can be used as
-//! it is.
+//! They are accepted and reported, so that a configuration written for Kafka works unchanged.
 
 use super::{ConfigKey, ConfigKind, Importance, Scope, Valid};
 
-/// One row a key: its name, type, default, bounds, importance, and who may change it.
+/// Defines the table with one row per key: name, type, default, validator, importance and update
+/// mode.
 macro_rules! unused_keys {
     ($(#[doc = $doc:literal])+ $table:ident {
         $($name:literal: $kind:ident = $default:tt, $valid:ident $(($($bound:expr),+))?, $importance:ident, $scope:ident $(, $internal:ident)?;)*
@@ -21,13 +21,13 @@ macro_rules! unused_keys {
             scope: Scope::$scope,
             synonyms: &[],
             internal: $crate::config::def::is_given!($($internal)?),
-            doc: "Accepted and shown; klamm has no use for it.",
+            doc: "Accepted and reported, but has no effect in klamm.",
         }),*];
     };
 }
 
 unused_keys! {
-    /// The keys of a broker that have no effect here, by name.
+    /// The broker configuration keys that have no effect, sorted by name.
     UNUSED_KEYS {
         "alter.config.policy.class.name": Class = null, Any, Low, ReadOnly;
         "background.threads": Int = "10", AtLeast(1), High, ClusterWide;

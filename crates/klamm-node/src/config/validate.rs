@@ -1,4 +1,4 @@
-//! What is checked before a configuration is accepted.
+//! Validation of topic and broker configurations.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
@@ -9,10 +9,10 @@ use super::names::{is_plug_ins, set_for_a_listener};
 use super::view::BrokerConfig;
 use super::{PrincipalRules, broker, broker_key, listener_key, nearest, topic, topic_key};
 
-/// The log directory where neither `log.dirs` nor `log.dir` names one.
+/// The log directory used if neither `log.dirs` nor `log.dir` is set.
 pub const DEFAULT_LOG_DIR: &str = "/logs";
 
-/// What is changed for one listener at a time while a broker runs
+/// Keys that can be updated dynamically only with a listener prefix
 /// (`SslConfigs.RECONFIGURABLE_CONFIGS`).
 const OF_ONE_LISTENER: &[&str] = &[
     "ssl.key.password",
@@ -27,16 +27,17 @@ const OF_ONE_LISTENER: &[&str] = &[
     "ssl.truststore.type",
 ];
 
-/// What can be changed for one listener of all brokers
+/// Listener keys that can be updated cluster-wide
 /// (`DynamicBrokerConfig.CLUSTER_LEVEL_LISTENER_CONFIGS`).
 const OF_EVERY_BROKERS_LISTENER: &[&str] =
     &["max.connection.creation.rate", "max.connections", "num.network.threads"];
 
-/// Checks a server property that a user sets when a cluster is built.
+/// Validates a server property that a user sets when building a cluster.
 ///
 /// # Errors
-/// When the key is unknown, with the nearest known one; when klamm sets it itself; when the value
-/// is not valid.
+///
+/// Returns an error if the key is unknown (with a suggestion), if klamm sets it itself, or if the
+/// value is invalid.
 pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), ConfigError> {
     let Some(key) = broker_key(name).or_else(|| listener_key(name)) else {
         if name == SUPER_USERS {
@@ -70,17 +71,20 @@ pub fn validate_static_broker_config(name: &str, value: &str) -> Result<(), Conf
     Ok(())
 }
 
-/// A directory as a path relative to a broker's disk: `/a`, `a/` and `./a` are the same one there.
+/// Normalizes a directory to a path relative to the broker's disk, where `/a`, `a/` and `./a` are
+/// the same.
 fn within_disk(dir: &str) -> String {
     let parts: Vec<&str> = dir.trim().split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     parts.join("/")
 }
 
-/// The directories of `log.dirs` or `log.dir` as paths relative to a broker's disk, in the order
-/// given.
+/// Returns the directories of `log.dirs` or `log.dir` as paths relative to the broker's disk, in
+/// the given order.
 ///
 /// # Errors
-/// When one has no name, leads out of the disk, is given twice, or lies within another.
+///
+/// Returns an error if a directory is empty, contains `..`, is listed twice, or is nested in
+/// another.
 pub fn log_dir_paths(log_dirs: &[String]) -> Result<Vec<String>, ConfigError> {
     let all = log_dirs.join(",");
     let refuse = |why: String| Err(ConfigError::Rule(format!("log.dirs={all}: {why}")));
@@ -89,30 +93,34 @@ pub fn log_dir_paths(log_dirs: &[String]) -> Result<Vec<String>, ConfigError> {
     for dir in log_dirs {
         let path = within_disk(dir);
         if path.is_empty() {
-            return refuse("a directory has no name; give them as in /disk1,/disk2".to_owned());
+            return refuse("a directory name is empty; use the form /disk1,/disk2".to_owned());
         }
         if path.split('/').any(|part| part == "..") {
-            return refuse(format!("{dir:?} is no plain path within the broker's disk, such as /disk1"));
+            return refuse(format!(
+                "{dir:?} must not contain \"..\"; use a path on the broker's disk, such as /disk1"
+            ));
         }
         if paths.contains(&path) {
-            return refuse(format!("/{path} is given twice"));
+            return refuse(format!("/{path} is listed twice"));
         }
         if let Some(other) = paths.iter().find(|other| within(other, &path) || within(&path, other)) {
-            return refuse(format!("one of /{other} and /{path} lies within the other"));
+            return refuse(format!("/{other} and /{path} are nested; use separate directories"));
         }
         paths.push(path);
     }
     if paths.is_empty() {
-        return refuse("at least one directory is needed, such as /logs".to_owned());
+        return refuse("at least one directory is required, such as /logs".to_owned());
     }
     Ok(paths)
 }
 
-/// The directories that `cordoned.log.dirs` names, as [`log_dir_paths`] has them
+/// Returns the directories in `cordoned.log.dirs`, normalized like [`log_dir_paths`]
 /// (`KafkaConfig.validateCordonedLogDirs`, KIP-1066).
 ///
 /// # Errors
-/// When one is none of `log.dirs`, when `*` is not alone, and in releases before 4.3.
+///
+/// Returns an error if a directory is not in `log.dirs`, if `*` is combined with other entries, or
+/// if the release is older than 4.3.
 pub fn cordoned_log_dirs(config: &BrokerConfig) -> Result<Vec<String>, ConfigError> {
     let cordoned = config.get(broker::CORDONED_LOG_DIRS);
     if cordoned.is_empty() {
@@ -120,7 +128,7 @@ pub fn cordoned_log_dirs(config: &BrokerConfig) -> Result<Vec<String>, ConfigErr
     }
     let refuse = |why: String| Err(ConfigError::Rule(format!("requirement failed: {why}")));
     if config.release() < KafkaVersion::V4_3 {
-        return refuse("cordoned.log.dirs came with Kafka 4.3".to_owned());
+        return refuse("cordoned.log.dirs requires Kafka 4.3 or later".to_owned());
     }
     let log_dirs = config.get(broker::LOG_DIRS).unwrap_or_else(|| config.get(broker::LOG_DIR));
     let log_dirs = log_dir_paths(&log_dirs)?;
@@ -142,11 +150,12 @@ pub fn cordoned_log_dirs(config: &BrokerConfig) -> Result<Vec<String>, ConfigErr
     ))
 }
 
-/// Checks all of a topic's own configuration, as `LogConfig.validate` does for the controller:
-/// `existing` is what the topic has, `new` is what it will have.
+/// Validates a topic's configuration, as `LogConfig.validate` does on the controller. `existing` is
+/// the topic's current configuration and `new` the proposed one.
 ///
 /// # Errors
-/// Kafka answers each with INVALID_CONFIG.
+///
+/// Returns the first violation. Kafka responds to all of them with `INVALID_CONFIG`.
 pub fn validate_topic_configs(
     broker: &BrokerConfig,
     existing: &SortedMap<String, String>,
@@ -192,8 +201,7 @@ const fn is_dynamic(key: &ConfigKey) -> bool {
     matches!(key.scope, Scope::PerBroker | Scope::ClusterWide)
 }
 
-/// Refuses a directory that `cordoned.log.dirs` names twice. Other lists keep a repeated entry
-/// once.
+/// Rejects duplicate entries in `cordoned.log.dirs`. Other lists are deduplicated silently.
 fn check_distinct(name: &str, value: &str) -> Result<(), ConfigError> {
     let mut seen = klamm_sorted::SortedSet::new();
     if name != broker::CORDONED_LOG_DIRS.name() || value.split(',').all(|entry| seen.insert(entry.trim())) {
@@ -202,12 +210,13 @@ fn check_distinct(name: &str, value: &str) -> Result<(), ConfigError> {
     Err(ConfigError::Rule(format!("Configuration '{name}' values must not be duplicated.")))
 }
 
-/// Checks the dynamic configuration of one broker (`per_broker`) or of all, as
-/// `DynamicBrokerConfig.validateConfigs` does. A name that is no broker key is accepted, as Kafka
-/// accepts it for plug-ins.
+/// Validates a per-broker (`per_broker`) or cluster-wide dynamic configuration, as
+/// `DynamicBrokerConfig.validateConfigs` does. Unknown names are accepted, because Kafka accepts
+/// them for plugins.
 ///
 /// # Errors
-/// Kafka answers each with INVALID_REQUEST or INVALID_CONFIG.
+///
+/// Returns the first violation. Kafka responds with `INVALID_REQUEST` or `INVALID_CONFIG`.
 pub fn validate_dynamic_broker_configs(
     configs: &SortedMap<String, String>,
     per_broker: bool,
@@ -408,10 +417,10 @@ mod tests {
         let ok = |value: &str| log_dir_paths(&value.split(',').map(str::to_owned).collect::<Vec<_>>());
         assert_eq!(ok("/a, b/c/,./d").unwrap(), ["a", "b/c", "d"]);
         for (bad, why) in [
-            ("/a,", "has no name"),
-            ("/a/../b", "no plain path"),
-            ("/a,a/", "given twice"),
-            ("/a,/a/b", "lies within"),
+            ("/a,", "name is empty"),
+            ("/a/../b", "must not contain"),
+            ("/a,a/", "listed twice"),
+            ("/a,/a/b", "are nested"),
         ] {
             let error = validate_static_broker_config("log.dirs", bad).unwrap_err().to_string();
             assert!(error.contains(why) && error.contains(bad), "{error}");

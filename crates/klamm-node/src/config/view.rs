@@ -1,8 +1,8 @@
-//! The layers that a value is looked for in, and what DescribeConfigs says of them.
+//! Resolves configuration values through their layers, and describes them for DescribeConfigs.
 //!
-//! For a topic: its own configuration, then the broker's keys that hold its default. For a broker:
-//! its own dynamic configuration, the dynamic default of all brokers, its server properties, the
-//! default.
+//! In order of precedence, a topic's layers are its own configuration and then the broker keys that
+//! provide its defaults. A broker's layers are its dynamic configuration, the cluster-wide dynamic
+//! default, its static server properties and the built-in default.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
@@ -10,28 +10,28 @@ use klamm_wire::KafkaVersion;
 use super::def::{ConfigError, ConfigKey, ConfigKind, ConfigType, Key, Scope, Value};
 use super::{broker, broker_key, broker_keys, listener_key, topic_key};
 
-/// Where a value comes from (`DescribeConfigsResponse.ConfigSource`).
+/// The source of a configuration value (`DescribeConfigsResponse.ConfigSource`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
 pub enum ConfigSource {
-    /// The topic's own configuration.
+    /// The topic's configuration.
     Topic = 1,
-    /// The broker's own dynamic configuration.
+    /// The per-broker dynamic configuration.
     DynamicBroker = 2,
-    /// The dynamic configuration of all brokers.
+    /// The cluster-wide dynamic default.
     DynamicDefaultBroker = 3,
     /// The server properties that the broker was started with.
     StaticBroker = 4,
-    /// Nobody set it.
+    /// The built-in default.
     Default = 5,
-    /// The subscription to client metrics.
+    /// The client metrics subscription.
     ClientMetrics = 7,
-    /// The group's own configuration.
+    /// The group's configuration.
     Group = 8,
 }
 
 impl ConfigSource {
-    /// The number in a DescribeConfigs response.
+    /// Returns the source id used in DescribeConfigs responses.
     pub const fn id(self) -> i8 {
         self as i8
     }
@@ -40,36 +40,32 @@ impl ConfigSource {
 /// One entry of a DescribeConfigs response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Described {
-    /// The key.
     pub name: String,
-    /// Its value; `None` when it is null or must not be shown.
+    /// The value, or `None` if it is null or sensitive.
     pub value: Option<String>,
-    /// Where the value comes from.
     pub source: ConfigSource,
-    /// Whether it cannot be changed while the broker runs.
+    /// Whether the key cannot be updated dynamically.
     pub read_only: bool,
-    /// Whether its value must not be shown.
+    /// Whether the value is hidden.
     pub sensitive: bool,
-    /// The type of its value; `None` when the key is unknown.
+    /// The type of the value, or `None` for an unknown key.
     pub kind: Option<ConfigKind>,
-    /// What it does.
     pub documentation: Option<&'static str>,
-    /// Every place that has a value for it, the strongest first.
+    /// All values for this key from all layers, in order of precedence.
     pub synonyms: Vec<DescribedSynonym>,
 }
 
-/// One place that has a value for a key.
+/// The value of a key in one configuration layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DescribedSynonym {
-    /// The name that the value is set under there.
+    /// The name under which the value is set in that layer.
     pub name: String,
-    /// The value, as it is written there; `None` when it must not be shown.
+    /// The unparsed value, or `None` if it is sensitive.
     pub value: Option<String>,
-    /// The place.
     pub source: ConfigSource,
 }
 
-/// A broker's configuration in its layers.
+/// A broker's layered configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct BrokerConfig {
     release: KafkaVersion,
@@ -79,18 +75,20 @@ pub struct BrokerConfig {
 }
 
 impl BrokerConfig {
-    /// The configuration that a broker starts with.
+    /// Creates a broker's startup configuration.
     ///
     /// # Errors
-    /// When a key is unknown or a value is not valid.
+    ///
+    /// Returns an error if a key is unknown or a value is invalid.
     pub fn new(static_properties: SortedMap<String, String>) -> Result<Self, ConfigError> {
         Self::of_release(KafkaVersion::NEWEST, static_properties)
     }
 
-    /// As [`BrokerConfig::new`], with a release's defaults.
+    /// Like [`BrokerConfig::new`], but with the defaults of the given Kafka release.
     ///
     /// # Errors
-    /// As [`BrokerConfig::new`].
+    ///
+    /// See [`BrokerConfig::new`].
     pub fn of_release(
         release: KafkaVersion,
         static_properties: SortedMap<String, String>,
@@ -109,42 +107,42 @@ impl BrokerConfig {
         Ok(config)
     }
 
-    /// Replaces the broker's own dynamic configuration. A value that is not valid is passed over
-    /// where it is read, as Kafka does with what a newer controller accepted.
+    /// Replaces the per-broker dynamic configuration. Invalid values are ignored when they are
+    /// read, as Kafka does with values that a newer controller accepted.
     pub fn set_dynamic(&mut self, configs: SortedMap<String, String>) {
         self.dynamic = configs;
     }
 
-    /// Replaces the dynamic configuration of all brokers.
+    /// Replaces the cluster-wide dynamic default.
     pub fn set_dynamic_default(&mut self, configs: SortedMap<String, String>) {
         self.dynamic_default = configs;
     }
 
-    /// The release whose defaults these are.
+    /// Returns the Kafka release whose defaults are used.
     pub const fn release(&self) -> KafkaVersion {
         self.release
     }
 
-    /// The server properties that the broker was started with.
+    /// Returns the server properties that the broker was started with.
     pub const fn static_properties(&self) -> &SortedMap<String, String> {
         &self.static_properties
     }
 
-    /// A key's value.
+    /// Returns the value of a key.
     pub fn get<T: ConfigType>(&self, key: Key<T>) -> T {
         T::from_value(self.value(key.name()).as_ref()).expect("every key has a default of its type")
     }
 
-    /// The value of a key by its name; `None` when it is null or the key is unknown.
+    /// Returns the value of a key by name, or `None` if it is null or the key is unknown.
     pub fn value(&self, name: &str) -> Option<Value> {
-        // Kafka shows the node's id under its older name too.
+        // Kafka also reports the node id under its older name, `broker.id`.
         let name = if name == broker::BROKER_ID.name() { broker::NODE_ID.name() } else { name };
         let key = broker_key(name)?;
         self.set_value(key).or_else(|| key.parse(self.default_of(key)?).ok())
     }
 
-    /// A key's value for one way to log in on a listener: what `listener.name.NAME.MECHANISM.KEY`
-    /// says, or else `listener.name.NAME.KEY`, or else the key itself.
+    /// Returns the value of a key for a listener and SASL mechanism. In order of precedence, this
+    /// is `listener.name.NAME.MECHANISM.KEY`, `listener.name.NAME.KEY` or the plain key.
     pub fn get_for<T: ConfigType>(&self, listener: &str, mechanism: &str, key: Key<T>) -> T {
         let of_mechanism = format!("{}.{}", mechanism.to_lowercase(), key.name());
         let set = [&*of_mechanism, key.name()].into_iter().find_map(|name| {
@@ -154,13 +152,13 @@ impl BrokerConfig {
         set.unwrap_or_else(|| self.get(key))
     }
 
-    /// What `listener.name.NAME.KEY` is set to; the key may be one of a mechanism.
+    /// Returns the value of `listener.name.NAME.KEY`, if set. `key` can include a mechanism prefix.
     pub fn set_for(&self, listener: &str, key: &str) -> Option<&str> {
         let name = format!("listener.name.{}.{key}", listener.to_lowercase());
         self.layers().into_iter().find_map(|(layer, _)| layer.get(&name)).map(String::as_str)
     }
 
-    /// What the dynamic configuration sets for one listener, by the keys' own names.
+    /// Returns the dynamic settings of a listener, with the listener prefix removed from the keys.
     pub fn dynamic_for(&self, listener: &str) -> SortedMap<String, String> {
         let prefix = format!("listener.name.{}.", listener.to_lowercase());
         let all = self.dynamic_default.iter().chain(&self.dynamic);
@@ -171,12 +169,12 @@ impl BrokerConfig {
         })
     }
 
-    /// The configuration of a topic that has `overrides` of its own.
+    /// Returns the configuration of a topic with the given topic-level `overrides`.
     pub const fn topic<'a>(&'a self, overrides: &'a SortedMap<String, String>) -> TopicConfig<'a> {
         TopicConfig { broker: self, overrides }
     }
 
-    /// Every key of the broker, as DescribeConfigs lists them.
+    /// Describes all keys of the broker as DescribeConfigs reports them.
     pub fn describe_all(&self) -> Vec<Described> {
         let listed = |key: &&&ConfigKey| !key.internal || self.set_value(key).is_some();
         let mut all: Vec<_> = broker_keys().iter().filter(listed).map(|key| self.describe_key(key)).collect();
@@ -184,8 +182,8 @@ impl BrokerConfig {
         all
     }
 
-    /// What the dynamic configuration of all brokers sets, as DescribeConfigs lists it for the
-    /// empty broker name.
+    /// Describes the cluster-wide dynamic default, as DescribeConfigs reports it for the empty
+    /// broker name.
     pub fn describe_dynamic_default(&self) -> Vec<Described> {
         let only_default = |mut described: Described| {
             described.synonyms.retain(|synonym| synonym.source == ConfigSource::DynamicDefaultBroker);
@@ -196,9 +194,9 @@ impl BrokerConfig {
         self.dynamic_default.keys().filter_map(|name| self.describe(name)).map(only_default).collect()
     }
 
-    /// One key of the broker. A name that is set but no key is described as the key that it sets
-    /// for one listener, or else without its value, as Kafka does for a plug-in's; any other
-    /// unknown name is `None`.
+    /// Describes one key of the broker. A listener-prefixed name that is set is described like its
+    /// base key. Any other unknown name that is set is described without its value, as Kafka does
+    /// for plugin properties. Returns `None` for an unknown name that is not set.
     pub fn describe(&self, name: &str) -> Option<Described> {
         if let Some(key) = broker_key(name) {
             return Some(self.describe_key(key));
@@ -252,12 +250,12 @@ impl BrokerConfig {
         ]
     }
 
-    /// The value that somebody set for a key.
+    /// Returns the explicitly configured value of a key, if any.
     fn set_value(&self, key: &ConfigKey) -> Option<Value> {
         self.layers().into_iter().find_map(|(layer, _)| key.parse(layer.get(key.name)?).ok())
     }
 
-    /// Every place that sets one of these names, the strongest first.
+    /// Returns the values of these names from all layers, in order of precedence.
     fn synonyms(&self, names: &[&str], sensitive: bool) -> Vec<DescribedSynonym> {
         let mut found = Vec::new();
         let mut push = |name: &str, value: &str, source| {
@@ -279,7 +277,7 @@ impl BrokerConfig {
         found
     }
 
-    /// The names that are set but are no keys.
+    /// Returns the names that are set but are not broker keys.
     fn other_names(&self) -> Vec<&str> {
         let layers = self.layers().into_iter().flat_map(|(layer, _)| layer.keys());
         let mut names: Vec<&str> = layers.map(String::as_str).collect();
@@ -290,12 +288,12 @@ impl BrokerConfig {
     }
 }
 
-/// The names under which a broker key's setting can stand.
+/// Returns all names under which a broker key's setting can be configured.
 fn own_synonyms(key: &'static ConfigKey) -> Vec<&'static str> {
     if key.synonyms.is_empty() { vec![key.name] } else { key.synonyms.iter().map(|s| s.name).collect() }
 }
 
-/// A topic's configuration: its own, over the broker's.
+/// A topic's configuration: its overrides on top of the broker's defaults.
 #[derive(Debug, Clone, Copy)]
 pub struct TopicConfig<'a> {
     broker: &'a BrokerConfig,
@@ -303,24 +301,24 @@ pub struct TopicConfig<'a> {
 }
 
 impl TopicConfig<'_> {
-    /// A key's value.
+    /// Returns the value of a key.
     pub fn get<T: ConfigType>(&self, key: Key<T>) -> T {
         T::from_value(self.value(key.name()).as_ref()).expect("every key has a default of its type")
     }
 
-    /// The value of a key by its name; `None` when it is null or the key is unknown.
+    /// Returns the value of a key by name, or `None` if it is null or the key is unknown.
     pub fn value(&self, name: &str) -> Option<Value> {
         let key = topic_key(name)?;
         self.own(key).or_else(|| self.brokers_default(key)).or_else(|| key.parse(key.default?).ok())
     }
 
-    /// Every key of the topic, as DescribeConfigs lists them.
+    /// Describes all keys of the topic as DescribeConfigs reports them.
     pub fn describe_all(&self) -> Vec<Described> {
         let listed = |key: &&'static ConfigKey| !key.internal || self.own(key).is_some();
         super::TOPIC_KEYS.iter().filter(listed).map(|key| self.describe_key(key)).collect()
     }
 
-    /// One key of the topic; `None` when the key is unknown.
+    /// Describes one key of the topic. Returns `None` for an unknown key.
     pub fn describe(&self, name: &str) -> Option<Described> {
         topic_key(name).map(|key| self.describe_key(key))
     }
@@ -362,15 +360,15 @@ impl TopicConfig<'_> {
         key.parse(self.overrides.get(key.name)?).ok()
     }
 
-    /// The broker's default for a topic key: the first of its synonyms that has a value.
+    /// Returns the broker's default for a topic key: the value of its first synonym that has one.
     fn brokers_default(&self, key: &ConfigKey) -> Option<Value> {
         let value = key.synonyms.iter().find_map(|synonym| {
             let value = self.broker.value(synonym.name)?.to_string();
             synonym.convert(&value).map(|value| (synonym, value))
         });
         let (synonym, value) = value?;
-        // Kafka takes any negative retention of a broker for "no limit", where a topic's may only
-        // be -1.
+        // Kafka treats any negative broker retention as unlimited, but a topic's must be exactly
+        // -1.
         let value =
             if synonym.name.starts_with("log.retention.") && value.starts_with('-') { "-1" } else { &value };
         key.parse(value).ok()
@@ -430,7 +428,7 @@ mod tests {
             ]
         );
         config.set_dynamic(map(&[("log.segment.bytes", "nonsense")]));
-        assert_eq!(bytes(&config), 3_000_000, "a value that does not parse is passed over");
+        assert_eq!(bytes(&config), 3_000_000, "an invalid value is ignored");
     }
 
     #[test]
@@ -447,8 +445,8 @@ mod tests {
 
     #[test]
     fn a_synonym_in_another_unit_is_not_named_as_the_source() {
-        // Kafka drops what stands before the key's own name, so that hours set statically read as a
-        // default.
+        // Kafka drops the synonyms listed before the key's own name, so a static value in hours is
+        // reported as a default.
         let config = BrokerConfig::new(map(&[("log.retention.hours", "1")])).unwrap();
         let described = config.topic(&[].into()).describe("retention.ms").unwrap();
         assert_eq!(described.value.as_deref(), Some("3600000"));

@@ -1,4 +1,4 @@
-//! What simulated clients did.
+//! Trace events of simulated clients.
 
 use std::fmt;
 
@@ -7,58 +7,58 @@ use klamm_wire::StrBytes;
 use super::TraceKind;
 use crate::ids::{NodeId, TopicPartition};
 
-/// What a simulated client did.
+/// An action of a simulated client.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ClientDid {
     /// A simulated client sent a batch.
     ClientSent {
-        /// Its `client.id`.
+        /// The `client.id`.
         client: StrBytes,
-        /// Where to.
+        /// The destination partition.
         partition: TopicPartition,
-        /// The broker.
+        /// The destination broker.
         to: NodeId,
-        /// How many records.
+        /// The number of records.
         records: usize,
-        /// Which attempt, from 1.
+        /// The attempt number, starting at 1.
         attempt: u32,
     },
-    /// A simulated client was told that its batch is written.
+    /// A simulated client received the acknowledgement of a batch.
     ClientAcked {
-        /// Its `client.id`.
+        /// The `client.id`.
         client: StrBytes,
-        /// Where the batch is.
+        /// The partition that the batch was written to.
         partition: TopicPartition,
-        /// The first record's offset, -1 when the broker did not say.
+        /// The offset of the first record, or -1 if the broker did not report it.
         offset: i64,
-        /// How many records.
+        /// The number of records.
         records: usize,
     },
-    /// Something that a simulated client was asked to do failed.
+    /// An operation of a simulated client failed.
     ClientFailed {
-        /// Its `client.id`.
+        /// The `client.id`.
         client: StrBytes,
-        /// What it was: a partition, for a batch.
+        /// The failed operation. For a batch, this is its partition.
         what: String,
-        /// The error's name, and what is known of it.
+        /// The error name and any details.
         error: String,
     },
-    /// A simulated client read a record.
+    /// A simulated client consumed a record.
     ClientConsumed {
-        /// Its `client.id`.
+        /// The `client.id`.
         client: StrBytes,
-        /// Where it is.
+        /// The record's partition.
         partition: TopicPartition,
-        /// At which offset.
+        /// The record's offset.
         offset: i64,
-        /// Its leader's epoch.
+        /// The record's leader epoch.
         leader_epoch: i32,
     },
 }
 
 impl ClientDid {
-    /// The partition that it is about.
+    /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::ClientSent { partition, .. }

@@ -1,5 +1,5 @@
-//! A digest that another release of klamm can compute too: over the events of those kinds that both
-//! know.
+//! A trace digest that is comparable across klamm releases. It covers the event kinds that both
+//! releases know.
 
 use std::hash::{Hash, Hasher};
 
@@ -8,17 +8,17 @@ use super::{EventKind, TraceKind};
 use crate::ids::NodeId;
 use crate::time::Timestamp;
 
-/// A rolling hash over events, whether or not they are kept.
+/// A rolling hash over events, whether or not they are retained.
 #[derive(Debug, Clone)]
 pub(super) struct Digest {
     hash: RollingHash,
-    /// What stands for each [`EventKind`], by its place: a number made of its name, 0 for a kind
-    /// that is left out.
+    /// A tag for each [`EventKind`], indexed by discriminant: a hash of the kind's name, or 0 if
+    /// the kind is excluded.
     marks: Vec<u64>,
 }
 
 impl Digest {
-    /// A digest of the kinds of events whose names `counts` is true of.
+    /// Creates a digest of the event kinds whose name satisfies `include`.
     pub(super) fn new(counts: impl Fn(&str) -> bool) -> Self {
         let mark = |kind: &EventKind| {
             let name = kind.name();
@@ -47,11 +47,11 @@ impl Digest {
     }
 }
 
-/// Hashes an event's fields. Its place among the variants, which comes first, is left out: it
-/// changes when a release adds one.
+/// Hashes an event's fields, but skips its leading enum discriminants, which change when a release
+/// adds a variant.
 struct Fields<'a> {
     hash: &'a mut RollingHash,
-    /// How many places are still to come.
+    /// The number of discriminants left to skip.
     variants: u8,
 }
 
@@ -116,9 +116,9 @@ mod tests {
         };
         assert_eq!(all(&[moved(1)]), all(&[moved(1)]));
         assert_ne!(all(&[moved(1)]), all(&[moved(2)]));
-        assert_ne!(all(&[moved(1)]), all(&[grown]), "equal but for the kind");
+        assert_ne!(all(&[moved(1)]), all(&[grown]), "the events differ only in kind");
         assert_ne!(all(&[loaded(1)]), all(&[loaded(2)]));
-        // The same in every release.
+        // The digest must be the same in every release.
         assert_eq!(all(&[moved(1), loaded(3)]), 9_699_468_155_649_427_936);
     }
 

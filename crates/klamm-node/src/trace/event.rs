@@ -1,4 +1,4 @@
-//! Every decision as a typed event.
+//! The trace event types.
 
 use std::time::Duration;
 
@@ -12,66 +12,65 @@ use crate::ids::{NodeId, TopicPartition};
 use crate::principal::Principal;
 use crate::time::Timestamp;
 
-/// An event's number within its trace, counted from 1.
+/// The id of an event: its position in the trace, starting at 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EventId(pub u64);
 
-/// One decision.
+/// An event in the trace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TraceEvent {
-    /// Its number.
+    /// The event's id.
     pub id: EventId,
-    /// The event that it follows from, where that is known.
+    /// The event that caused this one, if known.
     pub cause: Option<EventId>,
-    /// When, on the world's clock.
+    /// The time of the event on the world's clock.
     pub at: Timestamp,
-    /// Which node decided; `None` for the world itself.
+    /// The node that recorded the event, or `None` for the world itself.
     pub node: Option<NodeId>,
-    /// What was decided.
+    /// The event's kind and details.
     pub kind: TraceKind,
 }
 
-/// What was decided. Offsets are exclusive ends unless said otherwise.
+/// The kind and details of a trace event. End offsets are exclusive unless stated otherwise.
 ///
-/// A new kind stands last: the hash of a history counts the places of its kinds.
+/// New variants must be added at the end, because the trace hash includes their discriminants.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum TraceKind {
     /// A node's process started.
     NodeStarted,
-    /// A node's process ended; `cause` says how.
+    /// A node's process stopped.
     NodeStopped {
-        /// `crash`, `shutdown`, `power loss`.
+        /// The reason: `crash`, `shutdown` or `power loss`.
         cause: &'static str,
     },
     /// The controller registered a broker.
     BrokerRegistered {
         /// The broker.
         broker: NodeId,
-        /// Its new epoch.
+        /// The new broker epoch.
         epoch: i64,
     },
     /// The controller fenced a broker.
     BrokerFenced {
         /// The broker.
         broker: NodeId,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A heartbeat waited for too long at an overloaded controller: it kept the broker's session
-    /// and changed nothing.
+    /// A heartbeat timed out in the queue of an overloaded controller. It renewed the broker's
+    /// session but had no other effect.
     HeartbeatExpired {
         /// The broker.
         broker: NodeId,
-        /// For how many milliseconds it had waited.
+        /// The time spent in the queue, in milliseconds.
         waited_ms: i64,
     },
-    /// A request waited at an overloaded controller for longer than its timeout, and was not
-    /// carried out.
+    /// A request timed out in the queue of an overloaded controller and was not processed.
     RequestExpired {
-        /// What was asked.
+        /// The API name.
         api: &'static str,
-        /// For how many milliseconds it had waited.
+        /// The time spent in the queue, in milliseconds.
         waited_ms: i64,
     },
     /// The controller unfenced a broker.
@@ -79,7 +78,7 @@ pub enum TraceKind {
         /// The broker.
         broker: NodeId,
     },
-    /// The controller began a broker's controlled shutdown.
+    /// The controller started a broker's controlled shutdown.
     BrokerShuttingDown {
         /// The broker.
         broker: NodeId,
@@ -91,111 +90,111 @@ pub enum TraceKind {
     },
     /// A controller became the leader of the metadata quorum.
     ControllerElected {
-        /// The epoch of the quorum.
+        /// The quorum's leader epoch.
         epoch: i32,
     },
-    /// A controller went from one state of the quorum to another.
+    /// A controller changed its Raft state.
     QuorumState {
-        /// The state before, by Kafka's name: `Follower`.
+        /// The previous state, by Kafka's name, such as `Follower`.
         from: &'static str,
-        /// The state now.
+        /// The new state.
         to: &'static str,
-        /// The epoch now.
+        /// The new epoch.
         epoch: i32,
-        /// The epoch's leader, where it is known.
+        /// The leader of the epoch, if known.
         leader: Option<NodeId>,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A controller answered another one that wants its vote.
+    /// A controller responded to a vote request.
     VoteAnswered {
-        /// Who wants it.
+        /// The candidate.
         candidate: NodeId,
-        /// For which epoch.
+        /// The epoch of the election.
         epoch: i32,
-        /// Whether it only asked whether it would get it (KIP-996).
+        /// Whether this was a pre-vote (KIP-996).
         pre_vote: bool,
-        /// Whether it gets it.
+        /// Whether the vote was granted.
         granted: bool,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A controller that led the cluster does so no more: what it had not committed is undone.
+    /// The active controller lost leadership and reverted its uncommitted state.
     ControllerDeposed {
-        /// The epoch that it led.
+        /// The epoch in which it was the leader.
         epoch: i32,
-        /// The offset that its state went back to.
+        /// The end offset of its state after the revert.
         reverted_to: i64,
-        /// Its state's end before.
+        /// The end offset of its state before the revert.
         from: i64,
     },
-    /// A node wrote a snapshot of the metadata.
+    /// A node wrote a metadata snapshot.
     SnapshotTaken {
-        /// The offset up to which it reaches.
+        /// The snapshot's end offset.
         end_offset: i64,
-        /// The epoch of the last record in it.
+        /// The epoch of the snapshot's last record.
         epoch: i32,
     },
     /// A node replaced its metadata with a snapshot.
     SnapshotLoaded {
-        /// The offset up to which it reaches.
+        /// The snapshot's end offset.
         end_offset: i64,
-        /// The epoch of the last record in it.
+        /// The epoch of the snapshot's last record.
         epoch: i32,
     },
-    /// The controller refused a leader's proposal of another ISR.
+    /// The controller rejected a leader's ISR change (AlterPartition).
     IsrRefused {
         /// The partition.
         partition: TopicPartition,
-        /// The broker that proposed it.
+        /// The broker that proposed the change.
         broker: NodeId,
-        /// The error that it was answered.
+        /// The name of the error code.
         error: &'static str,
     },
-    /// The controller gave a topic more partitions.
+    /// The controller added partitions to a topic.
     PartitionsAdded {
         /// The topic.
         topic: StrBytes,
-        /// How many partitions it has now.
+        /// The new number of partitions.
         partitions: i32,
     },
     /// The controller set or deleted a configuration key.
     ConfigChanged {
-        /// What is configured: `topic orders`, `broker 1`, `brokers`.
+        /// The configuration resource, such as `topic orders`, `broker 1` or `brokers`.
         resource: String,
         /// The key.
         key: StrBytes,
-        /// The new value, `None` for deleted.
+        /// The new value, or `None` if the key was deleted.
         value: Option<StrBytes>,
     },
-    /// A broker has a client wait that is over a quota.
+    /// A broker throttled a client that exceeded a quota.
     ClientThrottled {
-        /// The client.
+        /// The `client.id`.
         client_id: StrBytes,
-        /// The quota's key.
+        /// The quota key.
         quota: &'static str,
-        /// For how long.
+        /// The throttle time.
         by: Duration,
     },
-    /// A client has logged in.
+    /// A client authenticated.
     ClientLoggedIn {
-        /// Who it is.
+        /// The authenticated principal.
         principal: Principal,
-        /// How it logged in: `PLAIN`, `SCRAM-SHA-256`.
+        /// The authentication mechanism, such as `PLAIN` or `SCRAM-SHA-256`.
         mechanism: &'static str,
     },
-    /// A client could not log in.
+    /// A client failed to authenticate.
     LoginRefused {
-        /// The host that it connected from.
+        /// The client's host.
         host: StrBytes,
-        /// Why.
+        /// The reason.
         cause: String,
     },
     /// The controller created a topic.
     TopicCreated {
         /// The topic.
         topic: StrBytes,
-        /// Its partitions.
+        /// The number of partitions.
         partitions: i32,
     },
     /// The controller deleted a topic.
@@ -207,287 +206,287 @@ pub enum TraceKind {
     LeaderElected {
         /// The partition.
         partition: TopicPartition,
-        /// The new leader; -1 for none.
+        /// The new leader, or -1 for none.
         leader: NodeId,
-        /// Its epoch.
+        /// The new leader epoch.
         epoch: i32,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
     /// The controller changed a partition's ISR.
     IsrChanged {
         /// The partition.
         partition: TopicPartition,
-        /// The ISR before.
+        /// The previous ISR.
         from: Vec<NodeId>,
-        /// The ISR now.
+        /// The new ISR.
         to: Vec<NodeId>,
         /// The partition epoch of the change.
         partition_epoch: i32,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// The controller moved a partition's replicas: a reassignment began, ended, or was changed or
-    /// cancelled.
+    /// The controller changed a partition's replicas because a reassignment started, completed,
+    /// changed or was cancelled.
     ReplicasChanged {
         /// The partition.
         partition: TopicPartition,
-        /// The replicas now, the preferred leader first.
+        /// The new replicas, preferred leader first.
         replicas: Vec<NodeId>,
-        /// Those that are being added.
+        /// The replicas being added.
         adding: Vec<NodeId>,
-        /// Those that are being removed.
+        /// The replicas being removed.
         removing: Vec<NodeId>,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A leader asked the controller for another ISR.
+    /// A leader proposed an ISR change to the controller (AlterPartition).
     IsrProposed {
         /// The partition.
         partition: TopicPartition,
-        /// The ISR that it wants.
+        /// The proposed ISR.
         isr: Vec<NodeId>,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
     /// A broker became leader of a partition.
     BecameLeader {
         /// The partition.
         partition: TopicPartition,
-        /// The epoch.
+        /// The leader epoch.
         epoch: i32,
-        /// Where the epoch starts.
+        /// The start offset of the epoch.
         start_offset: i64,
     },
     /// A broker became follower of a partition.
     BecameFollower {
         /// The partition.
         partition: TopicPartition,
-        /// The epoch.
+        /// The leader epoch.
         epoch: i32,
-        /// Whom it follows.
+        /// The leader.
         leader: NodeId,
     },
-    /// A replica's log grew.
+    /// Records were appended to a replica's log.
     Appended {
         /// The partition.
         partition: TopicPartition,
-        /// The log end before.
+        /// The previous log end offset.
         from: i64,
-        /// The log end now.
+        /// The new log end offset.
         to: i64,
     },
     /// A replica's high watermark moved.
     HighWatermarkMoved {
         /// The partition.
         partition: TopicPartition,
-        /// Before.
+        /// The previous high watermark.
         from: i64,
-        /// Now.
+        /// The new high watermark.
         to: i64,
     },
-    /// A replica's last stable offset moved otherwise than with the high watermark: a transaction
-    /// is open below it, or was.
+    /// A replica's last stable offset moved independently of the high watermark, because a
+    /// transaction is or was open below it.
     LastStableOffsetMoved {
         /// The partition.
         partition: TopicPartition,
-        /// Before.
+        /// The previous last stable offset.
         from: i64,
-        /// Now.
+        /// The new last stable offset.
         to: i64,
     },
-    /// A broker gave up a log directory: its disk failed.
+    /// A broker took a log directory offline after a disk failure.
     LogDirectoryOffline {
-        /// The directory, as `log.dirs` names it.
+        /// The directory, as listed in `log.dirs`.
         directory: String,
-        /// What failed.
+        /// The disk error.
         cause: String,
     },
-    /// A broker found a log that the metadata does not know, and renamed its directory.
+    /// A broker found a stray log, which is not in the cluster metadata, and renamed its directory.
     LogSetAside {
-        /// The partition whose log it was.
+        /// The log's partition.
         partition: TopicPartition,
-        /// Where it lies now.
+        /// The new directory name.
         directory: String,
     },
-    /// A replica begins to move to another log directory of its broker.
+    /// A replica started moving to another log directory of its broker.
     ReplicaMoveBegan {
         /// The partition.
         partition: TopicPartition,
-        /// Where it goes.
+        /// The destination directory.
         directory: String,
     },
-    /// A replica has moved to another log directory, or will not.
+    /// A replica's move to another log directory completed or was abandoned.
     ReplicaMoveEnded {
         /// The partition.
         partition: TopicPartition,
-        /// Where it was to go.
+        /// The destination directory.
         directory: String,
-        /// Whether it is there.
+        /// Whether the move completed.
         moved: bool,
     },
     /// A replica's log was compacted.
     LogCompacted {
         /// The partition.
         partition: TopicPartition,
-        /// The first offset that had not been compacted before.
+        /// The first dirty offset before the compaction.
         from: i64,
-        /// The end of what is compacted now.
+        /// The offset up to which the log is now compacted.
         to: i64,
-        /// How large the segments were.
+        /// The size of the segments before the compaction.
         bytes_before: u64,
-        /// How large they are now.
+        /// The size of the segments after the compaction.
         bytes_after: u64,
     },
-    /// A replica's log cannot be compacted: the cleaner leaves it alone until the broker starts
-    /// again.
+    /// Compaction of a replica's log failed. The cleaner skips the log until the broker restarts.
     LogUncleanable {
         /// The partition.
         partition: TopicPartition,
-        /// What could not be read.
+        /// The error.
         cause: String,
     },
     /// Retention deleted segments of a replica's log.
     SegmentsDeleted {
         /// The partition.
         partition: TopicPartition,
-        /// How many.
+        /// The number of deleted segments.
         segments: usize,
-        /// The log start now.
+        /// The new log start offset.
         log_start: i64,
-        /// What let them go.
+        /// The reason, such as `retention.ms`.
         cause: &'static str,
     },
     /// A replica's log was truncated.
     LogTruncated {
         /// The partition.
         partition: TopicPartition,
-        /// The log end before.
+        /// The previous log end offset.
         from: i64,
-        /// The log end now.
+        /// The new log end offset.
         to: i64,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
     /// A fault was injected.
     FaultArmed {
-        /// Its name.
+        /// The fault id.
         fault: u32,
-        /// What it is.
+        /// A description of the fault.
         text: String,
     },
     /// A fault fired.
     FaultFired {
-        /// Its name.
+        /// The fault id.
         fault: u32,
-        /// What it did.
+        /// A description of the effect.
         text: String,
     },
     /// A fault was healed.
     FaultHealed {
-        /// Its name.
+        /// The fault id.
         fault: u32,
     },
-    /// A broker is unfenced, and does its work.
+    /// A broker is unfenced and running.
     BrokerRunning,
-    /// A broker's registration was refused.
+    /// The controller rejected a broker's registration.
     RegistrationRefused {
-        /// The error that it was answered.
+        /// The name of the error code.
         error: &'static str,
     },
-    /// A node ends its process: it cannot go on.
+    /// A node halted after a fatal error.
     NodeHalted {
-        /// Why.
+        /// The reason.
         cause: String,
     },
-    /// A node could not take the metadata that it fetched, and asks again.
+    /// A node failed to apply the metadata that it fetched, and will fetch it again.
     MetadataNotTaken {
         /// `log` or `snapshot`.
         what: &'static str,
-        /// Why.
+        /// The reason.
         cause: String,
     },
-    /// A controller's log could not be closed in order: the next start recovers it.
+    /// A controller failed to close its metadata log cleanly. The log is recovered at the next
+    /// startup.
     MetadataLogNotClosed {
-        /// Why.
+        /// The reason.
         cause: String,
     },
-    /// A fetch of a follower was refused by its leader.
+    /// A leader responded to a follower's fetch with an error.
     FetchRefused {
         /// The partition.
         partition: TopicPartition,
-        /// The leader that was asked.
+        /// The leader.
         leader: NodeId,
-        /// The error that it was answered.
+        /// The name of the error code.
         error: &'static str,
     },
-    /// What a follower fetched could not be appended to its log.
+    /// A follower failed to append the records that it fetched.
     FetchNotAppended {
         /// The partition.
         partition: TopicPartition,
-        /// The leader that it came from.
+        /// The leader that sent the records.
         leader: NodeId,
-        /// Why.
+        /// The reason.
         cause: String,
     },
-    /// A topic that a client asked for could not be created.
+    /// A topic requested by a client could not be created.
     TopicNotCreated {
         /// The topic.
         topic: StrBytes,
-        /// The controller's error.
+        /// The name of the controller's error code.
         error: &'static str,
-        /// What the controller says about it.
+        /// The controller's error message.
         message: String,
     },
-    /// The world stopped: too many steps were taken without time moving.
+    /// The world stopped because of a livelock: too many steps ran without time advancing.
     Stalled {
-        /// What the steps were.
+        /// A description of the steps.
         cause: String,
     },
-    /// Time was passed over in which nothing happened but what always does: fetches without an
-    /// answer, heartbeats, checks that found nothing.
+    /// The world skipped idle time, in which there would have been only empty fetches, heartbeats
+    /// and periodic checks with no work.
     IdleTimeSkipped {
-        /// When it ended.
+        /// The end of the skipped time.
         until: Timestamp,
     },
-    /// Something of a simulated client.
+    /// An event of a simulated client.
     Client(ClientDid),
-    /// Something of a group.
+    /// An event of a group.
     Group(GroupEvent),
-    /// Something of a share group.
+    /// An event of a share group.
     Share(ShareEvent),
-    /// Something of a transaction.
+    /// An event of a transaction.
     Transaction(TransactionEvent),
-    /// Another node answered what this one asked for with an error.
+    /// Another node responded to a request of this node with an error.
     RequestRefused {
-        /// What was asked, by Kafka's name: `AlterPartition`.
+        /// The API name, such as `AlterPartition`.
         api: &'static str,
-        /// Who was asked.
+        /// The node that responded.
         by: NodeId,
-        /// The error that it was answered.
+        /// The name of the error code.
         error: &'static str,
     },
-    /// A client pushed what it measures (KIP-714).
+    /// A client pushed its metrics (KIP-714).
     ClientMetricsPushed {
-        /// The client.
+        /// The `client.id`.
         client_id: StrBytes,
-        /// The id of its process.
+        /// The client instance id.
         instance: String,
-        /// How many values were taken.
+        /// The number of values stored.
         taken: usize,
-        /// How many were not, for there were too many, or their names were too long.
+        /// The number of values dropped because there were too many or their names were too long.
         left_out: usize,
-        /// The first of them: `org.apache.kafka.producer.connection.creation.total=2`.
+        /// The first few values, such as `org.apache.kafka.producer.connection.creation.total=2`.
         first: Vec<String>,
     },
-    /// The controller took a controller into the list of those that are there.
+    /// The active controller registered a controller.
     ControllerRegistered {
-        /// The one that is registered now.
+        /// The registered controller.
         controller: NodeId,
     },
-    /// The controller took a controller off that list.
+    /// The active controller unregistered a controller.
     ControllerUnregistered {
-        /// The one that is not registered any more.
+        /// The unregistered controller.
         controller: NodeId,
     },
 }

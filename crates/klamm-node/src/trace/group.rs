@@ -1,4 +1,4 @@
-//! Decisions about groups.
+//! Trace events of groups.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use klamm_wire::StrBytes;
 use super::TraceKind;
 use crate::ids::TopicPartition;
 
-/// What a group coordinator decided about a group.
+/// An event of the group coordinator.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum GroupEvent {
@@ -15,13 +15,13 @@ pub enum GroupEvent {
     GroupState {
         /// The group.
         group: StrBytes,
-        /// Before.
+        /// The previous state.
         from: &'static str,
-        /// Now.
+        /// The new state.
         to: &'static str,
-        /// Its generation.
+        /// The group's generation.
         generation: i32,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
     /// A member joined a group.
@@ -31,97 +31,98 @@ pub enum GroupEvent {
         /// The member.
         member: StrBytes,
     },
-    /// A static member came back under a new id: the old one is fenced (KIP-345).
+    /// A static member rejoined with a new member id, and the old id is fenced (KIP-345).
     MemberReplaced {
         /// The group.
         group: StrBytes,
-        /// Its group instance id.
+        /// The `group.instance.id`.
         instance: StrBytes,
-        /// The id it had.
+        /// The old member id.
         from: StrBytes,
-        /// The id it has.
+        /// The new member id.
         to: StrBytes,
     },
-    /// A group's member was removed.
+    /// A member was removed from a group.
     MemberRemoved {
         /// The group.
         group: StrBytes,
         /// The member.
         member: StrBytes,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// The epoch of a group of the consumer protocol grew: its assignment has to be computed anew.
+    /// The epoch of a group that uses the consumer protocol was bumped, so its target assignment
+    /// must be recomputed.
     GroupEpochBumped {
         /// The group.
         group: StrBytes,
-        /// The epoch.
+        /// The new group epoch.
         epoch: i32,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// The coordinator computed what each member of a group is to have.
+    /// The coordinator computed a group's target assignment.
     TargetAssignmentComputed {
         /// The group.
         group: StrBytes,
-        /// The epoch that it is for.
+        /// The assignment epoch.
         epoch: i32,
     },
-    /// A member of a consumer group took a step towards its target.
+    /// A member of a consumer group made a reconciliation step towards its target assignment.
     MemberReconciled {
         /// The group.
         group: StrBytes,
         /// The member.
         member: StrBytes,
-        /// The epoch that it is in.
+        /// The member epoch.
         epoch: i32,
-        /// Kafka's name of its state.
+        /// The member's state, by Kafka's name.
         state: &'static str,
-        /// What it has.
+        /// The assigned partitions.
         assigned: Vec<TopicPartition>,
-        /// What it must give up.
+        /// The partitions pending revocation.
         revoking: Vec<TopicPartition>,
     },
-    /// A member of a streams group took a step towards its target.
+    /// A member of a streams group made a reconciliation step towards its target assignment.
     TasksReconciled {
         /// The group.
         group: StrBytes,
         /// The member.
         member: StrBytes,
-        /// The epoch that it is in.
+        /// The member epoch.
         epoch: i32,
-        /// Kafka's name of its state.
+        /// The member's state, by Kafka's name.
         state: &'static str,
-        /// The tasks that it processes, as Kafka Streams writes them: `0_1`.
+        /// The active tasks, in the format of Kafka Streams, such as `0_1`.
         active: Vec<String>,
-        /// The tasks of which it keeps a copy of the state.
+        /// The standby tasks.
         standby: Vec<String>,
-        /// What it must give up of both.
+        /// The active and standby tasks pending revocation.
         revoking: Vec<String>,
     },
-    /// A group with members changed its protocol.
+    /// A non-empty group migrated to another protocol.
     GroupConverted {
         /// The group.
         group: StrBytes,
-        /// The type that it had.
+        /// The previous group type.
         from: &'static str,
-        /// The type that it has.
+        /// The new group type.
         to: &'static str,
-        /// The generation that became its epoch, or the other way round.
+        /// The generation that became the group epoch, or vice versa.
         epoch: i32,
     },
-    /// A coordinator has read its partition of `__consumer_offsets`.
+    /// A coordinator loaded its partition of `__consumer_offsets`.
     GroupsLoaded {
         /// The partition.
         partition: TopicPartition,
-        /// The epoch in which it leads it.
+        /// The leader epoch of the partition.
         epoch: i32,
-        /// How many groups it holds.
+        /// The number of groups loaded.
         groups: usize,
-        /// How many committed offsets it holds.
+        /// The number of committed offsets loaded.
         offsets: usize,
     },
-    /// A request that a member had waiting never gets an answer, as in Kafka: the client waits
+    /// A member's pending request was dropped without a response, as in Kafka. The client waits
     /// until its own timeout.
     RequestForgotten {
         /// The group.
@@ -130,13 +131,13 @@ pub enum GroupEvent {
         member: StrBytes,
         /// `JoinGroup` or `SyncGroup`.
         api: &'static str,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
 }
 
 impl GroupEvent {
-    /// The partition that it is about.
+    /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::GroupsLoaded { partition, .. } => Some(partition),
@@ -168,7 +169,7 @@ impl fmt::Display for GroupEvent {
                 write!(f, "group {group} epoch {epoch}: {cause}")
             }
             Self::TargetAssignmentComputed { group, epoch } => {
-                write!(f, "group {group} target of epoch {epoch} computed")
+                write!(f, "group {group} target assignment computed for epoch {epoch}")
             }
             Self::MemberReconciled { group, member, epoch, state, assigned, revoking } => {
                 write!(f, "group {group} member {member} epoch {epoch} {state}: has [")?;
@@ -201,7 +202,7 @@ impl fmt::Display for GroupEvent {
                 write!(f, "{partition} loaded in epoch {epoch}: {groups} groups, {offsets} offsets")
             }
             Self::RequestForgotten { group, member, api, cause } => {
-                write!(f, "group {group} member {member} gets no answer to its {api}: {cause}")
+                write!(f, "group {group} member {member} gets no response to its {api}: {cause}")
             }
         }
     }

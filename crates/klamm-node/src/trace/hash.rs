@@ -1,13 +1,13 @@
-//! The rolling hash over a trace: the same events, the same number, on every machine.
+//! The rolling hash of a trace. The same events give the same hash on every platform.
 
 use std::hash::Hasher;
 
-/// Folds typed values in, eight bytes at a time. Events are hashed by their fields, so nothing is
-/// formatted for it.
+/// A hasher that consumes eight bytes at a time. Events are hashed by their fields, so no
+/// formatting is needed.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RollingHash(u64);
 
-/// An odd number with bits all over: 2^64 divided by the golden ratio.
+/// An odd multiplier with well-distributed bits: 2^64 divided by the golden ratio.
 const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl Default for RollingHash {
@@ -43,7 +43,7 @@ impl Hasher for RollingHash {
         self.0 = (self.0 ^ value).wrapping_mul(FACTOR).rotate_left(23);
     }
 
-    // As wide everywhere: lengths and discriminants.
+    // Hash lengths and discriminants as 64 bits on every platform.
     fn write_usize(&mut self, value: usize) {
         self.write_u64(value as u64);
     }

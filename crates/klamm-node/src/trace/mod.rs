@@ -1,10 +1,10 @@
-//! The stream of decisions: what the cluster decided, where, when, why, and what followed from
-//! what.
+//! The trace: a stream of events that records what the cluster decided, on which node, when and
+//! why.
 //!
-//! Every event has a number, and where it is known the number of the event that caused it: what a
-//! node decides in a step follows from the event that the message it answers to followed from, and
-//! what a deadline sets off follows from the last event of the step that set the deadline. What a
-//! client or a command from outside sets off has no cause in the trace.
+//! Every event has an id and, if known, the id of the event that caused it. An event in a step that
+//! handles a message has the same cause as that message. An event triggered by a timer is caused by
+//! the last event of the step that set the timer. An event triggered by a client or an external
+//! command has no cause in the trace.
 
 mod client;
 mod digest;
@@ -37,30 +37,31 @@ use self::hash::RollingHash;
 use crate::ids::NodeId;
 use crate::time::Timestamp;
 
-/// The trace of a world: the newest events, and a rolling hash over all of them.
+/// The trace of a world: the most recent events, and a rolling hash over all events.
 #[derive(Debug, Clone)]
 pub struct Trace {
     events: VecDeque<Arc<TraceEvent>>,
     capacity: usize,
     recorded: u64,
     hash: RollingHash,
-    /// `None` while nobody compares this trace with that of another run.
+    /// `None` unless this trace is being compared with that of another run.
     digest: Option<Digest>,
-    /// The world's time, where the clock of the node that records does not show it.
+    /// The world's time, if it differs from the clock of the recording node.
     clock: Option<Timestamp>,
-    /// What whatever is recorded now follows from.
+    /// The cause of the events being recorded now.
     cause: Option<EventId>,
     /// The last event since the cause was set.
     last: Option<EventId>,
-    /// Where a step went over from one cause to another: how many effects it had by then, and what
-    /// those follow from.
+    /// The points at which the current step switched causes: the number of effects so far, and
+    /// their cause.
     turns: Vec<(usize, Option<EventId>)>,
-    /// Events for those who listen, since they were last taken; `None` while nobody does.
+    /// The events buffered for subscribers since they were last taken, or `None` if there are no
+    /// subscribers.
     heard: Option<Vec<Arc<TraceEvent>>>,
 }
 
 impl Trace {
-    /// A trace that keeps the newest `capacity` events.
+    /// Creates a trace that retains the most recent `capacity` events.
     pub fn new(capacity: usize) -> Self {
         Self {
             events: VecDeque::new(),
@@ -76,7 +77,7 @@ impl Trace {
         }
     }
 
-    /// Whether events are kept, listened to or digested.
+    /// Returns whether events are retained, buffered for subscribers, or digested.
     pub const fn is_enabled(&self) -> bool {
         self.is_seen() || self.digest.is_some()
     }
@@ -85,13 +86,13 @@ impl Trace {
         self.capacity > 0 || self.heard.is_some()
     }
 
-    /// Sets the time of the events to come, whatever those who record them believe; `None` leaves
-    /// it to them.
+    /// Overrides the timestamp of the following events. With `None`, the time passed by the caller
+    /// is used.
     pub const fn set_clock(&mut self, clock: Option<Timestamp>) {
         self.clock = clock;
     }
 
-    /// Adds an event.
+    /// Records an event.
     pub fn record(&mut self, at: Timestamp, node: Option<NodeId>, kind: TraceKind) {
         self.recorded += 1;
         if !self.is_enabled() {
@@ -122,14 +123,14 @@ impl Trace {
         self.events.push_back(event);
     }
 
-    /// What is recorded from now on follows from `cause`.
+    /// Sets the cause of the following events.
     pub const fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
         self.last = None;
     }
 
-    /// Within a step that has asked for `effects` effects so far: what is recorded from now on
-    /// follows from another `cause`.
+    /// Switches to another `cause` in the middle of a step that has produced `effects` effects so
+    /// far.
     pub fn turn(&mut self, cause: Option<EventId>, effects: usize) {
         if effects > self.turns.last().map_or(0, |(before, _)| *before) {
             self.turns.push((effects, self.effect()));
@@ -137,14 +138,14 @@ impl Trace {
         self.begin(cause);
     }
 
-    /// The turns of the step that is over, each with how many effects the step had by then and what
-    /// they follow from. What came after the last of them follows from [`Trace::effect`].
+    /// Takes the cause switches of the finished step. Each has the number of effects up to that
+    /// point and their cause. The effects after the last switch are caused by [`Trace::effect`].
     pub fn take_turns(&mut self) -> Vec<(usize, Option<EventId>)> {
         std::mem::take(&mut self.turns)
     }
 
-    /// What a message that leaves now follows from: the last event of this step, or else what the
-    /// step follows from.
+    /// Returns the cause of a message sent now: the last event of this step, or else the step's own
+    /// cause.
     pub const fn effect(&self) -> Option<EventId> {
         match self.last {
             Some(last) => Some(last),
@@ -152,44 +153,45 @@ impl Trace {
         }
     }
 
-    /// Begins or ends to set events aside for [`Trace::take_heard`].
+    /// Starts or stops buffering events for [`Trace::take_heard`].
     pub fn listen(&mut self, on: bool) {
         if on != self.heard.is_some() {
             self.heard = on.then(Vec::new);
         }
     }
 
-    /// The events since the last call, while somebody listens.
+    /// Takes the events buffered since the last call. See [`Trace::listen`].
     pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
         self.heard.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// Begins to digest the events to come, kept or not, of those kinds whose names `counts` is
-    /// true of.
+    /// Starts computing a digest of the following events, whether or not they are retained. Only
+    /// kinds whose name satisfies `counts` are included.
     pub fn begin_digest(&mut self, counts: impl Fn(&str) -> bool) {
         self.digest = Some(Digest::new(counts));
     }
 
-    /// The digest of every event since [`Trace::begin_digest`]; 0 where that was never called. Two
-    /// runs of different releases have the same one where both decided the same.
+    /// Returns the digest of the events since [`Trace::begin_digest`], or 0 if that was never
+    /// called. Runs on different klamm releases have the same digest if they made the same
+    /// decisions.
     pub fn digest(&self) -> u64 {
         self.digest.as_ref().map_or(0, Digest::value)
     }
 
-    /// The kept events, oldest first.
+    /// Iterates over the retained events, oldest first.
     pub fn events(&self) -> impl DoubleEndedIterator<Item = &TraceEvent> + ExactSizeIterator {
         self.events.iter().map(|event| &**event)
     }
 
-    /// The kept event with this number.
+    /// Returns the event with this id, if it is still retained.
     pub fn event(&self, id: EventId) -> Option<&TraceEvent> {
         let first = self.events.front()?.id;
         let at = usize::try_from(id.0.checked_sub(first.0)?).ok()?;
         self.events.get(at).map(|event| &**event)
     }
 
-    /// Why an event came about: the event, what caused it, what caused that, as far as the kept
-    /// events go.
+    /// Returns the causal chain of an event: the event itself, its cause, that event's cause and so
+    /// on, as far as the events are retained.
     pub fn why(&self, id: EventId) -> Vec<&TraceEvent> {
         let mut chain = Vec::new();
         let mut next = Some(id);
@@ -200,13 +202,13 @@ impl Trace {
         chain
     }
 
-    /// How many events were ever recorded.
+    /// Returns the number of events ever recorded.
     pub const fn recorded(&self) -> u64 {
         self.recorded
     }
 
-    /// The rolling hash over every decision while events are kept or listened to. What is only told
-    /// ([`TraceKind::is_told_only`]) is left out.
+    /// Returns the rolling hash over all events recorded while events were retained or buffered.
+    /// Informational events ([`TraceKind::is_told_only`]) are excluded.
     pub fn hash(&self) -> u64 {
         self.hash.finish()
     }
@@ -231,7 +233,7 @@ mod tests {
         trace.begin(None);
         let alone = started(&mut trace, 3);
         trace.begin(Some(second));
-        assert_eq!(trace.effect(), Some(second), "a step that decides nothing hands its cause on");
+        assert_eq!(trace.effect(), Some(second), "a step without events passes on its own cause");
         let third = started(&mut trace, 4);
         let why = |id| trace.why(id).iter().map(|event| event.id).collect::<Vec<_>>();
         assert_eq!(why(third), [third, second, first]);
@@ -248,7 +250,7 @@ mod tests {
         trace.turn(None, 2);
         trace.turn(Some(first), 3);
         assert_eq!(trace.take_turns(), [(2, Some(second)), (3, None)]);
-        assert_eq!(trace.effect(), Some(first), "and what came after the last turn");
+        assert_eq!(trace.effect(), Some(first), "the cause of the effects after the last switch");
         assert!(trace.take_turns().is_empty());
     }
 
@@ -285,7 +287,7 @@ mod tests {
         assert_eq!(hash(&[1, 2]), hash(&[1, 2]));
         assert_ne!(hash(&[1, 2]), hash(&[2, 1]));
         assert_ne!(hash(&[1]), hash(&[1, 1]));
-        // The same on every machine.
+        // The hash is the same on every platform.
         assert_eq!(hash(&[1, 2]), 7_168_539_140_388_199_726);
     }
 

@@ -1,4 +1,4 @@
-//! The names of the kinds of events, by which people ask for them.
+//! The names of the event kinds, used to filter and search the trace.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,10 +9,10 @@ use super::group::GroupEvent;
 use super::share::ShareEvent;
 use super::transaction::TransactionEvent;
 
-/// Writes down every variant once: a new one does not compile until its name is here.
+/// Lists every variant once. A new variant does not compile until it is added here.
 macro_rules! names {
     ($($own:ident,)*; $($outer:ident($inner:ident) { $($name:ident,)* })*) => {
-        /// What an event is about, without its details: the name of its variant.
+        /// The kind of an event without its details: the name of its variant.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[non_exhaustive]
         pub enum EventKind {
@@ -21,10 +21,10 @@ macro_rules! names {
         }
 
         impl EventKind {
-            /// Every kind.
+            /// All event kinds.
             pub const ALL: &[Self] = &[$(Self::$own,)* $($(Self::$name,)*)*];
 
-            /// Its name: `HighWatermarkMoved`.
+            /// Returns the kind's name, such as `HighWatermarkMoved`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$own => stringify!($own),)*
@@ -34,10 +34,10 @@ macro_rules! names {
         }
 
         impl TraceKind {
-            /// The names of all kinds.
+            /// The names of all event kinds.
             pub const NAMES: &[&'static str] = &[$(stringify!($own),)* $($(stringify!($name),)*)*];
 
-            /// What it is about, without its details.
+            /// Returns the event's kind without its details.
             pub const fn kind(&self) -> EventKind {
                 match self {
                     $(Self::$own { .. } => EventKind::$own,)*
@@ -146,7 +146,7 @@ names! {
 }
 
 impl TraceKind {
-    /// The name of its kind: `HighWatermarkMoved`.
+    /// Returns the name of the event's kind, such as `HighWatermarkMoved`.
     pub const fn name(&self) -> &'static str {
         self.kind().name()
     }
@@ -158,13 +158,13 @@ impl fmt::Display for EventKind {
     }
 }
 
-/// A text that names no kind of events.
+/// An unknown event kind name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnknownKind(pub String);
 
 impl fmt::Display for UnknownKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the trace has no events `{}`; its kinds are {}", self.0, TraceKind::NAMES.join(", "))
+        write!(f, "unknown event kind `{}`; expected one of: {}", self.0, TraceKind::NAMES.join(", "))
     }
 }
 
@@ -202,7 +202,7 @@ mod tests {
         assert!(
             unknown
                 .to_string()
-                .starts_with("the trace has no events `LeaderElect`; its kinds are NodeStarted, ")
+                .starts_with("unknown event kind `LeaderElect`; expected one of: NodeStarted, ")
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Which events are meant: for assertions on a trace, and for filtering one.
+//! Patterns that match trace events, for assertions and filtering.
 
 use std::fmt;
 
@@ -6,15 +6,16 @@ use super::{EventKind, TraceEvent, TraceKind};
 use crate::ids::{NodeId, TopicPartition};
 use crate::time::Timestamp;
 
-/// What an event must be like. An empty pattern matches every event.
+/// A pattern that matches trace events. An event must satisfy all conditions, so an empty pattern
+/// matches every event.
 ///
 /// ```
 /// use klamm_node::{EventKind, NodeId, TracePattern};
 ///
 /// let elected = TracePattern::kind(EventKind::LeaderElected);
 /// let elected = elected.partition("orders", 0).text("leader 2");
-/// let anything_of_broker_1 = TracePattern::any().node(NodeId(1));
-/// # let _ = (elected, anything_of_broker_1);
+/// let any_event_on_broker_1 = TracePattern::any().node(NodeId(1));
+/// # let _ = (elected, any_event_on_broker_1);
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TracePattern {
@@ -28,32 +29,32 @@ pub struct TracePattern {
 }
 
 impl TracePattern {
-    /// Every event.
+    /// Matches every event.
     pub fn any() -> Self {
         Self::default()
     }
 
-    /// Events of a kind. `"HighWatermarkMoved".parse()` is one too, unless there is none of that
-    /// name.
+    /// Matches events of one kind. A kind can also be parsed from its name, as in
+    /// `"HighWatermarkMoved".parse()`.
     pub fn kind(kind: EventKind) -> Self {
         Self { kind: Some(kind), ..Self::default() }
     }
 
-    /// … that this node decided.
+    /// Matches only events recorded by this node.
     #[must_use]
     pub const fn node(mut self, node: NodeId) -> Self {
         self.node = Some(node);
         self
     }
 
-    /// … about this topic or one of its partitions.
+    /// Matches only events about this topic or one of its partitions.
     #[must_use]
     pub fn topic(mut self, topic: impl Into<String>) -> Self {
         self.topic = Some(topic.into());
         self
     }
 
-    /// … about this partition.
+    /// Matches only events about this partition.
     #[must_use]
     pub fn partition(mut self, topic: impl Into<String>, partition: i32) -> Self {
         self.topic = Some(topic.into());
@@ -61,35 +62,35 @@ impl TracePattern {
         self
     }
 
-    /// … about a partition with this index.
+    /// Matches only events about a partition with this index.
     #[must_use]
     pub const fn index(mut self, partition: i32) -> Self {
         self.partition = Some(partition);
         self
     }
 
-    /// … whose line says this: `leader 2`.
+    /// Matches only events whose one-line form contains `text`, such as `leader 2`.
     #[must_use]
     pub fn text(mut self, text: impl Into<String>) -> Self {
         self.text = Some(text.into());
         self
     }
 
-    /// … at this time or later.
+    /// Matches only events at or after this time.
     #[must_use]
     pub const fn from(mut self, from: Timestamp) -> Self {
         self.from = Some(from);
         self
     }
 
-    /// … at this time or earlier.
+    /// Matches only events at or before this time.
     #[must_use]
     pub const fn to(mut self, to: Timestamp) -> Self {
         self.to = Some(to);
         self
     }
 
-    /// Whether an event is meant.
+    /// Returns whether an event matches.
     pub fn matches(&self, event: &TraceEvent) -> bool {
         self.from.is_none_or(|from| event.at >= from)
             && self.to.is_none_or(|to| event.at <= to)
@@ -99,8 +100,8 @@ impl TracePattern {
             && self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text))
     }
 
-    /// Whether an event is meant but for one thing: its text, its partition, the node that decided
-    /// it, its time or, where its text is the one that is asked for, its kind.
+    /// Returns whether an event fails exactly one condition: text, partition, node, time or kind. A
+    /// different kind counts as a near match only if the pattern has a text and that text matches.
     pub fn nearly_matches(&self, event: &TraceEvent) -> bool {
         let says = self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text));
         let is_of_kind = self.kind.is_none_or(|kind| event.kind.kind() == kind);
@@ -111,31 +112,31 @@ impl TracePattern {
         fits.iter().filter(|fits| !**fits).count() == 1 && (is_of_kind || self.text.is_some())
     }
 
-    /// Whether a kind of event is about the topic and partition that are meant.
+    /// Returns whether an event matches the pattern's topic and partition.
     fn is_about(&self, kind: &TraceKind) -> bool {
         self.topic.as_deref().is_none_or(|topic| kind.topic() == Some(topic))
             && self.partition.is_none_or(|index| kind.partition().is_some_and(|p| p.partition == index))
     }
 }
 
-/// As a person would say it: `LeaderElected of orders-0 that says "leader 2"`.
+/// Describes the pattern, such as `LeaderElected for orders-0 containing "leader 2"`.
 impl fmt::Display for TracePattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.kind.map_or("an event", EventKind::name))?;
         match (&self.topic, self.partition) {
-            (Some(topic), Some(partition)) => write!(f, " of {topic}-{partition}")?,
-            (Some(topic), None) => write!(f, " of {topic}")?,
-            (None, Some(partition)) => write!(f, " of a partition {partition}")?,
+            (Some(topic), Some(partition)) => write!(f, " for {topic}-{partition}")?,
+            (Some(topic), None) => write!(f, " for {topic}")?,
+            (None, Some(partition)) => write!(f, " for partition {partition} of any topic")?,
             (None, None) => {}
         }
         if let Some(node) = self.node {
-            write!(f, " at node {node}")?;
+            write!(f, " on node {node}")?;
         }
         if let Some(text) = &self.text {
-            write!(f, " that says {text:?}")?;
+            write!(f, " containing {text:?}")?;
         }
         if let Some(from) = self.from {
-            write!(f, " from {from} on")?;
+            write!(f, " from {from}")?;
         }
         if let Some(to) = self.to {
             write!(f, " until {to}")?;
@@ -145,7 +146,7 @@ impl fmt::Display for TracePattern {
 }
 
 impl TraceKind {
-    /// The partition that it is about.
+    /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::IsrRefused { partition, .. }
@@ -175,7 +176,7 @@ impl TraceKind {
         }
     }
 
-    /// The topic that it is about.
+    /// Returns the topic that the event refers to, if any.
     pub fn topic(&self) -> Option<&str> {
         match self {
             Self::TopicCreated { topic, .. }
@@ -237,7 +238,7 @@ mod tests {
         }
         assert_eq!(
             whole.to_string(),
-            "HighWatermarkMoved of t-3 at node 2 that says \"1 -> 2\" from 0.000000s on until 0.000000s"
+            "HighWatermarkMoved for t-3 on node 2 containing \"1 -> 2\" from 0.000000s until 0.000000s"
         );
     }
 }

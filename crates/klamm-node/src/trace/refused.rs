@@ -1,4 +1,4 @@
-//! Requests between nodes that are answered with an error.
+//! Trace events for error responses to requests between nodes.
 
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, FetchResponse, Response, Uuid};
@@ -6,13 +6,13 @@ use klamm_wire::{ErrorCode, FetchResponse, Response, Uuid};
 use super::TraceKind;
 use crate::ids::NodeId;
 
-/// The topic of the metadata log, which every node fetches (`Uuid.METADATA_TOPIC_ID`).
+/// The id of the metadata topic, which every node fetches (`Uuid.METADATA_TOPIC_ID`).
 const METADATA_TOPIC: Uuid = Uuid::from_u128(1);
 
 impl TraceKind {
-    /// What a node is told by `by` that refuses what it asked for; `None` when the answer is no
-    /// refusal, and where another event tells of it: [`TraceKind::FetchRefused`],
-    /// [`TraceKind::RegistrationRefused`], [`TraceKind::IsrRefused`],
+    /// Returns the event for an error response from node `by`. Returns `None` if the response has
+    /// no error, or if a more specific event covers it: [`TraceKind::FetchRefused`],
+    /// [`TraceKind::RegistrationRefused`], [`TraceKind::IsrRefused`] or
     /// [`TransactionEvent::TransactionVerified`](super::TransactionEvent::TransactionVerified).
     pub fn refusal(by: NodeId, response: &Response) -> Option<Self> {
         let (api, code) = match response {
@@ -23,14 +23,14 @@ impl TraceKind {
         (error != ErrorCode::None).then_some(Self::RequestRefused { api, by, error: error.name() })
     }
 
-    /// Whether it only tells people of something, and decides nothing: the trace's hash leaves it
-    /// out, so that histories keep the hash that they were recorded with.
+    /// Returns whether the event is only informational. The trace hash excludes such events, so
+    /// that existing recordings keep their hash.
     pub const fn is_told_only(&self) -> bool {
         matches!(self, Self::RequestRefused { .. })
     }
 }
 
-/// What a fetch was refused with as a whole, or for the metadata log.
+/// Returns the top-level error of a Fetch response, or else the error of the metadata partition.
 fn fetch_error(fetch: &FetchResponse) -> i16 {
     if fetch.error_code != ErrorCode::None {
         return fetch.error_code.code();
@@ -40,14 +40,15 @@ fn fetch_error(fetch: &FetchResponse) -> i16 {
     partition.map_or(0, |partition| partition.error_code.code())
 }
 
-/// The errors of an answer's partitions, topic by topic.
+/// Iterates over the partition-level error codes of a response.
 macro_rules! partitions {
     ($topics:expr) => {
         $topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error_code)
     };
 }
 
-/// The API and the error of what only nodes ask each other, or ask as nodes.
+/// Returns the API name and error code of a response to a request that nodes send on their own
+/// behalf.
 fn error(kind: &ResponseKind) -> Option<(&'static str, i16)> {
     Some(match kind {
         ResponseKind::AddPartitionsToTxn(answer) => ("AddPartitionsToTxn", answer.error_code),
@@ -61,7 +62,7 @@ fn error(kind: &ResponseKind) -> Option<(&'static str, i16)> {
             ("BeginQuorumEpoch", first(answer.error_code, partitions!(answer.topics)))
         }
         ResponseKind::BrokerHeartbeat(answer) => ("BrokerHeartbeat", answer.error_code),
-        // What else a registration is refused with has an event of its own.
+        // Other registration errors have their own event.
         ResponseKind::BrokerRegistration(answer) if answer.error_code == ErrorCode::NotController.code() => {
             ("BrokerRegistration", answer.error_code)
         }
@@ -99,7 +100,7 @@ fn error(kind: &ResponseKind) -> Option<(&'static str, i16)> {
     })
 }
 
-/// The error of the whole, or else the first that a part of it has.
+/// Returns the top-level error code if there is one, or else the first partition-level error code.
 fn first(whole: i16, parts: impl Iterator<Item = i16>) -> i16 {
     std::iter::once(whole).chain(parts).find(|code| *code != 0).unwrap_or(0)
 }
@@ -119,9 +120,9 @@ mod tests {
         };
         assert_eq!(answer(ErrorCode::None), None);
         let refused = answer(ErrorCode::StaleBrokerEpoch).unwrap();
-        assert_eq!(refused.to_string(), "BrokerHeartbeat refused by 100: STALE_BROKER_EPOCH");
+        assert_eq!(refused.to_string(), "BrokerHeartbeat rejected by 100: STALE_BROKER_EPOCH");
         assert!(refused.is_told_only());
-        // What a broker passes on for a client is the client's to know.
+        // Responses to forwarded client requests are not traced.
         let passed_on = ResponseKind::CreateTopics(CreateTopicsResponse::default()).into();
         assert_eq!(TraceKind::refusal(NodeId(100), &passed_on), None);
     }
@@ -135,7 +136,7 @@ mod tests {
             TraceKind::refusal(NodeId(101), &Response::Fetch(fetch)).map(|kind| kind.to_string())
         };
         let refused = fetch(METADATA_TOPIC).unwrap();
-        assert_eq!(refused, "Fetch refused by 101: NOT_LEADER_OR_FOLLOWER");
-        assert_eq!(fetch(Uuid::from_u128(7)), None, "that is a FetchRefused of its partition");
+        assert_eq!(refused, "Fetch rejected by 101: NOT_LEADER_OR_FOLLOWER");
+        assert_eq!(fetch(Uuid::from_u128(7)), None, "the partition's FetchRefused event covers this");
     }
 }

@@ -1,12 +1,12 @@
-//! An event as one line.
+//! The one-line format of trace events. Tests and scenarios match on these lines.
 
 use std::fmt;
 
 use super::event::{TraceEvent, TraceKind};
 use crate::ids::NodeId;
 
-/// `1.500000s [2] t-0 log end 0 -> 1`; with `{:#}` also its number and that of what it follows
-/// from: `#7 … (after #3)`.
+/// Formats the event as `1.500000s [2] t-0 log end 0 -> 1`. With `{:#}`, also includes its id and
+/// the id of its cause: `#7 … (after #3)`.
 impl fmt::Display for TraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (at, kind) = (self.at, &self.kind);
@@ -24,7 +24,7 @@ impl fmt::Display for TraceEvent {
     }
 }
 
-/// The ids of a replica list as Kafka prints them: `[1, 2, 3]`.
+/// Formats a replica list as Kafka does: `[1, 2, 3]`.
 struct Ids<'a>(&'a [NodeId]);
 
 impl fmt::Display for Ids<'_> {
@@ -56,7 +56,7 @@ impl fmt::Display for TraceKind {
                 write!(f, "{api} expired after {waited_ms} ms in the queue")
             }
             Self::BrokerUnfenced { broker } => write!(f, "broker {broker} unfenced"),
-            Self::BrokerShuttingDown { broker } => write!(f, "broker {broker} shuts down in order"),
+            Self::BrokerShuttingDown { broker } => write!(f, "broker {broker} in controlled shutdown"),
             Self::BrokerUnregistered { broker } => write!(f, "broker {broker} unregistered"),
             Self::ControllerRegistered { controller } => write!(f, "controller {controller} registered"),
             Self::ControllerUnregistered { controller } => write!(f, "controller {controller} unregistered"),
@@ -70,11 +70,11 @@ impl fmt::Display for TraceKind {
             }
             Self::VoteAnswered { candidate, epoch, pre_vote, granted, cause } => {
                 let kind = if *pre_vote { "pre-vote" } else { "vote" };
-                let answer = if *granted { "granted" } else { "refused" };
+                let answer = if *granted { "granted" } else { "rejected" };
                 write!(f, "{kind} for {candidate} in epoch {epoch} {answer}: {cause}")
             }
             Self::ControllerDeposed { epoch, reverted_to, from } => {
-                write!(f, "led the metadata quorum in epoch {epoch}, state {from} -> {reverted_to}")
+                write!(f, "lost quorum leadership of epoch {epoch}, state reverted {from} -> {reverted_to}")
             }
             Self::SnapshotTaken { end_offset, epoch } => {
                 write!(f, "metadata snapshot {end_offset}-{epoch} taken")
@@ -83,7 +83,7 @@ impl fmt::Display for TraceKind {
                 write!(f, "metadata snapshot {end_offset}-{epoch} loaded")
             }
             Self::IsrRefused { partition, broker, error } => {
-                write!(f, "{partition} ISR proposed by {broker} refused: {error}")
+                write!(f, "{partition} ISR proposed by {broker} rejected: {error}")
             }
             Self::PartitionsAdded { topic, partitions } => {
                 write!(f, "topic {topic} has {partitions} partitions now")
@@ -97,9 +97,9 @@ impl fmt::Display for TraceKind {
             }
             Self::ClientLoggedIn { principal, mechanism } => {
                 let by = if principal.by_token { " and a delegation token" } else { "" };
-                write!(f, "client logged in as {principal} with {mechanism}{by}")
+                write!(f, "client authenticated as {principal} with {mechanism}{by}")
             }
-            Self::LoginRefused { host, cause } => write!(f, "login from {host} refused: {cause}"),
+            Self::LoginRefused { host, cause } => write!(f, "authentication from {host} failed: {cause}"),
             Self::TopicCreated { topic, partitions } => {
                 write!(f, "topic {topic} created, {partitions} partitions")
             }
@@ -141,19 +141,19 @@ impl fmt::Display for TraceKind {
                 write!(f, "{partition} last stable offset {from} -> {to}")
             }
             Self::LogDirectoryOffline { directory, cause } => {
-                write!(f, "log directory {directory} goes offline: {cause}")
+                write!(f, "log directory {directory} offline: {cause}")
             }
             Self::LogSetAside { partition, directory } => {
-                write!(f, "{partition} is not in the metadata: its log is set aside as {directory}")
+                write!(f, "{partition} is not in the metadata: stray log renamed to {directory}")
             }
             Self::ReplicaMoveBegan { partition, directory } => {
-                write!(f, "{partition} begins to move to {directory}")
+                write!(f, "{partition} started moving to {directory}")
             }
             Self::ReplicaMoveEnded { partition, directory, moved: true } => {
-                write!(f, "{partition} has moved to {directory}")
+                write!(f, "{partition} moved to {directory}")
             }
             Self::ReplicaMoveEnded { partition, directory, moved: false } => {
-                write!(f, "{partition} does not move to {directory}")
+                write!(f, "{partition} move to {directory} abandoned")
             }
             Self::LogCompacted { partition, from, to, bytes_before, bytes_after } => {
                 write!(f, "{partition} compacted {from} -> {to}: {bytes_before} -> {bytes_after} bytes")
@@ -172,13 +172,13 @@ impl fmt::Display for TraceKind {
             Self::FaultFired { fault, text } => write!(f, "fault #{fault} fired: {text}"),
             Self::FaultHealed { fault } => write!(f, "fault #{fault} healed"),
             Self::BrokerRunning => f.write_str("running"),
-            Self::RegistrationRefused { error } => write!(f, "registration refused: {error}"),
+            Self::RegistrationRefused { error } => write!(f, "registration rejected: {error}"),
             Self::NodeHalted { cause } => write!(f, "halting: {cause}"),
-            Self::MetadataNotTaken { what, cause } => write!(f, "metadata {what} not taken: {cause}"),
+            Self::MetadataNotTaken { what, cause } => write!(f, "metadata {what} not applied: {cause}"),
             Self::MetadataLogNotClosed { cause } => {
-                write!(f, "the metadata log was not closed in order: {cause}")
+                write!(f, "metadata log not closed cleanly: {cause}")
             }
-            Self::RequestRefused { api, by, error } => write!(f, "{api} refused by {by}: {error}"),
+            Self::RequestRefused { api, by, error } => write!(f, "{api} rejected by {by}: {error}"),
             Self::FetchRefused { partition, leader, error } => {
                 write!(f, "fetch of {partition} from {leader}: {error}")
             }
@@ -189,13 +189,13 @@ impl fmt::Display for TraceKind {
                 write!(f, "topic {topic} not created: {error} {message}")
             }
             Self::Stalled { cause } => f.write_str(cause),
-            Self::IdleTimeSkipped { until } => write!(f, "nothing happens until {until}"),
+            Self::IdleTimeSkipped { until } => write!(f, "idle time skipped until {until}"),
             Self::ClientMetricsPushed { client_id, instance, taken, left_out, first } => {
                 write!(f, "client {client_id} ({instance}) pushed {taken} metrics: {}", first.join(", "))?;
                 if *taken > first.len() {
                     f.write_str(", …")?;
                 }
-                if *left_out > 0 { write!(f, "; {left_out} more were left out") } else { Ok(()) }
+                if *left_out > 0 { write!(f, "; {left_out} more were dropped") } else { Ok(()) }
             }
             Self::Client(event) => event.fmt(f),
             Self::Group(event) => event.fmt(f),

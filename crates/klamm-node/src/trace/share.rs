@@ -1,4 +1,4 @@
-//! Decisions about share groups.
+//! Trace events of share groups.
 
 use std::fmt;
 
@@ -7,29 +7,30 @@ use klamm_wire::StrBytes;
 use super::TraceKind;
 use crate::ids::TopicPartition;
 
-/// What a share coordinator, or a partition's leader, decided about a share group.
+/// An event of the share coordinator, or of a partition leader that serves a share group.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ShareEvent {
-    /// A partition's leader has read how far a share group is with it.
+    /// A partition leader loaded a share group's state for the partition.
     SharePartitionLoaded {
         /// The group.
         group: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// The first record that the group is not done with.
+        /// The share-partition start offset: the first record that the group has not finished
+        /// processing.
         start_offset: i64,
     },
-    /// A partition's leader forgot what a share group does with it.
+    /// A partition leader discarded its in-memory state of a share group for the partition.
     SharePartitionDropped {
         /// The group.
         group: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A share group's member was given records.
+    /// A member of a share group acquired records.
     ShareRecordsAcquired {
         /// The group.
         group: StrBytes,
@@ -37,14 +38,14 @@ pub enum ShareEvent {
         member: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// The first record.
+        /// The offset of the first record.
         first: i64,
-        /// The last record.
+        /// The offset of the last record, inclusive.
         last: i64,
-        /// How often they were delivered, this time included.
+        /// The delivery count, including this delivery.
         deliveries: i16,
     },
-    /// The time for which a share group's member holds records has begun anew.
+    /// A member of a share group renewed its acquisition lock on records.
     ShareRecordsRenewed {
         /// The group.
         group: StrBytes,
@@ -52,41 +53,42 @@ pub enum ShareEvent {
         member: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// The first record.
+        /// The offset of the first record.
         first: i64,
-        /// The last record.
+        /// The offset of the last record, inclusive.
         last: i64,
     },
-    /// Records of a share group were acknowledged, given back, or lost by their member.
+    /// Records of a share group changed state because they were acknowledged or released, or their
+    /// member lost them.
     ShareRecordsChanged {
         /// The group.
         group: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// The first record.
+        /// The offset of the first record.
         first: i64,
-        /// The last record.
+        /// The offset of the last record, inclusive.
         last: i64,
-        /// What they are now: `AVAILABLE`, `ACKNOWLEDGED`, `ARCHIVING` or `ARCHIVED`.
+        /// The new state: `AVAILABLE`, `ACKNOWLEDGED`, `ARCHIVING` or `ARCHIVED`.
         state: &'static str,
-        /// How often they were delivered.
+        /// The delivery count.
         deliveries: i16,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
-    /// A coordinator has read its partition of `__share_group_state`.
+    /// A coordinator loaded its partition of `__share_group_state`.
     ShareStateLoaded {
         /// The partition.
         partition: TopicPartition,
-        /// The epoch in which it leads it.
+        /// The leader epoch of the partition.
         epoch: i32,
-        /// How many partitions of share groups it holds.
+        /// The number of share-partitions loaded.
         share_partitions: usize,
     },
 }
 
 impl ShareEvent {
-    /// The partition that it is about.
+    /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::SharePartitionLoaded { partition, .. }

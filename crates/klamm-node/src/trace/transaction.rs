@@ -1,4 +1,4 @@
-//! Decisions about transactions.
+//! Trace events of transactions.
 
 use std::fmt;
 
@@ -7,50 +7,50 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::TraceKind;
 use crate::ids::{NodeId, TopicPartition};
 
-/// What a transaction coordinator, or a leader that holds part of a transaction, decided.
+/// An event of the transaction coordinator, or of the leader of a partition in a transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum TransactionEvent {
-    /// A leader wrote the end of a transaction into its log.
+    /// A leader appended a transaction marker to its log.
     MarkerAppended {
         /// The partition.
         partition: TopicPartition,
         /// The marker's offset.
         offset: i64,
-        /// The producer.
+        /// The producer id.
         producer_id: i64,
-        /// The epoch that the marker carries.
+        /// The marker's producer epoch.
         producer_epoch: i16,
-        /// What the marker says: commit, or abort.
+        /// `true` for a commit marker, `false` for an abort marker.
         committed: bool,
-        /// Epoch of the coordinator that decided.
+        /// The epoch of the coordinator that sent the marker.
         coordinator_epoch: i32,
     },
-    /// A leader asked the transaction coordinator whether a partition is in a producer's
-    /// transaction, and was answered.
+    /// A leader received the coordinator's response to verifying that a partition is part of a
+    /// producer's transaction.
     TransactionVerified {
         /// The partition.
         partition: TopicPartition,
-        /// The producer.
+        /// The producer id.
         producer_id: i64,
-        /// Its epoch.
+        /// The producer epoch.
         producer_epoch: i16,
-        /// The answer, as the leader reads it.
+        /// The result of the verification, as interpreted by the leader.
         error: ErrorCode,
     },
     /// A transactional id changed state.
     TransactionState {
-        /// The id.
+        /// The transactional id.
         transactional_id: StrBytes,
-        /// Before.
+        /// The previous state.
         from: &'static str,
-        /// Now.
+        /// The new state.
         to: &'static str,
-        /// Its producer now.
+        /// The producer id after the change.
         producer_id: i64,
-        /// The producer's epoch now.
+        /// The producer epoch after the change.
         producer_epoch: i16,
-        /// Why.
+        /// The reason.
         cause: &'static str,
     },
     /// A transaction coordinator sent markers to a broker.
@@ -66,39 +66,39 @@ pub enum TransactionEvent {
         /// The coordinator's epoch.
         coordinator_epoch: i32,
     },
-    /// A transaction coordinator refused a request.
+    /// A transaction coordinator rejected a request.
     TransactionRefused {
         /// The transactional id.
         transactional_id: StrBytes,
-        /// What was asked for, by Kafka's name.
+        /// The API name.
         request: &'static str,
-        /// The error that it was answered.
+        /// The name of the error code.
         error: &'static str,
-        /// Where the transactional id stands.
+        /// The current state of the transactional id.
         state: String,
     },
-    /// The marker of a partition is not sent any more: it cannot be written.
+    /// The coordinator stopped retrying a partition's marker, because it cannot be written.
     MarkerGivenUp {
         /// The transactional id.
         transactional_id: StrBytes,
         /// The partition.
         partition: TopicPartition,
-        /// What its leader answered.
+        /// The name of the error code from the partition leader.
         error: &'static str,
     },
-    /// A coordinator has read its partition of `__transaction_state`.
+    /// A coordinator loaded its partition of `__transaction_state`.
     TransactionsLoaded {
         /// The partition.
         partition: TopicPartition,
-        /// The epoch in which it leads it.
+        /// The leader epoch of the partition.
         epoch: i32,
-        /// How many transactional ids it holds.
+        /// The number of transactional ids loaded.
         transactional_ids: usize,
     },
 }
 
 impl TransactionEvent {
-    /// The partition that it is about.
+    /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::MarkerAppended { partition, .. }
@@ -159,7 +159,7 @@ impl fmt::Display for TransactionEvent {
                 write!(f, "transaction {transactional_id} refuses {request}: {error}, it is {state}")
             }
             Self::MarkerGivenUp { transactional_id, partition, error } => {
-                write!(f, "transaction {transactional_id}: the marker of {partition} is given up: {error}")
+                write!(f, "transaction {transactional_id}: marker for {partition} abandoned: {error}")
             }
             Self::TransactionsLoaded { partition, epoch, transactional_ids } => {
                 write!(f, "{partition} loaded in epoch {epoch}: {transactional_ids} transactional ids")

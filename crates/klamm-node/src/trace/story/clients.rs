@@ -1,4 +1,4 @@
-//! What simulated clients did, as clauses.
+//! Describes the events of simulated clients.
 
 use super::super::ClientDid;
 use super::words::count;
@@ -7,26 +7,29 @@ pub(super) fn clause(event: &ClientDid) -> String {
     match event {
         ClientDid::ClientSent { client, partition, to, records, attempt } => {
             let again = if *attempt > 1 { format!(", for the {}", nth(*attempt)) } else { String::new() };
-            format!("client {client} sent {} of {partition} to broker {to}{again}", count(*records, "record"))
+            format!(
+                "client {client} sent {} for {partition} to broker {to}{again}",
+                count(*records, "record")
+            )
         }
         ClientDid::ClientAcked { client, partition, offset, records } => {
-            let at = if *offset < 0 { String::new() } else { format!(", from offset {offset} on") };
+            let at = if *offset < 0 { String::new() } else { format!(" at offset {offset}") };
             format!(
-                "client {client} was told that its {} of {partition} {} written{at}",
+                "client {client}'s {} for {partition} {} acknowledged{at}",
                 count(*records, "record"),
-                if *records == 1 { "is" } else { "are" }
+                if *records == 1 { "was" } else { "were" }
             )
         }
         ClientDid::ClientFailed { client, what, error } => {
-            format!("client {client} failed with {what}: {error}")
+            format!("client {client} failed ({what}): {error}")
         }
         ClientDid::ClientConsumed { client, partition, offset, .. } => {
-            format!("client {client} read offset {offset} of {partition}")
+            format!("client {client} consumed offset {offset} of {partition}")
         }
     }
 }
 
-/// `2nd time`, `11th time`.
+/// Formats an attempt number, such as `2nd time` or `11th time`.
 fn nth(number: u32) -> String {
     let ending = match (number % 10, number % 100) {
         (1, tens) if tens != 11 => "st",

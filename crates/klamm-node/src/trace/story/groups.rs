@@ -1,4 +1,4 @@
-//! Decisions about groups, as clauses.
+//! Describes group events.
 
 use super::super::GroupEvent;
 use super::words::{List, count};
@@ -8,73 +8,78 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
     match event {
         GroupEvent::GroupState { group, to, cause, .. } => {
             let became = match *to {
-                "PreparingRebalance" => "began to rebalance, and called its members to join again",
+                "PreparingRebalance" => "started a rebalance and is waiting for its members to rejoin",
                 "CompletingRebalance" => {
-                    "had its members, and left it to one of them to share out the partitions"
+                    "completed the join phase and is waiting for the group leader's assignment"
                 }
-                "Assigning" => "needed a new assignment",
-                "Reconciling" => "got a new assignment, which its members take over one after another",
-                "Stable" => "finished its rebalance",
-                "Empty" => "had no members any more",
-                "NotReady" => "could not begin its work",
-                "Dead" => "ended",
-                _ => "changed its state",
+                "Assigning" => "needs a new target assignment",
+                "Reconciling" => "has a new target assignment, and its members are reconciling",
+                "Stable" => "completed its rebalance",
+                "Empty" => "became empty",
+                "NotReady" => "is not ready",
+                "Dead" => "was removed",
+                _ => "changed state",
             };
             format!("group {group} {became} ({to}): {cause}")
         }
         GroupEvent::MemberJoined { group, member } => format!("member {member} joined group {group}"),
         GroupEvent::MemberReplaced { group, instance, from, to } => format!(
-            "the static member {instance} of group {group} came back as {to}, and whoever is still {from} is fenced"
+            "static member {instance} of group {group} rejoined as {to}, and its old member id {from} \
+             is fenced"
         ),
         GroupEvent::MemberRemoved { group, member, cause } => {
             let why = match *cause {
                 "session expired" | "session timed out" => {
-                    ", because no heartbeat of it came for its session timeout".to_owned()
+                    ", because it sent no heartbeat within its session timeout".to_owned()
                 }
                 "did not join in time" => {
-                    ", because it did not join again within the rebalance timeout".to_owned()
+                    ", because it did not rejoin within the rebalance timeout".to_owned()
                 }
                 other => format!(": {other}"),
             };
             format!("{broker} removed member {member} from group {group}{why}")
         }
         GroupEvent::GroupEpochBumped { group, epoch, cause } => {
-            format!("group {group} needed a new assignment, which is that of epoch {epoch}: {cause}")
+            format!("group {group} moved to epoch {epoch} and needs a new target assignment: {cause}")
         }
         GroupEvent::TargetAssignmentComputed { group, epoch } => {
-            format!("{broker} worked out who is to have what in group {group}, for epoch {epoch}")
+            format!("{broker} computed the target assignment of group {group} for epoch {epoch}")
         }
         GroupEvent::MemberReconciled { group, member, epoch, assigned, revoking, .. } => {
-            let has = if assigned.is_empty() { "nothing".to_owned() } else { List(assigned).to_string() };
+            let has =
+                if assigned.is_empty() { "no partitions".to_owned() } else { List(assigned).to_string() };
             let gives_up = match &revoking[..] {
                 [] => String::new(),
-                revoking => format!(", and has to give up {}", List(revoking)),
+                revoking => format!(", and must revoke {}", List(revoking)),
             };
-            format!("member {member} of group {group} was given {has} in epoch {epoch}{gives_up}")
+            format!("member {member} of group {group} was assigned {has} in epoch {epoch}{gives_up}")
         }
         GroupEvent::TasksReconciled { group, member, epoch, active, standby, revoking, .. } => {
-            let has =
-                if active.is_empty() { "no tasks".to_owned() } else { format!("the tasks {}", List(active)) };
+            let has = if active.is_empty() {
+                "no active tasks".to_owned()
+            } else {
+                format!("active tasks {}", List(active))
+            };
             let part = |what: &str, tasks: &[String]| match tasks {
                 [] => String::new(),
                 tasks => format!(", {what} {}", List(tasks)),
             };
             format!(
-                "member {member} of group {group} was given {has} in epoch {epoch}{}{}",
-                part("keeps a copy of the state of", standby),
-                part("has to give up", revoking)
+                "member {member} of group {group} was assigned {has} in epoch {epoch}{}{}",
+                part("has standby tasks", standby),
+                part("must revoke", revoking)
             )
         }
         GroupEvent::GroupConverted { group, from, to, .. } => {
-            format!("group {group} went from the {from} protocol to the {to} protocol")
+            format!("group {group} migrated from the {from} protocol to the {to} protocol")
         }
         GroupEvent::GroupsLoaded { partition, groups, offsets, .. } => format!(
-            "{broker} became the coordinator of the groups in {partition}: {} and {}",
+            "{broker} became the group coordinator for {partition} and loaded {} and {}",
             count(*groups, "group"),
             count(*offsets, "committed offset")
         ),
         GroupEvent::RequestForgotten { group, member, api, cause } => {
-            format!("member {member} of group {group} will get no answer to its {api}: {cause}")
+            format!("member {member} of group {group} will get no response to its {api} request: {cause}")
         }
     }
 }

@@ -1,8 +1,7 @@
-//! The trace in plain English: a sentence for each event, and a chain of causes as a short story.
+//! Describes the trace in English: one sentence per event, and a narrative for a causal chain.
 //!
-//! Who reads it may be new to Kafka. Sentences have Kafka's names for things, and common words for
-//! the rest. The lines of [`TraceKind`](super::TraceKind) stay as they are, for tests and programs
-//! that look for them.
+//! The sentences use Kafka's terms, but should be understandable to a reader who is new to Kafka.
+//! Tests and programs should match on the one-line form of [`TraceKind`](super::TraceKind) instead.
 
 mod clients;
 mod groups;
@@ -18,17 +17,18 @@ use super::{EventKind, TraceEvent};
 use crate::ids::NodeId;
 use crate::time::Timestamp;
 
-/// From here on it is said how much later something happened.
+/// The minimum delay between a cause and its effect that the narrative mentions.
 const NOTABLE: Duration = Duration::from_millis(100);
 
 impl TraceEvent {
-    /// What happened, as a sentence: `Broker 1 raised its high watermark of orders-0 from 10 to
-    /// 12.`
+    /// Describes the event in one sentence, such as `Broker 1 advanced the high watermark of
+    /// orders-0 from 10 to 12.`
     pub fn sentence(&self) -> String {
         self.sentence_by("node")
     }
 
-    /// The same from somebody who knows what the node is that decided it: `broker` or `controller`.
+    /// Like `sentence`, but refers to the recording node by its `role`, which is `broker` or
+    /// `controller`.
     pub fn sentence_by(&self, role: &str) -> String {
         let mut sentence = kinds::clause((role, self.node), &self.kind);
         if let Some(first) = sentence.get_mut(..1) {
@@ -41,16 +41,15 @@ impl TraceEvent {
     }
 }
 
-/// What a story has to know of an event.
+/// The parts of an event that a narrative needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Scene {
-    /// When it was.
     pub at: Timestamp,
-    /// Which node decided it.
+    /// The node that recorded the event.
     pub node: Option<NodeId>,
-    /// What it is about; `None` for a kind that another release knows.
+    /// `None` for a kind from another klamm release that this release does not know.
     pub kind: Option<EventKind>,
-    /// [`TraceEvent::sentence`].
+    /// The result of [`TraceEvent::sentence`].
     pub sentence: String,
 }
 
@@ -60,8 +59,8 @@ impl From<&TraceEvent> for Scene {
     }
 }
 
-/// A chain of causes as a story, a sentence for each event. The first cause comes first, and each
-/// sentence says how it follows from the one before.
+/// Describes a causal chain with one sentence per event, starting at the root cause. Each sentence
+/// starts with a connective that links it to the previous one.
 pub fn story(chain: &[Scene]) -> Vec<String> {
     let befores = std::iter::once(None).chain(chain.iter().map(Some));
     let tell = |(before, scene): (Option<&Scene>, &Scene)| match before {
@@ -71,12 +70,12 @@ pub fn story(chain: &[Scene]) -> Vec<String> {
     befores.zip(chain).map(tell).collect()
 }
 
-/// An effect's sentence, joined to its cause.
+/// Returns the sentence of `effect`, prefixed with a connective that links it to `cause`.
 fn joined(cause: &Scene, effect: &Scene) -> String {
     let later = effect.at.since(cause.at);
     let link = match effect.kind {
         Some(kind) if is_reaction(kind) && effect.node == cause.node => "So ".to_owned(),
-        Some(kind) if is_reaction(kind) => "When it heard of that, ".to_owned(),
+        Some(kind) if is_reaction(kind) => "As a result, ".to_owned(),
         _ if later >= NOTABLE => format!("{} later, ", seconds(later)),
         _ => "Then ".to_owned(),
     };
@@ -87,8 +86,8 @@ fn joined(cause: &Scene, effect: &Scene) -> String {
     link + &sentence
 }
 
-/// Whether a node does this because of what it has just done or heard. Other events come from a
-/// deadline as well, and their own sentence says why they happened.
+/// Returns whether this kind of event is always a direct reaction to its cause. Other kinds can
+/// also be triggered by a timer, and their sentences give their own reason.
 const fn is_reaction(kind: EventKind) -> bool {
     matches!(
         kind,
@@ -123,9 +122,9 @@ mod tests {
         assert_eq!(
             story(&chain),
             [
-                "Broker 1 wrote offsets 10 to 11 to its log of orders-0.",
-                "When it heard of that, broker 3 wrote offsets 10 to 11 to its log of orders-0.",
-                "When it heard of that, broker 1 raised its high watermark of orders-0 from 10 to 12.",
+                "Broker 1 appended offsets 10 to 11 to orders-0.",
+                "As a result, broker 3 appended offsets 10 to 11 to orders-0.",
+                "As a result, broker 1 advanced the high watermark of orders-0 from 10 to 12.",
             ]
         );
     }
@@ -143,9 +142,10 @@ mod tests {
             story(&chain),
             [
                 "Node 2 started.",
-                "9.25 s later, the controller fenced broker 2, because its session ended: no heartbeat of it came for \
+                "9.25 s later, the controller fenced broker 2, because it sent no heartbeat within \
                  broker.session.timeout.ms.",
-                "When it heard of that, broker 3 began to lead orders-0, in leader epoch 1, from offset 12 on.",
+                "As a result, broker 3 became the leader of orders-0 in leader epoch 1, starting at \
+                 offset 12.",
             ]
         );
         assert_eq!(story(&[]), Vec::<String>::new());

@@ -1,34 +1,37 @@
-//! Decisions about share groups, as clauses.
+//! Describes share group events.
 
 use super::super::ShareEvent;
 use super::words::{count, offsets};
 
-/// `broker` leads the partition, or coordinates the group's state.
+/// `broker` is the partition leader or the share coordinator.
 pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
     match event {
         ShareEvent::SharePartitionLoaded { group, partition, start_offset } => {
             format!(
-                "{broker} learned that share group {group} is done with {partition} below offset {start_offset}"
+                "{broker} loaded the state of share group {group} for {partition}, with start offset \
+                 {start_offset}"
             )
         }
         ShareEvent::SharePartitionDropped { group, partition, cause } => {
-            format!("{broker} forgot what share group {group} does with {partition}: {cause}")
+            format!("{broker} discarded its in-memory state of share group {group} for {partition}: {cause}")
         }
         ShareEvent::ShareRecordsAcquired { group, member, partition, first, last, deliveries } => format!(
-            "{broker} gave {} of {partition} to member {member} of share group {group}, as delivery {deliveries}",
+            "{broker} delivered {} of {partition} to member {member} of share group {group} (delivery \
+             {deliveries})",
             offsets(*first, last + 1)
         ),
         ShareEvent::ShareRecordsRenewed { group, member, partition, first, last } => format!(
-            "{broker} let member {member} of share group {group} keep {} of {partition} for longer",
+            "{broker} renewed the acquisition lock on {} of {partition} for member {member} of share \
+             group {group}",
             offsets(*first, last + 1)
         ),
         ShareEvent::ShareRecordsChanged { group, partition, first, last, state, deliveries, cause } => {
             let became = match *state {
-                "AVAILABLE" => "could be given out again",
-                "ACKNOWLEDGED" => "were done",
-                "ARCHIVING" => "went to the dead-letter queue",
-                "ARCHIVED" => "were given up",
-                _ => "changed their state",
+                "AVAILABLE" => "became available for redelivery",
+                "ACKNOWLEDGED" => "completed processing",
+                "ARCHIVING" => "moved to the dead-letter queue",
+                "ARCHIVED" => "moved to the archived state",
+                _ => "changed state",
             };
             format!(
                 "in share group {group}, {} of {partition} {became} after {} ({state}): {cause}",
@@ -37,8 +40,8 @@ pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
             )
         }
         ShareEvent::ShareStateLoaded { partition, share_partitions, .. } => format!(
-            "{broker} became the coordinator of the share groups' state in {partition}: {}",
-            count(*share_partitions, "partition")
+            "{broker} became the share coordinator for {partition} and loaded {}",
+            count(*share_partitions, "share-partition")
         ),
     }
 }

@@ -1,57 +1,61 @@
-//! Decisions about transactions, as clauses.
+//! Describes transaction events.
 
 use klamm_wire::ErrorCode;
 
 use super::super::TransactionEvent;
 use super::words::{List, count};
 
-/// `broker` is the coordinator, or leads the partition.
+/// `broker` is the transaction coordinator or the partition leader.
 pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
     match event {
         TransactionEvent::MarkerAppended { partition, offset, producer_id, committed, .. } => {
-            let ended = if *committed { "committed" } else { "aborted" };
+            let ended = if *committed { "a commit" } else { "an abort" };
             format!(
-                "{broker} wrote to {partition}, at offset {offset}, that the transaction of producer {producer_id} is {ended}"
+                "{broker} appended {ended} marker for producer {producer_id} to {partition} at offset \
+                 {offset}"
             )
         }
         TransactionEvent::TransactionVerified { partition, producer_id, error, .. } => {
             let answer = match error {
-                ErrorCode::None => "it is".to_owned(),
-                error => format!("it is not: {error}"),
+                ErrorCode::None => "verified".to_owned(),
+                error => format!("verification failed with {error}"),
             };
             format!(
-                "{broker} asked the coordinator whether {partition} is in the transaction of producer {producer_id}, and {answer}"
+                "{broker} checked with the coordinator that {partition} is part of the transaction of \
+                 producer {producer_id}: {answer}"
             )
         }
         TransactionEvent::TransactionState { transactional_id, to, cause, .. } => {
             let became = match *to {
-                "Ongoing" => "began a transaction",
-                "PrepareCommit" => "began to commit its transaction",
-                "PrepareAbort" => "began to abort its transaction",
+                "Ongoing" => "started a transaction",
+                "PrepareCommit" => "started committing its transaction",
+                "PrepareAbort" => "started aborting its transaction",
                 "CompleteCommit" => "committed its transaction",
                 "CompleteAbort" => "aborted its transaction",
-                "Empty" => "was ready for its next transaction",
-                "Dead" => "was forgotten",
-                _ => "changed its state",
+                "Empty" => "is ready for its next transaction",
+                "Dead" => "was removed",
+                _ => "changed state",
             };
-            format!("the transactional id {transactional_id} {became} ({to}): {cause}")
+            format!("transactional id {transactional_id} {became} ({to}): {cause}")
         }
         TransactionEvent::TransactionMarkersSent { transactional_id, to, outcome, partitions, .. } => {
             format!(
-                "{broker} told broker {to} to write the {outcome} of {transactional_id} to {}",
+                "{broker} sent {outcome} markers of {transactional_id} to broker {to} for {}",
                 List(partitions)
             )
         }
         TransactionEvent::TransactionRefused { transactional_id, request, error, state } => {
             format!(
-                "{broker} refused {transactional_id} the request {request} with {error}: its transaction is {state}"
+                "{broker} rejected the {request} request from {transactional_id} with {error}: its \
+                 transaction is {state}"
             )
         }
         TransactionEvent::MarkerGivenUp { transactional_id, partition, error } => format!(
-            "{broker} gave up telling {partition} how the transaction of {transactional_id} ended: {error}"
+            "{broker} stopped retrying the transaction marker of {transactional_id} for {partition}: \
+             {error}"
         ),
         TransactionEvent::TransactionsLoaded { partition, transactional_ids, .. } => format!(
-            "{broker} became the coordinator of the transactions in {partition}: {}",
+            "{broker} became the transaction coordinator for {partition} and loaded {}",
             count(*transactional_ids, "transactional id")
         ),
     }

@@ -1,5 +1,5 @@
-//! The broker itself: puts the parts together. Here stands what the world calls, and who is told
-//! what.
+//! The top-level broker: the entry points that the world calls, and the routing of events between
+//! the broker's components.
 
 mod at_once;
 
@@ -41,33 +41,33 @@ use crate::storage::log_dirs::{Dir, Found, LogDirs};
 use crate::telemetry::Telemetry;
 use crate::upkeep::Upkeep;
 
-/// A broker that did not start.
+/// The error of a broker that failed to start.
 #[derive(Debug, Clone)]
 pub struct BootFailure {
-    /// Why.
+    /// The cause of the failure.
     pub error: LogError,
-    /// Its disk, for another try. Files may be open on it.
+    /// The broker's disk, returned so that the caller can retry. It may still have open files.
     pub disk: Box<dyn Disk>,
 }
 
-/// A broker. Every method is one step: it never blocks, and what it does to the outside are effects
-/// in `ctx`.
+/// A broker. Each method call is one step: it never blocks, and it records its side effects in
+/// `ctx`.
 ///
-/// The caller delivers requests, responses and timers in any order; after each call
-/// [`Broker::next_deadline`] may have changed.
+/// The caller delivers requests, responses and timers in any order. [`Broker::next_deadline`] may
+/// change after each call.
 #[derive(Debug, Clone)]
 pub struct Broker {
-    /// What requests are served with.
+    /// The state that request handlers use.
     pub(crate) parts: Parts,
-    /// What is done to the logs without a request.
+    /// Periodic log tasks.
     pub(crate) upkeep: Upkeep,
-    /// Requests that wait for another node.
+    /// Requests that are waiting for a response from another node.
     pub(crate) requests: WaitingRequests,
-    /// Clients that have to log in.
+    /// The authentication state of client connections.
     logins: Logins,
 }
 
-/// Those who have deadlines.
+/// The components that have a timer table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Owner {
     Control,
@@ -82,10 +82,11 @@ enum Owner {
 }
 
 impl Broker {
-    /// Starts a broker on a disk, new or left by an earlier incarnation.
+    /// Starts a broker on a disk that is either empty or was used by a previous incarnation.
     ///
     /// # Errors
-    /// When the disk cannot be read or written.
+    ///
+    /// Returns an error if the disk cannot be read or written.
     pub fn boot(
         mut settings: BrokerSettings,
         mut disk: Box<dyn Disk>,
@@ -119,7 +120,7 @@ impl Broker {
         Ok(broker)
     }
 
-    /// Sets the first deadlines, and turns to the controller.
+    /// Schedules the initial timers and contacts the controller.
     fn begin(&mut self, ctx: &mut Ctx<'_>) {
         let Parts { base, replication, .. } = &mut self.parts;
         self.upkeep.begin(&base.config, ctx);
@@ -127,12 +128,12 @@ impl Broker {
         base.control.begin(&base.config, &base.storage.dirs, ctx);
     }
 
-    /// A request came.
+    /// Handles an incoming request.
     pub fn on_request(&mut self, ctx: &mut Ctx<'_>, incoming: Incoming) {
         if self.is_waiting() {
-            // Kafka starts its acceptors once the broker is unfenced (`BrokerServer.startup`).
-            // Before, its replicas may be older than what others believe of them: a leader that
-            // lost its log with its power would have its followers truncate.
+            // Kafka starts its acceptors only once the broker is unfenced (`BrokerServer.startup`).
+            // Until then its replicas may be older than other nodes assume: a leader that lost its
+            // log in a power failure would make its followers truncate.
             ctx.close(incoming.reply_to);
             return;
         }
@@ -141,7 +142,7 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// A call that this broker made was answered, or failed: whoever made it goes on.
+    /// Routes the response (or failure) of an outgoing request to the component that sent it.
     pub fn on_response(&mut self, ctx: &mut Ctx<'_>, call: CallId, result: Result<Response, SendError>) {
         let Self { parts, requests, .. } = self;
         let Parts { base, replication, share, errands, .. } = parts;
@@ -167,7 +168,7 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Time passed: everything due at `ctx.now` happens.
+    /// Fires all timers that are due at `ctx.now`.
     pub fn on_timer(&mut self, ctx: &mut Ctx<'_>) {
         while let Some(owner) = self.next_due(ctx.now) {
             self.go_off(ctx, owner);
@@ -179,7 +180,7 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Whose deadline goes off next.
+    /// Returns the owner of the next timer that is due, if any.
     fn next_due(&self, now: Timestamp) -> Option<Owner> {
         let Parts { base, replication, share, errands, .. } = &self.parts;
         let numbered = |next: Option<Timestamp>, turn| next.filter(|at| *at <= now).map(|at| (at, turn));
@@ -197,7 +198,7 @@ impl Broker {
         due.into_iter().filter_map(|(due, owner)| Some((due?, owner))).min().map(|(_, owner)| owner)
     }
 
-    /// Has a part do what its next deadline was set for.
+    /// Fires the earliest due timer of `owner`.
     fn go_off(&mut self, ctx: &mut Ctx<'_>, owner: Owner) {
         let now = ctx.now;
         let Parts { base, replication, share, errands, .. } = &mut self.parts;
@@ -271,7 +272,7 @@ impl Broker {
         }
     }
 
-    /// Ends a step: the deadlines that it set follow from `cause`.
+    /// Records `cause` as the trace cause of all timers set during the current step.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
         let Parts { base, replication, share, errands, .. } = &mut self.parts;
         base.control.channel.timers.stamp(cause);
@@ -285,7 +286,7 @@ impl Broker {
         share.dead_letters.timers.stamp(cause);
     }
 
-    /// When [`Broker::on_timer`] must be called next.
+    /// Returns the time at which [`Broker::on_timer`] must next be called.
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let Parts { base, replication, share, errands, .. } = &self.parts;
         let next = [
@@ -301,25 +302,27 @@ impl Broker {
             replication.next_deadline(),
             share.next_deadline(),
         ];
-        // Asked after each step.
+        // Hot path: this is called after every step.
         let first = next.iter().fold(Timestamp::MAX, |first, at| first.min(at.unwrap_or(Timestamp::MAX)));
         (first != Timestamp::MAX).then_some(first)
     }
 
-    /// A client has connected by a listener where it has to log in.
+    /// Registers a new client connection on a listener that requires SASL authentication.
     pub fn expect_login(&mut self, connection: ConnectionId, listener: StrBytes) {
         self.logins.expect(connection, listener);
     }
 
-    /// An authority signs tokens with these keys from now on: a JSON Web Key Set, and its URL.
+    /// Sets the JSON Web Key Set (JWKS) for `url`, which is used to verify OAuth tokens.
     pub fn set_keys(&mut self, url: StrBytes, keys: StrBytes) {
         self.logins.set_keys(url, keys);
     }
 
-    /// A client has shown a certificate with this distinguished name. Returns who it is.
+    /// Authenticates a client by the distinguished name of its TLS certificate and returns its
+    /// principal.
     ///
     /// # Errors
-    /// When `ssl.principal.mapping.rules` has no rule for it.
+    ///
+    /// Returns an error if no rule in `ssl.principal.mapping.rules` matches the name.
     pub fn take_certificate(
         &mut self,
         connection: ConnectionId,
@@ -329,23 +332,25 @@ impl Broker {
         self.logins.take_certificate(&self.parts.base, connection, listener, name)
     }
 
-    /// Whether it knows a password of a user for SCRAM.
+    /// Returns whether the broker's metadata has a SCRAM credential for `user`.
     pub fn knows_user(&self, user: &str) -> bool {
         self.parts.base.image().scram.of(user).next().is_some()
     }
 
-    /// What a client sends next, as far as its login goes.
+    /// Returns the connection's SASL state, which determines what the client sends next.
     pub fn login_stage(&self, connection: ConnectionId) -> LoginStage {
         self.logins.stage(connection)
     }
 
-    /// A client connects from an address: when it is served, if at all.
+    /// Applies the connection quotas to a new connection from `address`, and returns whether and
+    /// when it is accepted.
     pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
         let Base { config, control, quotas, .. } = &mut self.parts.base;
         quotas.connections.admit(&control.metadata.image().client_quotas, config.layers(), address, now)
     }
 
-    /// Counts the time that a client's request took, and returns for how long the client must wait.
+    /// Records the time spent on a client's request against its quota, and returns the throttle
+    /// time.
     pub fn charge_time(
         &mut self,
         wall: WallTime,
@@ -359,7 +364,7 @@ impl Broker {
         quotas.clients.charge_time(image, &user, client_id, took, wall.millis())
     }
 
-    /// A client's connection ended.
+    /// Releases the state of a client connection that has closed.
     pub fn on_disconnect(&mut self, ctx: &mut Ctx<'_>, connection: ConnectionId) {
         self.logins.drop_connection(connection);
         let Parts { base, replication, share, telemetry, coordinators, .. } = &mut self.parts;
@@ -372,8 +377,8 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Asks the controller to move leadership away, then stops: ends with
-    /// [`klamm_node::Effect::Halt`].
+    /// Starts a controlled shutdown: requests that the controller move leadership away, then stops
+    /// with [`klamm_node::Effect::Halt`].
     pub fn begin_controlled_shutdown(&mut self, ctx: &mut Ctx<'_>) {
         let Base { config, storage, control, .. } = &mut self.parts.base;
         let news = control.begin_shutdown(config, &storage.dirs, ctx);
@@ -381,14 +386,14 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Notes how an fsync ended that [`Disk::take_flush_jobs`] handed out.
+    /// Records the outcome of an fsync job obtained from [`Disk::take_flush_jobs`].
     pub fn on_flushed(&mut self, ctx: &mut Ctx<'_>, outcome: &FlushOutcome) {
         let Parts { base, replication, .. } = &mut self.parts;
         self.upkeep.note_flush(replication, base, ctx, outcome);
         self.settle(ctx);
     }
 
-    /// Ends this incarnation and gives the disk back.
+    /// Ends this incarnation and returns its disk.
     pub fn into_disk(self) -> Box<dyn Disk> {
         self.parts.base.storage.disk
     }
@@ -398,12 +403,12 @@ impl Broker {
         matches!(self.parts.base.control.lifecycle.state, LifecycleState::Running)
     }
 
-    /// Whether the controller has not let the broker in since it started.
+    /// Whether the broker has not been unfenced since it started.
     pub const fn is_waiting(&self) -> bool {
         self.parts.base.control.lifecycle.was_never_unfenced()
     }
 
-    /// Does what comes of the controller's answers.
+    /// Handles an event from the controller link.
     fn heed(&mut self, ctx: &mut Ctx<'_>, news: News) {
         let Parts { base, replication, .. } = &mut self.parts;
         match news {
@@ -444,18 +449,17 @@ impl Broker {
         }
     }
 
-    /// Ends a step. What happened in it may have consequences, and these may have more; each is
-    /// done, one at a time, until none is left. The order is part of what makes a run repeatable:
+    /// Finishes a step by running its follow-up actions one at a time until none remain. An action
+    /// can queue further actions. The priority order is fixed, to keep runs deterministic:
     ///
-    /// 1. The coordinators hear what happened to their partitions, and take the answers that they
-    ///    asked others for.
-    /// 2. Whoever waits for a partition that changed is told, and waiting fetches look again.
-    /// 3. Other nodes are asked for what is due: ISRs, records, directories, transactions.
-    /// 4. Share groups hear of their logs, and of what their coordinators keep.
+    /// 1. Deliver partition events and responses from other nodes to the coordinators.
+    /// 2. Check the delayed operations, including fetches, of partitions that changed.
+    /// 3. Send pending requests to other nodes: ISR changes, fetches, directory assignments and
+    ///    transaction verification.
+    /// 4. Deliver log changes and share coordinator responses to the share partitions.
     ///
-    /// A later one is done only when nothing is left of the earlier ones. The markers of
-    /// transactions and the answers to FindCoordinator come last, since they gather what the whole
-    /// step brought.
+    /// An action runs only when no higher-priority one is pending. Transaction markers and
+    /// FindCoordinator responses are sent last, because they batch the results of the whole step.
     pub(crate) fn settle(&mut self, ctx: &mut Ctx<'_>) {
         while self.tell_coordinators(ctx) || self.settle_one(ctx) {}
         let (transactions, host) = &mut self.parts.transactions();
@@ -464,8 +468,8 @@ impl Broker {
         self.requests.rests.join(ctx.effects);
     }
 
-    /// Tells the coordinators, and requests that wait for one, one thing that they have not heard;
-    /// false when there is none.
+    /// Delivers one pending event to the coordinators, or to a request that is waiting for one.
+    /// Returns `false` if there is none.
     fn tell_coordinators(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Self { parts, requests, .. } = self;
         if let Some(event) = parts.replication.coordinator_events.pop_front() {
@@ -495,7 +499,7 @@ impl Broker {
         true
     }
 
-    /// Does one thing that is left of the step; false when nothing is.
+    /// Runs one pending action of the current step. Returns `false` if there is none.
     fn settle_one(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Parts { base, replication, share, .. } = &mut self.parts;
         replication.settle_one(base, ctx)
@@ -505,8 +509,8 @@ impl Broker {
     }
 }
 
-/// Opens what is on the disk: the log directories, the replicas' logs and future logs in them, and
-/// our copy of the metadata log.
+/// Opens the log directories, the replica logs and future logs in them, and the local copy of the
+/// metadata log.
 fn open_logs(
     config: &BrokerConfig,
     disk: &mut dyn Disk,
@@ -531,7 +535,7 @@ fn open_logs(
     Ok((dirs, found, futures, metadata))
 }
 
-/// The metadata log keeps everything.
+/// Returns the configuration of the metadata log, which has unlimited retention.
 fn metadata_config() -> Arc<LogConfig> {
     Arc::new(LogConfig {
         retention_ms: -1,

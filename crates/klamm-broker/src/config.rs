@@ -1,4 +1,4 @@
-//! The broker's configuration: Kafka's layers, and the values that are read on every request.
+//! Broker configuration: Kafka's configuration layers, plus a cache of frequently read values.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,48 +13,47 @@ use klamm_node::{Eras, NodeId, host_port};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 
-/// How a broker is started.
+/// The settings that a broker is started with.
 #[derive(Debug, Clone)]
 pub struct BrokerSettings {
-    /// Its `node.id`.
+    /// The broker's `node.id`.
     pub node: NodeId,
-    /// The cluster's id.
+    /// The cluster ID.
     pub cluster_id: StrBytes,
-    /// The host that clients are told to connect to.
+    /// The host advertised to clients.
     pub host: StrBytes,
-    /// The port that clients are told to connect to.
+    /// The port advertised to clients.
     pub port: u16,
-    /// What it shows as its `listeners`; one called PLAINTEXT, at that host and port, when absent.
+    /// The value reported for `listeners`. Defaults to a single PLAINTEXT listener at `host` and
+    /// `port`.
     pub listeners: Option<StrBytes>,
-    /// Its `broker.rack`.
+    /// The broker's `broker.rack`.
     pub rack: Option<StrBytes>,
     /// The controllers, in the order to try them.
     pub controllers: Vec<NodeId>,
-    /// Server properties by Kafka's names.
+    /// Server properties, keyed by Kafka's configuration names.
     pub config: SortedMap<String, String>,
-    /// What authorities sign tokens with: JSON Web Key Sets, by their URLs.
+    /// JSON Web Key Sets (JWKS) for verifying OAuth tokens, keyed by URL.
     pub keys: SortedMap<StrBytes, StrBytes>,
-    /// Which release of Kafka it is to its clients: its APIs, features and defaults.
+    /// The Kafka release to emulate, which determines the APIs, features and defaults.
     pub kafka_version: KafkaVersion,
-    /// Which rules are those of an older Kafka.
+    /// The legacy behaviors of older Kafka releases that are enabled.
     pub eras: Eras,
 }
 
-/// The broker's configuration.
 #[derive(Debug, Clone)]
 pub(crate) struct BrokerConfig {
-    /// How the broker was started.
     pub(crate) settings: BrokerSettings,
     layers: Layers,
-    /// How often the metadata had something new for it.
+    /// The number of dynamic configuration updates applied so far.
     changes: u64,
-    /// How its authorizer is set up; `None` for no authorizer.
+    /// The authorizer's settings, or `None` if no authorizer is configured.
     pub(crate) authorizer: Option<Arc<AuthorizerSettings>>,
-    /// The values of [`Layers`] that are needed often, parsed.
+    /// Frequently read values of [`Layers`], already parsed.
     pub(crate) hot: HotConfig,
 }
 
-/// Values that are needed often, as they were when the configuration last changed.
+/// Frequently read values, refreshed whenever the configuration changes.
 #[derive(Debug, Clone)]
 pub(crate) struct HotConfig {
     /// `replica.lag.time.max.ms`
@@ -97,7 +96,7 @@ pub(crate) struct HotConfig {
     pub(crate) add_partitions_retry_backoff_max_ms: u32,
     /// `max.request.partition.size.limit`
     pub(crate) max_request_partition_size_limit: i32,
-    /// `replica.selector.class` names Kafka's RackAwareReplicaSelector.
+    /// Whether `replica.selector.class` is Kafka's `RackAwareReplicaSelector`.
     pub(crate) rack_aware: bool,
     /// `leader.replication.throttled.rate`
     pub(crate) leader_replication_throttled_rate: Option<i64>,
@@ -152,8 +151,8 @@ impl HotConfig {
     }
 }
 
-/// The server properties: what the user set, and what follows from the broker's place in the
-/// cluster.
+/// Returns the server properties: those set by the user, plus those derived from the broker's ID,
+/// address and rack.
 fn properties(settings: &BrokerSettings) -> SortedMap<String, String> {
     let plaintext = || format!("PLAINTEXT://{}", host_port(&settings.host, settings.port));
     let listener = settings.listeners.as_ref().map_or_else(plaintext, ToString::to_string);
@@ -175,17 +174,18 @@ fn properties(settings: &BrokerSettings) -> SortedMap<String, String> {
     properties
 }
 
-/// A resource's keys in the metadata as plain strings.
+/// Returns a resource's dynamic configuration as plain strings.
 fn strings(configs: &ConfigsImage, resource: &ConfigResource) -> SortedMap<String, String> {
     let keys = configs.get(resource).into_iter().flatten();
     keys.map(|(key, value)| (key.to_string(), value.to_string())).collect()
 }
 
 impl BrokerConfig {
-    /// The configuration of a broker that is started like this.
+    /// Builds the configuration from the startup settings.
     ///
     /// # Errors
-    /// When a key is unknown or a value is not valid.
+    ///
+    /// Returns an error if a key is unknown or a value is invalid.
     pub(crate) fn new(settings: BrokerSettings) -> Result<Self, klamm_node::config::ConfigError> {
         let layers = Layers::of_release(settings.kafka_version, properties(&settings))?;
         let hot = HotConfig::read(&layers);
@@ -193,18 +193,17 @@ impl BrokerConfig {
         Ok(Self { settings, layers, changes: 0, authorizer, hot })
     }
 
-    /// The value of a key.
     pub(crate) fn get<T: ConfigType>(&self, key: Key<T>) -> T {
         self.layers.get(key)
     }
 
-    /// The log directories that get no new replicas. None where the value is not valid, which the
-    /// controller lets nobody set.
+    /// Returns the cordoned log directories, which receive no new replicas. The list is empty if
+    /// the value is invalid, but the controller rejects such values.
     pub(crate) fn cordoned_log_dirs(&self) -> Vec<String> {
         cordoned_log_dirs(&self.layers).unwrap_or_default()
     }
 
-    /// What the logs of a broker share in settings.
+    /// Returns the settings shared by all logs of this broker.
     pub(crate) fn log_limits(&self) -> LogLimits {
         LogLimits {
             producer_id_expiration_ms: self.get(broker::PRODUCER_ID_EXPIRATION_MS).into(),
@@ -214,18 +213,18 @@ impl BrokerConfig {
         }
     }
 
-    /// The layers, for DescribeConfigs.
+    /// Returns the configuration layers, for DescribeConfigs.
     pub(crate) const fn layers(&self) -> &Layers {
         &self.layers
     }
 
-    /// How often the metadata had something new for it. Files that it names are read anew then,
-    /// also where their names stay the same.
+    /// Returns the number of dynamic configuration updates applied so far. Files that the
+    /// configuration refers to are reloaded after each update, even if their paths are unchanged.
     pub(crate) const fn changes(&self) -> u64 {
         self.changes
     }
 
-    /// Takes over what the metadata says of this broker and of all brokers.
+    /// Applies the per-broker and cluster-wide dynamic configuration from the metadata.
     pub(crate) fn apply(&mut self, configs: &ConfigsImage) {
         self.changes += 1;
         self.layers.set_dynamic(strings(configs, &ConfigResource::broker(self.settings.node)));
@@ -233,12 +232,12 @@ impl BrokerConfig {
         self.hot = HotConfig::read(&self.layers);
     }
 
-    /// What is set on a topic itself.
+    /// Returns the topic-level configuration overrides.
     pub(crate) fn topic_overrides(configs: &ConfigsImage, topic: &str) -> SortedMap<String, String> {
         strings(configs, &ConfigResource::topic(StrBytes::from(topic.to_owned())))
     }
 
-    /// The configuration of a topic's logs: its own keys over the broker's.
+    /// Returns a topic's log configuration: its overrides on top of the broker defaults.
     pub(crate) fn log_config(&self, configs: &ConfigsImage, topic: &str) -> Arc<LogConfig> {
         let overrides = Self::topic_overrides(configs, topic);
         let view = self.layers.topic(&overrides);
@@ -246,8 +245,8 @@ impl BrokerConfig {
             .iter()
             .filter_map(|key| Some((key.name.to_owned(), view.value(key.name)?.to_string())))
             .collect();
-        // The controller has validated them; what it could not know (a value of a newer release)
-        // falls back to defaults.
+        // The controller has validated the values. Those that it could not check (from a newer
+        // release) fall back to the defaults.
         Arc::new(LogConfig::from_map(&values).unwrap_or_default())
     }
 }

@@ -1,7 +1,7 @@
-//! The coordinators of this broker, and what they see of it.
+//! The broker's coordinators and their interface to the broker.
 //!
-//! [`BrokerHost`] is the broker's side of [`Host`]. It borrows the parts that coordinators use, and
-//! passes each wish on to the part that grants it.
+//! [`BrokerHost`] implements [`Host`]. It borrows the components that the coordinators use and
+//! delegates each call to the appropriate one.
 
 use std::time::Duration;
 
@@ -28,34 +28,30 @@ use crate::replication::Replication;
 use crate::rights::{allows_topic, sees_topic};
 use crate::share::manager::SharePartitionManager;
 
-/// The coordinators of a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct Coordinators {
-    /// Of groups.
     pub(crate) groups: GroupCoordinator,
-    /// Of the state of share groups.
     pub(crate) share_coordinator: ShareCoordinator,
-    /// Of transactions.
     pub(crate) transactions: TransactionCoordinator,
 }
 
-/// What coordinators wait for: moments, and the answers of other brokers.
+/// The coordinators' pending timers and in-flight requests to other brokers.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Errands {
-    /// Their deadlines.
     pub(crate) timers: TimerTable<CoordinatorTimer>,
-    /// The brokers that were sent the markers of transactions.
+    /// The in-flight WriteTxnMarkers requests and their target brokers.
     pub(crate) markers: FxHashMap<CallId, NodeId>,
 }
 
-/// The parts of a broker that its coordinators use.
+/// The broker components that the coordinators use.
 #[derive(Debug)]
 pub(crate) struct BrokerHost<'a> {
     pub(crate) base: &'a mut Base,
     pub(crate) replication: &'a mut Replication,
     pub(crate) share: &'a mut SharePartitionManager,
     pub(crate) errands: &'a mut Errands,
-    /// What the client may do whose request is served, where the coordinators want to know.
+    /// The authorizer for the current request's principal. Set only for requests where the
+    /// coordinator needs it.
     pub(crate) rights: Authorizer,
 }
 
@@ -197,8 +193,8 @@ impl Host for BrokerHost<'_> {
     }
 
     fn send_markers(&mut self, ctx: &mut Ctx<'_>, leader: NodeId, request: WriteTxnMarkersRequest) {
-        // A cluster is of one release. Before 4.2 markers did not tell the version of their
-        // transaction (KIP-1228).
+        // All brokers of a cluster run the same release. Before 4.2, markers did not carry the
+        // transaction version (KIP-1228).
         let served = Api::of(ApiKey::WriteTxnMarkers).versions_in(self.base.config.settings.kafka_version);
         let version = served.map_or(1, |(_, max)| max);
         let call = ctx.send(leader, version, request.into(), self.base.config.hot.request_timeout_ms);

@@ -1,7 +1,7 @@
-//! The order in which deadlines go off that are due at the same moment.
+//! The order in which timers fire when they are due at the same time.
 //!
-//! Each part of the broker keeps its own. A run can be repeated only if they always go off in the
-//! same order, whatever part they are of: here it stands.
+//! Each broker component has its own timer table. Runs are deterministic only if ties between the
+//! tables always resolve the same way, so the order is defined here.
 
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
@@ -12,9 +12,9 @@ use crate::handlers::waiting as requests;
 use crate::replication;
 use crate::upkeep;
 
-/// A deadline's turn among all of the same moment: the lowest goes first.
+/// A timer's priority among timers that are due at the same time.
 pub(crate) trait Turn: Ord + Clone {
-    /// The turn.
+    /// Returns the priority. The lowest value fires first.
     fn turn(&self) -> u8;
 }
 
@@ -66,7 +66,7 @@ impl Turn for requests::Timer {
     }
 }
 
-/// The turn of questions where partitions end.
+/// The priority of end offset lookup timers.
 pub(crate) const PARTITION_ENDS: u8 = 17;
 
 impl Turn for CoordinatorTimer {
@@ -81,12 +81,12 @@ impl Turn for SharePartitionKey {
     }
 }
 
-/// The turn of questions to share coordinators.
+/// The priority of share coordinator request timers.
 pub(crate) const SHARE_STATE: u8 = 23;
-/// The turn of what is told to dead-letter queues.
+/// The priority of dead-letter queue timers.
 pub(crate) const DEAD_LETTERS: u8 = 24;
 
-/// A table's first deadline, if that is due: when it was to go off, and its turn.
+/// Returns the deadline and priority of the table's earliest timer, if it is due.
 pub(crate) fn first_due<K: Turn>(timers: &TimerTable<K>, now: Timestamp) -> Option<(Timestamp, u8)> {
     let (timer, at) = timers.iter().next().filter(|(_, at)| *at <= now)?;
     Some((at, timer.turn()))

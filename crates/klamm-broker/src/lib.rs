@@ -1,30 +1,29 @@
-//! One broker: its replicas, its purgatories, its coordinators, and one handler file per API key it
-//! answers.
+//! A single broker: its replicas, purgatories and coordinators, and one handler file per API key.
 //!
-//! A broker is a state machine (see [`klamm_node`]). It learns of the cluster only from the
-//! metadata log that it fetches from the controller, and asks the controller only by message.
+//! A broker is a state machine (see [`klamm_node`]). Its only view of the cluster is the metadata
+//! log that it fetches from the controller, and it reaches the controller only by sending requests.
 //!
-//! Each part keeps its own state, and names only parts that stand below it (`cargo xtask tidy` sees
-//! to that). From the ground up:
+//! Each module owns its state and depends only on the layers below it (enforced by
+//! `cargo xtask tidy`). From the lowest layer to the highest:
 //!
-//! | part | what it is about |
+//! | module | responsibility |
 //! |---|---|
-//! | `config` | how the broker is configured |
-//! | `storage` | its disk and log directories |
-//! | `control` | its life with the controller, and the metadata |
-//! | `quota` | how fast clients and replicas may be |
-//! | `base` | these four, as the rest is handed them |
-//! | `rights` | what a handler asks of an authorizer |
-//! | `login` | who clients are, and how they say so |
-//! | `replication` | the replicas, and those who wait for them |
-//! | `upkeep` | what is done to the logs from time to time |
-//! | `share` | share groups, at the leaders of their partitions |
-//! | `telemetry` | what clients measure and push |
-//! | `coordinators` | the coordinators, and the broker as they see it |
-//! | `parts`, `publisher` | what a request may need, and what metadata does to it |
-//! | `handlers` | requests, one file per API key |
-//! | `deadlines`, `broker` | puts the parts together: what the world calls, and who is told what |
-//! | `outside` | what tests and checkers see and do |
+//! | `config` | broker configuration |
+//! | `storage` | the disk and its log directories |
+//! | `controller_link` | registration, heartbeats, metadata fetching and other controller requests |
+//! | `quota` | client and replication quotas |
+//! | `services` | the four modules above, bundled for the higher layers |
+//! | `auth_helper` | authorization helpers shared by the handlers |
+//! | `sasl` | client authentication |
+//! | `replication` | the replica manager, replica fetchers and purgatories |
+//! | `log_maintenance` | periodic log tasks: checkpoints, retention, compaction and flushing |
+//! | `share` | share partitions, on the partition leader |
+//! | `telemetry` | client metrics (KIP-714) |
+//! | `coordinators` | the coordinators and their interface to the broker |
+//! | `components`, `publisher` | the state that handlers use, and how metadata deltas are applied to it |
+//! | `handlers` | request handlers, one file per API key |
+//! | `timer_priority`, `broker` | the entry points that the world calls, and event routing between modules |
+//! | `introspection` | inspection and fault hooks for tests and invariant checkers |
 
 mod base;
 pub mod broker;

@@ -1,4 +1,5 @@
-//! Acts on what the metadata says (`BrokerMetadataPublisher`): configurations first, then replicas.
+//! Applies metadata changes to the broker (`BrokerMetadataPublisher`): configuration first, then
+//! replicas.
 
 use klamm_coordinator::CoordinatorEvent;
 use klamm_metadata::{ConfigResourceKind, MetadataDelta};
@@ -8,7 +9,7 @@ use klamm_wire::StrBytes;
 use crate::parts::Parts;
 
 impl Parts {
-    /// Acts on what was read of the metadata since the last time.
+    /// Applies the metadata changes loaded since the last call.
     pub(crate) fn publish_metadata(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(delta) = self.base.control.metadata.publish() {
             self.apply_configs(ctx, &delta);
@@ -18,7 +19,7 @@ impl Parts {
         self.base.control.on_metadata_progress(&self.base.config, &self.base.storage.dirs, ctx);
     }
 
-    /// Takes over dynamic configuration (`DynamicConfigPublisher`).
+    /// Applies dynamic configuration changes (`DynamicConfigPublisher`).
     fn apply_configs(&mut self, ctx: &mut Ctx<'_>, delta: &MetadataDelta) {
         let mut broker_changed = false;
         let mut topics: Vec<StrBytes> = Vec::new();
@@ -51,7 +52,8 @@ impl Parts {
         }
     }
 
-    /// The broker's own keys changed: each part that keeps something of them takes it over.
+    /// Propagates a change in the broker's own configuration to every component that caches part of
+    /// it.
     fn apply_broker_config(&mut self, ctx: &mut Ctx<'_>) {
         let Self { base, replication, .. } = self;
         base.config.apply(&base.control.metadata.image().configs);
@@ -61,7 +63,7 @@ impl Parts {
             base.control.tell_of_cordons(&base.config, &base.storage.dirs, ctx);
         }
         replication.replicas.set_log_limits(base.config.log_limits());
-        // A topic's defaults are the broker's keys.
+        // Topic configurations inherit their defaults from the broker's.
         replication.replicas.forget_config(None);
         for slot in replication.replicas.slots() {
             replication.refresh_log_config(base, slot);

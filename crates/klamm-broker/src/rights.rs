@@ -1,10 +1,10 @@
-//! What is asked of an authorizer in more than one place (`AuthHelper`).
+//! Authorization helpers shared by several handlers (`AuthHelper`).
 //!
-//! Where there is none, or nothing that it could refuse, lists are not walked.
+//! Lists are not scanned if there is no authorizer or it cannot deny anything.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 
-/// Takes out of a list what the asker is refused (`partitionByAuthorized`).
+/// Removes the unauthorized items from a list and returns them (`partitionByAuthorized`).
 pub(crate) fn take_refused<T>(
     rights: &Authorizer,
     list: &mut Vec<T>,
@@ -16,23 +16,23 @@ pub(crate) fn take_refused<T>(
     }
 }
 
-/// Whether the asker may do this with a topic.
+/// Whether the principal may perform the operation on the topic.
 pub(crate) fn allows_topic(rights: &Authorizer, operation: AclOperation, topic: &str) -> bool {
     rights.allows(operation, ResourceType::Topic, topic)
 }
 
-/// Whether the asker may see that a group is there.
+/// Whether the principal may describe the group.
 pub(crate) fn sees_group(rights: &Authorizer, group: &str) -> bool {
     rights.allows(AclOperation::Describe, ResourceType::Group, group)
 }
 
-/// Whether the asker may see that a topic is there.
+/// Whether the principal may describe the topic.
 pub(crate) fn sees_topic(rights: &Authorizer, topic: &str) -> bool {
     allows_topic(rights, AclOperation::Describe, topic)
 }
 
-/// Everything that the asker may do with the cluster, a bit for each operation; nothing if they may
-/// not see it.
+/// Returns the principal's authorized operations on the cluster as a bit field, or 0 without
+/// `Describe` permission.
 pub(crate) fn cluster_operations(rights: &Authorizer) -> i32 {
     match rights.allows_cluster(AclOperation::Describe) {
         true => rights.operations(ResourceType::Cluster, klamm_metadata::acl::CLUSTER_NAME),

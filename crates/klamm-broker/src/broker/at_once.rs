@@ -1,5 +1,6 @@
-//! How a broker replicates where nothing is between it and another one, and nobody looks at what
-//! they say to each other: [`crate::replication::at_once`] says what is different.
+//! Entry points of the replication fast path, used when the link between two brokers has no faults
+//! or latency and their messages are not being observed. See [`crate::replication::fast_path`] for
+//! how it differs from the general path.
 
 use klamm_node::{CallId, Ctx, Incoming, NodeId, Origin, ReplyTo};
 
@@ -9,13 +10,15 @@ use crate::replication::news::News;
 use crate::replication::next_fetch::{FETCH_VERSION, NextFetch};
 
 impl Broker {
-    /// From now on, or no more, [`Broker::take_news`] follows on each answer to a follower, which
-    /// may be an empty one.
+    /// Enables or disables the fast path. While it is enabled, the caller must call
+    /// `take_fast_fetch_response` after each fetch response to a follower, which may be an empty
+    /// placeholder.
     pub const fn tell_at_once(&mut self, is_open: bool) {
         self.parts.replication.at_once.is_open = is_open;
     }
 
-    /// What the answer to this call of a follower says, if that is not in the answer.
+    /// Takes the contents of the response to a follower's fetch, if that response was a
+    /// placeholder.
     pub fn take_news(&mut self, follower: NodeId, call: CallId) -> Option<News> {
         self.parts
             .replication
@@ -24,13 +27,14 @@ impl Broker {
             .pop_front_if(|news| (news.follower, news.call) == (follower, call))
     }
 
-    /// Whether nothing comes of these news for this follower but that it has them, and asks on.
+    /// Returns whether this follower can handle the response on the fast path, that is, by only
+    /// appending the records and fetching again.
     pub fn has_plain_use_for(&self, news: &News) -> bool {
         self.parts.replication.has_plain_use_for(&self.parts.base, news)
     }
 
-    /// As [`Broker::on_response`], for news that it has plain use for. Returns what it asks next,
-    /// if that is not among the effects.
+    /// Fast-path version of [`Broker::on_response`], for a response that `can_apply_fast` accepted.
+    /// Returns the follower's next fetch, unless it was emitted as an effect.
     pub fn on_news(&mut self, ctx: &mut Ctx<'_>, news: News) -> Option<NextFetch> {
         let Parts { base, replication, .. } = &mut self.parts;
         let next = replication.take_news(base, ctx, news);
@@ -40,7 +44,7 @@ impl Broker {
         next
     }
 
-    /// As [`Broker::on_request`], for what a follower asks next.
+    /// Fast-path version of [`Broker::on_request`], for a follower's next fetch.
     pub fn on_next_fetch(&mut self, ctx: &mut Ctx<'_>, reply_to: ReplyTo, next: NextFetch) {
         let Parts { base, replication, .. } = &mut self.parts;
         if replication.let_wait(base, ctx, reply_to, &next) {

@@ -1,5 +1,5 @@
-//! Tells the controller in which log directory this broker keeps a replica, where the metadata says
-//! otherwise (`AssignmentsManager`, KIP-858).
+//! Reports a replica's log directory to the controller when it differs from the one in the metadata
+//! (`AssignmentsManager`, KIP-858).
 
 use std::time::Duration;
 
@@ -13,20 +13,20 @@ use klamm_wire::{Response, Uuid};
 use super::controller_channel::{Call, ControllerChannel, Timer};
 use crate::config::BrokerConfig;
 
-/// The most replicas that one request names
+/// The maximum number of replicas per request
 /// (`AssignReplicasToDirsRequest.MAX_ASSIGNMENTS_PER_REQUEST`).
 const MAX_PER_REQUEST: usize = 2250;
-/// The first and the longest wait after a failure; it doubles
-/// (`AssignmentsManager.STANDARD_BACKOFF`, without its jitter).
+/// The initial and maximum delay of the exponential backoff (`AssignmentsManager.STANDARD_BACKOFF`,
+/// without jitter).
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(10));
 
-/// Replicas whose directory the controller does not know.
+/// Directory assignments that the controller has not acknowledged yet.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Assignments {
-    /// Where each replica is.
+    /// Assignments waiting to be sent: the directory ID of each replica.
     ready: SortedMap<TopicIdPartition, Uuid>,
     in_flight: SortedMap<TopicIdPartition, Uuid>,
-    /// How often in a row the controller could not be asked.
+    /// The number of consecutive failed requests.
     failures: u32,
     waiting: bool,
 }
@@ -36,13 +36,13 @@ impl Assignments {
         BACKOFF.0.saturating_mul(1 << self.failures.min(10)).min(BACKOFF.1)
     }
 
-    /// Has the controller told in which directory a replica is, or will be.
+    /// Queues a report of the directory that a replica is in or is moving to.
     pub(crate) fn tell(&mut self, key: TopicIdPartition, dir: Uuid) {
         self.ready.insert(key, dir);
     }
 
-    /// Sends what the controller does not know yet, unless it is being told something. True when a
-    /// request went out.
+    /// Sends the queued assignments, unless a request is in flight or backing off. Returns `true`
+    /// if a request was sent.
     pub(super) fn send(
         &mut self,
         config: &BrokerConfig,
@@ -57,7 +57,7 @@ impl Assignments {
         while self.in_flight.len() < MAX_PER_REQUEST
             && let Some((key, dir)) = self.ready.pop_first()
         {
-            // What was decided elsewhere in the meantime needs no telling.
+            // Skip assignments that a metadata change has made obsolete.
             let registration = image.topics.partition(key.topic_id, key.partition);
             let me = config.settings.node;
             if registration.is_some_and(|r| r.has_replica(me) && r.directory(me) != Some(dir)) {
@@ -88,7 +88,8 @@ impl Assignments {
         true
     }
 
-    /// The controller answered, or could not be reached: what it did not take is told again later.
+    /// Handles the controller's response or a send failure. Assignments that were not accepted are
+    /// retried after a backoff.
     pub(super) fn on_answer(
         &mut self,
         channel: &mut ControllerChannel,
@@ -128,7 +129,7 @@ impl Assignments {
         }
     }
 
-    /// The wait after a failure is over.
+    /// Ends the backoff after a failure.
     pub(super) const fn retry(&mut self) {
         self.waiting = false;
     }

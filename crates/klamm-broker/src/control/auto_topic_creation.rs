@@ -1,5 +1,5 @@
-//! Topics that a broker creates on its own account: for a client that asked for one, and for its
-//! coordinators (`DefaultAutoTopicCreationManager`).
+//! Automatic topic creation, for clients and for the broker's coordinators
+//! (`DefaultAutoTopicCreationManager`).
 
 use std::time::Duration;
 
@@ -15,23 +15,21 @@ use super::controller_channel::{Call, ControllerChannel};
 use crate::config::BrokerConfig;
 use klamm_coordinator::host::{GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
 
-/// The version that topics are created with.
 const CREATE_TOPICS_VERSION: i16 = 7;
 
-/// Topics that were asked for and are not there yet.
+/// The topics whose automatic creation is in progress or recently failed.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct AutoTopicCreation {
     in_flight: SortedSet<StrBytes>,
-    /// Topics of Kafka Streams applications that are in flight, and how long an error would be
-    /// kept.
+    /// In-flight Kafka Streams topics, each with the duration for which an error would be cached.
     of_streams: SortedMap<StrBytes, Duration>,
-    /// Why the controller made none of these, and until when that is told.
+    /// Cached creation errors, each with its expiry time.
     refused: SortedMap<StrBytes, (String, Timestamp)>,
 }
 
 impl AutoTopicCreation {
-    /// Asks the controller to create topics, each once however often it is asked for in the
-    /// meantime; for a client, where it is one that asks.
+    /// Sends a CreateTopics request for the topics that are not already being created, on behalf of
+    /// `requester` if given.
     pub(super) fn create(
         &mut self,
         config: &BrokerConfig,
@@ -54,8 +52,9 @@ impl AutoTopicCreation {
         send(config, channel, ctx, asker, creatable);
     }
 
-    /// As [`Self::create`], of topics that a Kafka Streams application needs. Returns those that
-    /// were refused lately, with why; they are not asked for again until `errors_last` is over.
+    /// Like [`Self::create`], for the internal topics of a Kafka Streams application. Returns the
+    /// topics whose creation failed recently, with the error messages. They are not retried until
+    /// `error_ttl` has elapsed.
     pub(super) fn create_for_streams(
         &mut self,
         config: &BrokerConfig,
@@ -82,7 +81,8 @@ impl AutoTopicCreation {
         refused.collect()
     }
 
-    /// The controller answered. Whoever still wants a topic that was refused asks again.
+    /// Handles the controller's response. A failed topic is retried only when it is requested
+    /// again.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -102,7 +102,10 @@ impl AutoTopicCreation {
             _ => None,
         };
         let Some(answer) = answer else {
-            let why = result.as_ref().err().map_or_else(|| "no answer".to_owned(), ToString::to_string);
+            let why = result
+                .as_ref()
+                .err()
+                .map_or_else(|| "no response from the controller".to_owned(), ToString::to_string);
             let refused = kept.into_iter().map(|(topic, lasts)| (topic, (why.clone(), ctx.now + lasts)));
             return self.refused.extend(refused);
         };
@@ -121,7 +124,7 @@ impl AutoTopicCreation {
         }
     }
 
-    /// Topics that are there need not be waited for.
+    /// Stops tracking the topics that `delta` creates.
     pub(crate) fn forget_created(&mut self, delta: &MetadataDelta) {
         for topic in delta.topics.values().filter(|topic| topic.created) {
             self.in_flight.remove(&topic.name);
@@ -129,7 +132,7 @@ impl AutoTopicCreation {
     }
 }
 
-/// Asks the controller.
+/// Sends a CreateTopics request to the controller.
 fn send(
     config: &BrokerConfig,
     channel: &mut ControllerChannel,
@@ -146,7 +149,7 @@ fn send(
     channel.calls.insert(id, Call::CreateTopics(names));
 }
 
-/// A topic with the settings that Kafka gives it.
+/// Builds the creation request for a topic, with the settings that Kafka uses.
 fn creatable(config: &BrokerConfig, image: &MetadataImage, topic: &StrBytes) -> CreatableTopic {
     let creatable = CreatableTopic::default().with_name(TopicName(topic.clone()));
     if let Some(internal) = internal(config, image, topic) {
@@ -160,7 +163,7 @@ fn creatable(config: &BrokerConfig, image: &MetadataImage, topic: &StrBytes) -> 
             .with_replication_factor(internal_replication_factor(config, image, internal.replication))
             .with_configs(internal.configs.into_iter().map(set).collect());
     }
-    // What this broker's user set counts; otherwise the controller's defaults do.
+    // Use the values that were set explicitly on this broker, otherwise the controller's defaults.
     let set = config.layers().static_properties();
     let partitions =
         if set.contains_key(broker::NUM_PARTITIONS.name()) { config.hot.num_partitions } else { -1 };
@@ -172,14 +175,14 @@ fn creatable(config: &BrokerConfig, image: &MetadataImage, topic: &StrBytes) -> 
     creatable.with_num_partitions(partitions).with_replication_factor(replication)
 }
 
-/// What a coordinator's topic is made with.
+/// The creation settings of an internal topic.
 struct Internal {
     partitions: Key<i32>,
     replication: Key<i16>,
     configs: Vec<(&'static str, String)>,
 }
 
-/// The settings of a coordinator's topic; `None` for any other topic.
+/// Returns the creation settings of an internal topic, or `None` for any other topic.
 fn internal(config: &BrokerConfig, image: &MetadataImage, topic: &str) -> Option<Internal> {
     Some(match topic {
         GROUP_METADATA_TOPIC => Internal {
@@ -217,8 +220,9 @@ fn internal(config: &BrokerConfig, image: &MetadataImage, topic: &str) -> Option
     })
 }
 
-/// The replication factor of an internal topic. Its default is for three brokers; a smaller cluster
-/// gets as many replicas as it has brokers, running or not. Kafka refuses to make the topic there.
+/// Returns the replication factor of an internal topic. The default assumes three brokers, so
+/// unless it is set explicitly it is capped at the number of brokers, running or not. Kafka instead
+/// fails to create the topic.
 fn internal_replication_factor(config: &BrokerConfig, image: &MetadataImage, key: Key<i16>) -> i16 {
     let factor = config.get(key);
     if config.layers().static_properties().contains_key(key.name()) {
@@ -227,8 +231,8 @@ fn internal_replication_factor(config: &BrokerConfig, image: &MetadataImage, key
     factor.min(i16::try_from(image.cluster.brokers().len()).unwrap_or(i16::MAX)).max(1)
 }
 
-/// `transaction.state.log.min.isr`, which a cluster with fewer brokers could never reach unless it
-/// is set.
+/// Returns `transaction.state.log.min.isr`. Unless set explicitly, it is capped at the number of
+/// brokers, since a smaller cluster could never reach it.
 fn transaction_state_min_isr(config: &BrokerConfig, image: &MetadataImage) -> i32 {
     let key = transaction::TRANSACTION_STATE_LOG_MIN_ISR;
     let min_isr = config.get(key);

@@ -1,9 +1,9 @@
-//! Calls to the active controller (`NodeToControllerChannelManager`), and which controller is
-//! fetched from.
+//! Requests to the active controller (`NodeToControllerChannelManager`), and the choice of the
+//! controller to fetch metadata from.
 //!
-//! Who is active is learnt by fetching the metadata log, and only there
-//! (`RaftControllerNodeProvider`): a controller that cannot be reached, or says that it is not
-//! active, is asked again until the log's fetch has found another.
+//! The active controller is discovered only through metadata fetches
+//! (`RaftControllerNodeProvider`). Requests to a controller that is unreachable or inactive are
+//! retried there until a fetch discovers a new leader.
 
 use std::time::Duration;
 
@@ -14,70 +14,64 @@ use rustc_hash::FxHashMap;
 
 use crate::storage::log_dirs::Dir;
 
-/// The first pause after the metadata log could not be fetched from a controller
+/// The initial backoff after a metadata fetch fails to reach a controller
 /// (`KafkaRaftManager.buildNetworkClient`).
 const RECONNECT_BACKOFF: Duration = Duration::from_millis(50);
-/// The longest such pause.
+/// The maximum reconnect backoff.
 const RECONNECT_BACKOFF_MAX: Duration = Duration::from_millis(500);
-/// The pause after an answer that brought nothing (`controller.quorum.retry.backoff.ms`).
+/// The backoff after an unusable response (`controller.quorum.retry.backoff.ms`).
 const RETRY_BACKOFF: Duration = Duration::from_millis(20);
 
-/// Why the broker turns to the controller at a time.
+/// The timers of the controller link.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
     /// Register, or send a heartbeat.
     Heartbeat,
-    /// A controlled shutdown took too long.
+    /// The controlled shutdown timed out.
     ControlledShutdownLimit,
     /// Fetch the metadata log again after a failure.
     MetadataRetry,
-    /// Tell the controller of replicas' directories again after a failure.
+    /// Retry sending directory assignments after a failure.
     Assignments,
-    /// The controller should have been told of a failed directory by now.
+    /// The deadline for reporting a failed log directory to the controller.
     DirectoryFailure(Dir),
 }
 
-/// What the broker asked a controller for.
+/// The kind of an in-flight request to a controller.
 #[derive(Debug, Clone)]
 pub(crate) enum Call {
-    /// A registration.
     Registration,
-    /// A heartbeat.
     Heartbeat,
     /// A fetch of the metadata log.
     MetadataFetch,
-    /// A piece of a snapshot of the metadata.
+    /// A fetch of one chunk of a metadata snapshot.
     MetadataSnapshot,
-    /// Topics that this broker creates on its own account.
+    /// Automatic creation of these topics.
     CreateTopics(Vec<StrBytes>),
-    /// A block of producer ids.
+    /// Allocation of a producer ID block.
     ProducerIds,
-    /// The directories of replicas.
     AssignReplicasToDirs,
 }
 
-/// Which controller is believed to be the active one, which are not to be fetched from for now, and
-/// what is on its way to them.
+/// The presumed active controller, the fetch backoff of each controller, and the in-flight
+/// requests.
 #[derive(Debug, Clone)]
 pub(crate) struct ControllerChannel {
     controllers: Vec<NodeId>,
-    /// The leader of the newest epoch that was heard of; before that the first controller, as a
-    /// guess.
+    /// The leader of the latest known epoch. Initially the first controller, as a guess.
     active: NodeId,
-    /// Until when a controller is not fetched from.
+    /// The time until which each controller is excluded from fetching.
     pauses: SortedMap<NodeId, Timestamp>,
-    /// How often in a row a controller could not be reached.
+    /// The number of consecutive connection failures of each controller.
     unreachable: SortedMap<NodeId, u32>,
-    /// The controller that is being fetched from.
+    /// The target of the in-flight metadata fetch.
     pub(crate) fetching_from: Option<NodeId>,
-    /// When to turn to the controller.
     pub(crate) timers: TimerTable<Timer>,
-    /// What was asked and has no answer yet.
+    /// The in-flight requests.
     pub(crate) calls: FxHashMap<CallId, Call>,
 }
 
 impl ControllerChannel {
-    /// A channel to one of `controllers`.
     pub(crate) fn new(controllers: Vec<NodeId>) -> Self {
         Self {
             active: controllers.first().copied().unwrap_or(NodeId(-1)),
@@ -90,17 +84,17 @@ impl ControllerChannel {
         }
     }
 
-    /// The controller that is believed to be active.
+    /// Returns the presumed active controller.
     pub(crate) const fn active(&self) -> NodeId {
         self.active
     }
 
-    /// A controller said who is active.
+    /// Records the active controller reported in a response.
     pub(crate) fn learn(&mut self, leader: NodeId) {
         if leader.0 < 0 {
             return;
         }
-        // It may have come to the quorum after this broker's start.
+        // The leader may have joined the quorum after this broker started.
         if !self.controllers.contains(&leader) {
             self.controllers.push(leader);
         }
@@ -108,14 +102,14 @@ impl ControllerChannel {
         self.pauses.remove(&leader);
     }
 
-    /// How long a request waits that the active controller did not take
-    /// (`NodeToControllerRequestThread`'s reconnect back-off, and that of `AlterPartitionManager`).
+    /// Returns the delay before retrying a request that did not reach an active controller (the
+    /// reconnect backoff of `NodeToControllerRequestThread` and of `AlterPartitionManager`).
     pub(crate) const fn retry_delay(&self) -> Duration {
         Duration::from_millis(50)
     }
 
-    /// Whom to fetch the metadata log from: the active controller, or while that one is left alone
-    /// any other, to hear who leads now. `None` while all are left alone.
+    /// Picks the controller to fetch metadata from: the active one or, while that is in backoff, a
+    /// random other one, to discover the current leader. Returns `None` if all are in backoff.
     fn fetch_target(&mut self, now: Timestamp, rng: &mut Rng) -> Option<NodeId> {
         self.pauses.retain(|_, until| *until > now);
         if !self.pauses.contains_key(&self.active) {
@@ -130,17 +124,17 @@ impl ControllerChannel {
         }
     }
 
-    /// A controller answered, whatever it said.
+    /// Resets the controller's failure count after any response from it.
     pub(crate) fn reached(&mut self, controller: NodeId) {
         self.unreachable.remove(&controller);
     }
 
-    /// A controller's answer brought nothing: it is left alone for a moment.
+    /// Backs off briefly from a controller after an unusable response.
     pub(crate) fn pause(&mut self, controller: NodeId, now: Timestamp) {
         self.pauses.insert(controller, now + RETRY_BACKOFF);
     }
 
-    /// A controller could not be reached: it is left alone, longer each time, give or take a fifth.
+    /// Backs off from an unreachable controller, exponentially and with 20% jitter.
     pub(crate) fn disconnected(&mut self, controller: NodeId, now: Timestamp, rng: &mut Rng) {
         let failures = self.unreachable.entry(controller).or_default();
         let pause = RECONNECT_BACKOFF.saturating_mul(1 << (*failures).min(4)).min(RECONNECT_BACKOFF_MAX);
@@ -149,13 +143,13 @@ impl ControllerChannel {
         self.pauses.insert(controller, now + pause * permille / 1000);
     }
 
-    /// When the next controller may be fetched from.
+    /// Returns the time at which the earliest backoff ends.
     pub(crate) fn next_free(&self) -> Option<Timestamp> {
         self.pauses.values().min().copied()
     }
 
-    /// Sends a request to the active controller, on behalf of a client where there is one. Whoever
-    /// sends it remembers the call.
+    /// Sends a request to the active controller, on behalf of `requester` if given. The caller must
+    /// track the returned call ID.
     pub(crate) fn send(
         &self,
         ctx: &mut Ctx<'_>,
@@ -167,7 +161,7 @@ impl ControllerChannel {
         ctx.send_for(asker, self.active, api_version, request, timeout_ms)
     }
 
-    /// Asks the active controller for something that the broker itself needs.
+    /// Sends one of the broker's own requests to the active controller and tracks it as `call`.
     pub(super) fn ask(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -180,8 +174,8 @@ impl ControllerChannel {
         self.calls.insert(id, call);
     }
 
-    /// Asks a controller for metadata: the active one, or any other while that one is left alone.
-    /// False while all are.
+    /// Sends a metadata fetch to the active controller, or to another one while that is in backoff.
+    /// Returns `false` if all are in backoff.
     pub(super) fn fetch(
         &mut self,
         ctx: &mut Ctx<'_>,

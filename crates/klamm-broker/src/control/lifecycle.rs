@@ -1,4 +1,4 @@
-//! The broker's life as the controller sees it: registration, heartbeats, controlled shutdown
+//! The broker lifecycle: registration, heartbeats and controlled shutdown
 //! (`BrokerLifecycleManager`).
 
 use std::time::Duration;
@@ -25,58 +25,53 @@ const CONTROLLED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(300);
 pub(crate) enum LifecycleState {
     /// Registering, and catching up with the metadata log.
     Starting,
-    /// Caught up; wants to be unfenced.
+    /// Caught up, and waiting to be unfenced.
     Recovery,
     /// Unfenced.
     Running,
-    /// Asked the controller to be let go.
+    /// Waiting for the controller to allow the shutdown.
     PendingControlledShutdown,
-    /// Done.
+    /// Shutting down; no more heartbeats are sent.
     ShuttingDown,
 }
 
-/// The way to the controller, and what the broker tells of on it.
+/// The state that the lifecycle manager borrows to build and send its requests.
 #[derive(Debug)]
 pub(super) struct Link<'a> {
-    /// How the broker is configured, and where it listens.
     pub(super) config: &'a BrokerConfig,
-    /// Its log directories.
     pub(super) dirs: &'a LogDirs,
-    /// How far it has read the metadata.
     pub(super) metadata: &'a Metadata,
-    /// The way.
     pub(super) channel: &'a mut ControllerChannel,
 }
 
-/// The broker's standing with the controller.
+/// The broker's registration and heartbeat state.
 #[derive(Debug, Clone)]
 pub(crate) struct Lifecycle {
-    /// Where it stands.
     pub(crate) state: LifecycleState,
-    /// Its epoch; -1 before it registered.
+    /// The broker epoch, or -1 before registration.
     pub(crate) epoch: i64,
-    /// The id of this process's life.
     incarnation_id: Uuid,
-    /// The ids of the log directories that failed, and whether the controller knows.
+    /// The IDs of the failed log directories, and whether the controller has acknowledged each.
     pub(crate) offline_dirs: SortedMap<Uuid, bool>,
-    /// Those that the heartbeat under way names.
+    /// The failed directories included in the in-flight heartbeat.
     offline_sent: Vec<Uuid>,
-    /// Whether other log directories are cordoned than the controller knows.
+    /// Whether the cordoned log directories changed since the controller last acknowledged them.
     cordons_changed: bool,
-    /// Whether the heartbeat under way says which are.
+    /// Whether the in-flight heartbeat includes the cordoned log directories.
     cordons_sent: bool,
-    /// The epoch of its last life, if that ended in order (KIP-966); -1 otherwise.
+    /// The broker epoch of the previous incarnation if it shut down cleanly (KIP-966), otherwise
+    /// -1.
     previous_epoch: i64,
     in_flight: bool,
-    /// Ask again as soon as the answer is here.
+    /// Whether to send another request as soon as the response arrives.
     again: bool,
-    /// The metadata offset of the last heartbeat.
+    /// The metadata offset sent in the last heartbeat.
     pub(crate) told_offset: i64,
     shutdown_answered: bool,
 }
 
 impl Lifecycle {
-    /// A broker that is about to register.
+    /// Creates the state of a broker that has not registered yet.
     pub(crate) const fn new(incarnation_id: Uuid, previous_epoch: i64) -> Self {
         Self {
             state: LifecycleState::Starting,
@@ -94,12 +89,13 @@ impl Lifecycle {
         }
     }
 
-    /// Whether the broker has not been unfenced in this life: it listens to nobody yet.
+    /// Whether this incarnation has never been unfenced, and so does not accept connections yet.
     pub(crate) const fn was_never_unfenced(&self) -> bool {
         matches!(self.state, LifecycleState::Starting | LifecycleState::Recovery)
     }
 
-    /// Whether heartbeats only keep the session: the broker runs, and has nothing to tell.
+    /// Whether the broker is running and its heartbeats carry no changes, so they only renew the
+    /// session.
     pub(crate) fn only_keeps_its_session(&self) -> bool {
         self.state == LifecycleState::Running
             && !self.in_flight
@@ -108,12 +104,12 @@ impl Lifecycle {
             && !self.cordons_changed
     }
 
-    /// Whether the broker is on its way down.
+    /// Whether the broker is shutting down.
     pub(crate) const fn is_stopping(&self) -> bool {
         matches!(self.state, LifecycleState::PendingControlledShutdown | LifecycleState::ShuttingDown)
     }
 
-    /// Registers or sends a heartbeat now, or right after the one that is under way.
+    /// Registers or sends a heartbeat now, or as soon as the in-flight request completes.
     pub(super) fn heartbeat_now(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) {
         if self.in_flight {
             self.again = true;
@@ -122,7 +118,7 @@ impl Lifecycle {
         }
     }
 
-    /// The heartbeat's timer has come.
+    /// Sends a registration or a heartbeat, unless one is in flight or the broker is shutting down.
     pub(super) fn communicate(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) {
         if self.in_flight || self.state == LifecycleState::ShuttingDown {
             return;
@@ -160,7 +156,7 @@ impl Lifecycle {
         link.channel.ask(ctx, 4, request.into(), link.config.hot.session_timeout_ms, Call::Registration);
     }
 
-    /// Other log directories are cordoned than before.
+    /// Reports a change in the set of cordoned log directories with an immediate heartbeat.
     pub(super) fn tell_of_cordons(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) {
         self.cordons_changed = true;
         self.cordons_sent = false;
@@ -169,7 +165,7 @@ impl Lifecycle {
         }
     }
 
-    /// A log directory has failed: the controller is to hear of it within
+    /// Reports a failed log directory. The controller must acknowledge it within
     /// `log.dir.failure.timeout.ms`.
     pub(super) fn tell_of_failure(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>, dir: Dir) {
         let Some(id) = link.dirs.id(dir) else { return };
@@ -179,8 +175,8 @@ impl Lifecycle {
         self.heartbeat_now(link, ctx);
     }
 
-    /// The time is up to tell the controller of a failed directory. A broker whose leaderships
-    /// nobody can move stops.
+    /// Called when `log.dir.failure.timeout.ms` expires. If the controller has not acknowledged the
+    /// failed directory, it cannot move the leaderships, so the broker shuts down.
     pub(super) fn check_told_of_failure(&self, dirs: &LogDirs, dir: Dir, ctx: &mut Ctx<'_>) -> News {
         let told = dirs.id(dir).and_then(|id| self.offline_dirs.get(&id));
         if told != Some(&false) {
@@ -191,8 +187,8 @@ impl Lifecycle {
         News::MayStop
     }
 
-    /// The ids of the cordoned log directories, once this broker knows its configuration: the
-    /// metadata that it has read holds its own registration (`BrokerState.RECOVERY`).
+    /// Returns the IDs of the cordoned log directories, once this broker knows its configuration,
+    /// that is, once its metadata contains its own registration (`BrokerState.RECOVERY`).
     fn cordons_to_tell(&self, link: &Link<'_>) -> Option<Vec<Uuid>> {
         let image = link.metadata.image();
         let caught_up = image.cluster.epoch(link.config.settings.node) == Some(self.epoch);
@@ -211,8 +207,8 @@ impl Lifecycle {
             .with_broker_id(BrokerId(link.config.settings.node.0))
             .with_broker_epoch(self.epoch)
             .with_current_metadata_offset(offset)
-            // There is no recovery work between catching up and serving, so the wish is there from
-            // the start.
+            // There is no recovery work between catching up and serving, so the broker requests
+            // unfencing from the start.
             .with_want_fence(false)
             .with_want_shut_down(self.state == LifecycleState::PendingControlledShutdown)
             .with_offline_log_dirs(offline)
@@ -220,7 +216,7 @@ impl Lifecycle {
         link.channel.ask(ctx, version, request.into(), link.config.hot.session_timeout_ms, Call::Heartbeat);
     }
 
-    /// The registration was answered.
+    /// Handles the BrokerRegistration response.
     pub(super) fn on_registration(
         &mut self,
         link: &mut Link<'_>,
@@ -252,7 +248,7 @@ impl Lifecycle {
         }
     }
 
-    /// A heartbeat was answered.
+    /// Handles the BrokerHeartbeat response.
     pub(super) fn on_heartbeat(
         &mut self,
         link: &mut Link<'_>,
@@ -293,7 +289,7 @@ impl Lifecycle {
                 self.state = LifecycleState::Recovery;
                 return News::CaughtUp { is_fenced: answer.is_fenced };
             }
-            // Asked again as soon as more metadata has been read.
+            // More metadata has been read since this heartbeat was sent, so send another one now.
             LifecycleState::Starting
                 if link.metadata.image().provenance.last_contained_offset > self.told_offset =>
             {
@@ -316,10 +312,11 @@ impl Lifecycle {
         News::None
     }
 
-    /// The broker has caught up with the metadata log, and what it found on its disk is in order.
+    /// Called when the broker has caught up with the metadata log and reconciled the logs on its
+    /// disk.
     pub(super) fn recovered(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>, is_fenced: bool) {
         if is_fenced {
-            // Kafka asks again after 10 ms; there is nothing to wait for.
+            // Kafka sends the next heartbeat after 10 ms, but there is nothing to wait for here.
             self.again = true;
         } else {
             self.on_unfenced(ctx);
@@ -327,7 +324,8 @@ impl Lifecycle {
         self.go_on(link, ctx);
     }
 
-    /// Sends the next heartbeat: at once when there is something to tell, otherwise when it is due.
+    /// Sends the next heartbeat immediately if there is something to report, otherwise schedules
+    /// it.
     fn go_on(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) {
         if std::mem::take(&mut self.again) {
             self.communicate(link, ctx);
@@ -341,7 +339,8 @@ impl Lifecycle {
         ctx.trace(TraceKind::BrokerRunning);
     }
 
-    /// More metadata was read: a broker that still starts says so at once.
+    /// Called after more metadata was read. A broker that is starting or in controlled shutdown
+    /// reports its progress immediately.
     pub(super) fn on_metadata_progress(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) {
         let waiting = match self.state {
             LifecycleState::Starting => self.epoch >= 0,
@@ -353,7 +352,8 @@ impl Lifecycle {
         }
     }
 
-    /// Asks the controller to move leadership away. A broker that it never let in may stop at once.
+    /// Requests that the controller move leadership away. A broker that was never unfenced may stop
+    /// immediately.
     pub(super) fn begin_shutdown(&mut self, link: &mut Link<'_>, ctx: &mut Ctx<'_>) -> News {
         match self.state {
             LifecycleState::Running => {
@@ -369,12 +369,12 @@ impl Lifecycle {
         }
     }
 
-    /// The broker is on its way down from now on. False when it was before.
+    /// Moves to the `ShuttingDown` state. Returns `false` if the broker was already in it.
     pub(crate) fn shut_down(&mut self) -> bool {
         std::mem::replace(&mut self.state, LifecycleState::ShuttingDown) != LifecycleState::ShuttingDown
     }
 
-    /// Ends the process at once, without closing the logs (`Exit.halt`).
+    /// Halts the broker immediately, without closing the logs (`Exit.halt`).
     pub(crate) fn halt(&mut self, ctx: &mut Ctx<'_>) {
         if self.shut_down() {
             ctx.trace(TraceKind::NodeHalted {
@@ -385,8 +385,8 @@ impl Lifecycle {
     }
 }
 
-/// Asks again: soon where no active controller was reached, which the channel to it does by itself
-/// in Kafka, otherwise with the next heartbeat.
+/// Schedules a retry: after a short delay if no active controller was reached (in Kafka the
+/// controller channel does this), otherwise after the heartbeat interval.
 fn heartbeat_failed(link: &mut Link<'_>, ctx: &Ctx<'_>, reached: bool) {
     let delay = if reached { link.config.hot.heartbeat_interval } else { link.channel.retry_delay() };
     link.channel.timers.set(Timer::Heartbeat, ctx.now + delay);

@@ -1,9 +1,9 @@
-//! The broker's copy of the metadata log and what it folds to (`KafkaRaftClient` as an observer,
-//! `MetadataLoader`, `KRaftMetadataCache`).
+//! The broker's copy of the metadata log and the image built from it (`KafkaRaftClient` as an
+//! observer, `MetadataLoader`, `KRaftMetadataCache`).
 //!
-//! The broker fetches `__cluster_metadata` from the active controller like a follower, into a log
-//! of its own, and applies what is committed at its own pace: between the controller's decision and
-//! this broker's acting on it lies at least one message.
+//! The broker fetches `__cluster_metadata` from the active controller into a local log, like a
+//! follower, and applies the committed records asynchronously. At least one message therefore
+//! separates a controller's decision from the broker acting on it.
 
 use std::sync::Arc;
 
@@ -27,62 +27,57 @@ use crate::storage::log_dirs::{Dir, LogDirs};
 /// The listener that brokers and clients use.
 pub(crate) const LISTENER: &str = "PLAINTEXT";
 
-/// The version that the metadata log is fetched with. From version 18 on the controller answers a
-/// parked fetch when its high watermark moves (KIP-1166), so that commits are learnt of without a
-/// wait.
+/// The Fetch version for the metadata log. From version 18 the controller completes a delayed fetch
+/// when its high watermark advances (KIP-1166), so the broker learns of commits without delay.
 const FETCH_VERSION: i16 = 18;
-/// How long the controller may wait for something to answer (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
+/// The maximum time that the controller may delay a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 pub(crate) const MAX_WAIT_MS: i32 = 500;
-/// `controller.quorum.fetch.timeout.ms`: after that another controller is asked.
+/// `controller.quorum.fetch.timeout.ms`. After this timeout the broker tries another controller.
 const TIMEOUT_MS: u32 = 2000;
-/// The most that one answer brings (`KafkaRaftClient.MAX_FETCH_SIZE_BYTES`).
+/// The maximum size of a fetch response (`KafkaRaftClient.MAX_FETCH_SIZE_BYTES`).
 const MAX_BYTES: i32 = 8 * 1024 * 1024;
 
-/// The metadata as this broker has it.
+/// The broker's local metadata log and image.
 #[derive(Debug, Clone)]
 pub(crate) struct Metadata {
     publisher: MetadataPublisher,
     log: Log,
-    /// The offset up to which we had read when we last learnt of a new topic.
+    /// The metadata offset at which a topic creation was last published.
     pub(crate) topics_created_at: i64,
-    /// The epoch of the controller that is believed to be active.
+    /// The epoch of the presumed active controller.
     leader_epoch: i32,
     high_watermark: i64,
     in_flight: bool,
     waiting: bool,
-    /// The snapshot that our log begins after.
+    /// The snapshot that precedes the local log.
     snapshot: Option<SnapshotId>,
     /// The snapshot that is being fetched.
     download: Option<SnapshotDownload>,
-    /// The records that were fetched.
+    /// The number of records fetched.
     pub(crate) fetched: Sensor,
 }
 
-/// Where a node listens.
+/// The address and rack of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NodeAddress {
-    /// The host.
     pub(crate) host: StrBytes,
-    /// The port.
     pub(crate) port: i32,
-    /// The rack.
     pub(crate) rack: Option<StrBytes>,
 }
 
-/// Who leads a partition, for a client that asked the wrong broker.
+/// The current leader of a partition, returned to a client that sent its request to another broker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LeaderHint {
-    /// The leader, -1 when unknown.
+    /// The leader's ID, or -1 if unknown.
     pub(crate) leader: i32,
-    /// Its epoch, -1 when unknown.
+    /// The leader epoch, or -1 if unknown.
     pub(crate) epoch: i32,
-    /// Where it listens.
     pub(crate) endpoint: Option<NodeAddress>,
 }
 
 impl Metadata {
-    /// The metadata of a broker that starts with this copy of the log. Only the snapshot beside it
-    /// is known to be committed.
+    /// Opens the metadata from the local copy of the log. Only the snapshot in its directory is
+    /// known to be committed.
     pub(crate) fn open(mut log: Log, disk: &mut dyn Disk, now_ms: i64) -> Result<Self, LogError> {
         let (publisher, snapshot) = metadata_snapshot::open(&mut log, disk, now_ms)?;
         Ok(Self {
@@ -99,12 +94,12 @@ impl Metadata {
         })
     }
 
-    /// The epoch of the last record that we have.
+    /// Returns the epoch of the last local record.
     fn last_epoch(&self) -> i32 {
         self.log.latest_epoch().or_else(|| self.snapshot.map(|id| id.epoch)).unwrap_or(0)
     }
 
-    /// Whether everything that is known to be committed was read, and the next piece is asked for.
+    /// Whether all records known to be committed have been read and the next fetch is in flight.
     pub(crate) fn only_waits(&self) -> bool {
         self.in_flight
             && !self.waiting
@@ -113,42 +108,39 @@ impl Metadata {
             && self.publisher.next_offset() == self.high_watermark
     }
 
-    /// The epoch of the controller that is believed to be active.
+    /// Returns the epoch of the presumed active controller.
     pub(crate) const fn epoch(&self) -> i32 {
         self.leader_epoch
     }
 
-    /// The end of what is known to be committed; -1 before it is known.
+    /// Returns the highest known high watermark of the metadata log, or -1 if none is known yet.
     pub(crate) const fn high_watermark(&self) -> i64 {
         self.high_watermark
     }
 
-    /// The cluster as this broker knows it.
     pub(crate) const fn image(&self) -> &MetadataImage {
         self.publisher.image()
     }
 
-    /// The offset up to which the image holds what was committed.
+    /// Returns the end offset (exclusive) of the committed records that have been loaded.
     pub(crate) fn offset(&self) -> i64 {
         self.publisher.next_offset()
     }
 
-    /// The broker's copy of the log.
     pub(crate) const fn log_mut(&mut self) -> &mut Log {
         &mut self.log
     }
 
-    /// The broker's copy of the log.
     pub(crate) const fn log(&self) -> &Log {
         &self.log
     }
 
-    /// Whether the cluster has the partition.
+    /// Whether the partition exists in the metadata.
     pub(crate) fn has_partition(&self, name: &TopicPartition) -> bool {
         self.image().topics.partition_by_name(&name.topic, name.partition).is_some()
     }
 
-    /// Where a broker listens, if it is not fenced.
+    /// Returns the address of a broker, unless it is fenced.
     pub(crate) fn address(&self, broker: NodeId) -> Option<NodeAddress> {
         let registration = self.image().cluster.broker(broker).filter(|b| !b.fenced)?;
         let endpoint = registration.endpoint(LISTENER)?;
@@ -159,7 +151,7 @@ impl Metadata {
         })
     }
 
-    /// Who leads a partition, and where that broker listens (KIP-951).
+    /// Returns a partition's leader and its address (KIP-951).
     pub(crate) fn current_leader(&self, registration: Option<&Arc<PartitionRegistration>>) -> LeaderHint {
         match registration {
             Some(registration) => LeaderHint {
@@ -171,29 +163,27 @@ impl Metadata {
         }
     }
 
-    /// How many partitions a topic has; `None` when it does not exist (yet).
+    /// Returns a topic's partition count, or `None` if the topic does not exist (yet).
     pub(crate) fn partition_count(&self, topic: &str) -> Option<i32> {
         self.image().topics.by_name(topic).map(|topic| topic.partitions.len() as i32)
     }
 
-    /// The id of a topic.
     pub(crate) fn topic_id(&self, topic: &str) -> Option<Uuid> {
         self.image().topics.id(topic)
     }
 
-    /// The name of a topic.
     pub(crate) fn topic_name(&self, id: Uuid) -> Option<StrBytes> {
         self.image().topics.by_id(id).map(|topic| topic.name.clone())
     }
 
-    /// The leader of a partition and where clients reach it; `None` when there is none alive.
+    /// Returns a partition's leader and its client endpoint, or `None` if there is no live leader.
     pub(crate) fn leader_endpoint(&self, topic: &str, partition: i32) -> Option<(NodeId, StrBytes, i32)> {
         let leader = self.image().topics.partition_by_name(topic, partition)?.leader;
         let address = self.address(leader)?;
         Some((leader, address.host, address.port))
     }
 
-    /// What was read since the last time; it is to be acted upon.
+    /// Returns the changes loaded since the last call. The caller must apply them.
     pub(crate) fn publish(&mut self) -> Option<MetadataDelta> {
         let delta = self.publisher.publish()?;
         if delta.topics.values().any(|topic| topic.created) {
@@ -202,7 +192,8 @@ impl Metadata {
         Some(delta)
     }
 
-    /// Fetches the next piece of the metadata log, unless that is being done.
+    /// Fetches the next part of the metadata log or snapshot, unless a fetch is in flight or
+    /// backing off.
     pub(super) fn fetch(
         &mut self,
         config: &BrokerConfig,
@@ -256,12 +247,13 @@ impl Metadata {
             .with_topics(vec![topic])
     }
 
-    /// The wait is over.
+    /// Ends the backoff between fetches.
     pub(super) const fn end_wait(&mut self) {
         self.waiting = false;
     }
 
-    /// A fetch of metadata has ended: whose. `None` when it brought no answer.
+    /// Completes the in-flight fetch. Returns the controller that responded, or `None` if there was
+    /// no response.
     fn answered(
         &mut self,
         channel: &mut ControllerChannel,
@@ -278,8 +270,8 @@ impl Metadata {
         None
     }
 
-    /// The controller answered a fetch of the log. Follow with [`Metadata::fetch`], but not before
-    /// what could not be taken is dealt with.
+    /// Handles a fetch response. The caller must then call [`Metadata::fetch`], after handling any
+    /// error in applying the metadata.
     pub(super) fn on_fetched(
         &mut self,
         disk: &mut dyn Disk,
@@ -313,7 +305,8 @@ impl Metadata {
         }
     }
 
-    /// Follows what an answer says of the active controller. True when it is news.
+    /// Updates the active controller from a response. Returns `true` if the controller or its epoch
+    /// changed.
     fn learn_controller(&mut self, channel: &mut ControllerChannel, leader: i32, epoch: i32) -> bool {
         let before = (channel.active(), self.leader_epoch);
         if epoch >= self.leader_epoch {
@@ -325,9 +318,9 @@ impl Metadata {
         before != (channel.active(), self.leader_epoch)
     }
 
-    /// Appends to our copy of the log and folds in what is committed.
+    /// Appends the fetched records to the local log and loads the committed ones.
     fn take(&mut self, disk: &mut dyn Disk, now_ms: i64, answer: &FetchPartition) -> Result<(), NotTaken> {
-        // A new leader does not know yet what is committed.
+        // A new leader does not know the high watermark yet.
         self.high_watermark = self.high_watermark.max(answer.high_watermark);
         if let Some(id) = &answer.snapshot_id {
             self.download = Some(SnapshotDownload::new(id.end_offset, id.epoch));
@@ -346,7 +339,7 @@ impl Metadata {
             let info = self.log.append_as_follower(disk, &answer.records, self.leader_epoch, now_ms)?;
             self.fetched.record(now_ms, info.records as f64);
         }
-        // The controller's word on what is committed; our own log may reach less far.
+        // Use the controller's high watermark, capped at the local log end offset.
         self.log.update_high_watermark(self.high_watermark);
         let committed = self.log.high_watermark();
         while self.publisher.next_offset() < committed {
@@ -365,8 +358,8 @@ impl Metadata {
         Ok(())
     }
 
-    /// A piece of a snapshot came, or did not. Follow with [`Metadata::fetch`], but not before a
-    /// whole snapshot is in its place.
+    /// Handles a FetchSnapshot response or failure. The caller must then call [`Metadata::fetch`],
+    /// after installing the snapshot if it is complete.
     pub(super) fn on_snapshot_piece(
         &mut self,
         channel: &mut ControllerChannel,
@@ -391,8 +384,8 @@ impl Metadata {
         let learnt = self.learn_controller(channel, leader.leader_id.0, leader.leader_epoch);
         let Some(download) = &mut self.download else { return News::None };
         if !download.take(&answer) {
-            // Gone in the meantime, or asked of the wrong controller: the next fetch says what to
-            // do.
+            // The snapshot was deleted, or the controller is not the leader. The next fetch
+            // determines how to proceed.
             self.download = None;
             if !learnt && answer.error_code != ErrorCode::SnapshotNotFound.code() {
                 channel.pause(from, ctx.now);
@@ -408,8 +401,8 @@ impl Metadata {
         }
     }
 
-    /// Puts a snapshot in the place of our copy of the log and of the metadata. What was folded in
-    /// before must have been acted upon: the snapshot's delta begins where it ends.
+    /// Replaces the local log and the metadata with a snapshot. All previously loaded records must
+    /// already have been published, because the snapshot's delta is computed against them.
     pub(super) fn install_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -421,7 +414,7 @@ impl Metadata {
         disk.write_file(&format!("{dir}/{}", id.file_name()), contents).map_err(LogError::from)?;
         self.log.truncate_fully_and_start_at(disk, id.end_offset, None, ctx.wall.millis())?;
         if let Some(old) = self.snapshot.replace(id).filter(|old| *old != id) {
-            // Left behind it does no harm: the newest counts.
+            // A leftover snapshot is harmless, since only the newest one is used.
             let _ = disk.delete(&format!("{dir}/{}", old.file_name()));
         }
         self.high_watermark = self.high_watermark.max(id.end_offset);

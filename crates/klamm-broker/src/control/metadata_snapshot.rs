@@ -1,5 +1,5 @@
-//! Snapshots of the metadata on a broker: a broker whose offset the controller's log has no more
-//! gets the newest one (FetchSnapshot), and begins from it when it starts again.
+//! Metadata snapshots on a broker. A broker whose fetch offset is no longer in the controller's log
+//! downloads the latest snapshot (FetchSnapshot), and loads it again after a restart.
 
 use bytes::{Bytes, BytesMut};
 use klamm_log::{Disk, Log, LogError};
@@ -11,7 +11,7 @@ use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, TopicName};
 
 use crate::config::BrokerConfig;
 
-/// How much of a snapshot is asked for at a time, in bytes
+/// The maximum number of bytes per FetchSnapshot request
 /// (`controller.quorum.fetch.snapshot.max.bytes`).
 const MAX_BYTES: i32 = 1 << 20;
 
@@ -27,7 +27,7 @@ impl SnapshotDownload {
         Self { id: SnapshotId { end_offset, epoch }, bytes: BytesMut::new() }
     }
 
-    /// What the controller is asked for next.
+    /// Builds the request for the next chunk.
     pub(super) fn request(
         &self,
         config: &BrokerConfig,
@@ -50,7 +50,7 @@ impl SnapshotDownload {
             .with_topics(vec![topic])
     }
 
-    /// Adds a piece. False when it is not the one that was asked for.
+    /// Appends a chunk. Returns `false` if it has an error or is not the requested one.
     pub(super) fn take(&mut self, piece: &Piece) -> bool {
         let expected = (self.id.end_offset, self.id.epoch, self.bytes.len() as i64);
         let came = (piece.snapshot_id.end_offset, piece.snapshot_id.epoch, piece.position);
@@ -61,19 +61,19 @@ impl SnapshotDownload {
         true
     }
 
-    /// Whether all of a snapshot of this size is here.
+    /// Whether at least `size` bytes have been downloaded.
     pub(super) fn has(&self, size: i64) -> bool {
         self.bytes.len() as i64 >= size
     }
 
-    /// The whole snapshot.
+    /// Returns the complete snapshot.
     pub(super) fn finish(self) -> (SnapshotId, Bytes) {
         (self.id, self.bytes.freeze())
     }
 }
 
-/// The newest snapshot in the directory of our copy of the log, folded in; an empty publisher where
-/// there is none. A log that the snapshot is ahead of begins anew where it ends.
+/// Loads the latest snapshot in the local log's directory, or returns an empty publisher if there
+/// is none. If the snapshot's end offset is outside the log, the log is truncated to start there.
 pub(super) fn open(
     log: &mut Log,
     disk: &mut dyn Disk,

@@ -1,10 +1,10 @@
-//! The broker's life with the controller: it registers, says that it lives, reads the metadata log,
-//! and asks for what only the controller decides.
+//! The broker's link to the controller: registration, heartbeats, metadata fetching, and requests
+//! for decisions that only the controller can make.
 //!
-//! [`Control`] owns the broker's standing, its copy of the metadata, and every request of the
-//! broker's own that is on its way to a controller. It knows the configuration and the log
-//! directories. It knows no replica, and nobody who waits for one: what comes of an answer for them
-//! it returns as [`News`], and the broker passes that on.
+//! [`ControllerLink`] owns the broker's lifecycle state, its copy of the metadata, and all of the
+//! broker's own in-flight requests to a controller. It has access to the configuration and the log
+//! directories, but not to replicas or delayed operations. When a response affects those, it
+//! returns a [`ControllerEvent`] for the broker to handle.
 
 pub(crate) mod assignments;
 mod auto_topic_creation;
@@ -35,25 +35,22 @@ use crate::config::BrokerConfig;
 use crate::storage::Storage;
 use crate::storage::log_dirs::{Dir, LogDirs};
 
-/// What a broker knows of the controller, and from it.
+/// The broker's state related to the controller.
 #[derive(Debug, Clone)]
 pub(crate) struct Control {
-    /// The cluster as this broker knows it.
+    /// The broker's copy of the cluster metadata.
     pub(crate) metadata: Metadata,
-    /// Its standing with the controller.
     pub(crate) lifecycle: Lifecycle,
-    /// The way to the controller.
     pub(crate) channel: ControllerChannel,
-    /// What the controller must be told of its replicas' directories.
+    /// Replica-to-directory assignments that must be reported to the controller.
     pub(crate) assignments: Assignments,
-    /// Topics that are being created for clients that asked for them, and for coordinators.
+    /// Topics being auto-created for clients and coordinators.
     auto_topics: AutoTopicCreation,
-    /// Producer ids to give out.
     producer_ids: ProducerIdManager,
 }
 
 impl Control {
-    /// A broker that is about to register.
+    /// Creates the link of a broker that has not registered yet.
     pub(crate) fn new(
         config: &BrokerConfig,
         metadata: Metadata,
@@ -70,18 +67,18 @@ impl Control {
         }
     }
 
-    /// The broker's epoch; -1 before it registered.
+    /// Returns the broker epoch, or -1 before registration.
     pub(crate) const fn epoch(&self) -> i64 {
         self.lifecycle.epoch
     }
 
-    /// Fetches metadata, and registers.
+    /// Starts fetching metadata and registers the broker.
     pub(crate) fn begin(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
         self.fetch_metadata(config, dirs, ctx);
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.communicate(link, ctx));
     }
 
-    /// The controller answered, or could not be reached.
+    /// Handles the response to a controller request, or its failure.
     pub(crate) fn on_answer(
         &mut self,
         config: &BrokerConfig,
@@ -125,7 +122,7 @@ impl Control {
         News::None
     }
 
-    /// It is time to turn to the controller.
+    /// Handles an expired timer of the controller link.
     pub(crate) fn on_timer(
         &mut self,
         config: &BrokerConfig,
@@ -148,7 +145,7 @@ impl Control {
         News::None
     }
 
-    /// Has the broker's standing deal with the controller.
+    /// Calls `f` with the lifecycle manager and its dependencies.
     fn in_touch<T>(
         &mut self,
         config: &BrokerConfig,
@@ -159,12 +156,13 @@ impl Control {
         deal(&mut self.lifecycle, &mut link)
     }
 
-    /// Fetches the next piece of the metadata log, unless that is being done.
+    /// Fetches the next part of the metadata log, unless a fetch is already in flight.
     pub(crate) fn fetch_metadata(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
         self.metadata.fetch(config, dirs, &mut self.channel, ctx);
     }
 
-    /// Metadata could not be taken: another controller may have better.
+    /// Handles metadata that could not be applied. Backs off from the controller that sent it,
+    /// since another one may have a valid copy.
     pub(crate) fn metadata_not_taken(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -176,8 +174,8 @@ impl Control {
         self.channel.pause(from, ctx.now);
     }
 
-    /// Puts a snapshot in the place of the metadata. What was read before must have been acted
-    /// upon.
+    /// Replaces the metadata with a snapshot. All previously read metadata must already have been
+    /// published.
     pub(crate) fn install_snapshot(
         &mut self,
         storage: &mut Storage,
@@ -188,12 +186,13 @@ impl Control {
         self.metadata.install_snapshot(&mut *storage.disk, ctx, id, contents)
     }
 
-    /// What the metadata says was acted upon: a broker that still starts says so at once.
+    /// Called after metadata has been published. A broker that is still starting reports its
+    /// progress immediately.
     pub(crate) fn on_metadata_progress(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.on_metadata_progress(link, ctx));
     }
 
-    /// The broker has caught up with the metadata, and what it found on its disk is in order.
+    /// Called when the broker has caught up with the metadata and reconciled the logs on its disk.
     pub(crate) fn recovered(
         &mut self,
         config: &BrokerConfig,
@@ -204,12 +203,12 @@ impl Control {
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.recovered(link, ctx, is_fenced));
     }
 
-    /// Other log directories are cordoned than before.
+    /// Reports a change in the set of cordoned log directories to the controller.
     pub(crate) fn tell_of_cordons(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.tell_of_cordons(link, ctx));
     }
 
-    /// A log directory has failed.
+    /// Reports a failed log directory to the controller.
     pub(crate) fn tell_of_failure(
         &mut self,
         config: &BrokerConfig,
@@ -220,7 +219,7 @@ impl Control {
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.tell_of_failure(link, ctx, dir));
     }
 
-    /// Asks the controller to move leadership away.
+    /// Requests that the controller move leadership away from this broker.
     pub(crate) fn begin_shutdown(
         &mut self,
         config: &BrokerConfig,
@@ -230,14 +229,14 @@ impl Control {
         self.in_touch(config, dirs, |lifecycle, link| lifecycle.begin_shutdown(link, ctx))
     }
 
-    /// Tells the controller of replicas' directories. True when a request went out.
+    /// Sends pending directory assignments to the controller. Returns `true` if a request was sent.
     pub(crate) fn send_assignments(&mut self, config: &BrokerConfig, ctx: &mut Ctx<'_>) -> bool {
         let (epoch, image) = (self.lifecycle.epoch, self.metadata.image());
         self.assignments.send(config, epoch, image, &mut self.channel, ctx)
     }
 
-    /// Asks the controller to create topics, each once however often it is asked for in the
-    /// meantime; for a client, where it is one that asks.
+    /// Sends a CreateTopics request for the topics that are not already being created, on behalf of
+    /// `requester` if given.
     pub(crate) fn create_topics(
         &mut self,
         config: &BrokerConfig,
@@ -249,8 +248,8 @@ impl Control {
         self.auto_topics.create(config, image, &mut self.channel, ctx, asker, topics);
     }
 
-    /// As [`Self::create_topics`], of those that a Kafka Streams application needs. Returns those
-    /// that were refused, with why.
+    /// Like [`Self::create_topics`], for the internal topics of a Kafka Streams application.
+    /// Returns the topics whose creation failed, with the error messages.
     pub(crate) fn create_streams_topics(
         &mut self,
         config: &BrokerConfig,
@@ -261,8 +260,8 @@ impl Control {
         self.auto_topics.create_for_streams(config, &mut self.channel, ctx, topics, errors_last)
     }
 
-    /// Asks the controller to create an internal topic, once however often it is called. Answer the
-    /// caller `COORDINATOR_NOT_AVAILABLE` in the meantime, as Kafka does.
+    /// Creates an internal topic unless it exists or is already being created. In the meantime the
+    /// caller should respond with `COORDINATOR_NOT_AVAILABLE`, as Kafka does.
     pub(crate) fn ensure_internal_topic(
         &mut self,
         config: &BrokerConfig,
@@ -274,28 +273,28 @@ impl Control {
         }
     }
 
-    /// Topics that are there need not be waited for.
+    /// Stops tracking the auto-creation of topics that `delta` creates.
     pub(crate) fn forget_created_topics(&mut self, delta: &MetadataDelta) {
         self.auto_topics.forget_created(delta);
     }
 
-    /// Answers with a new producer id, as soon as there is one.
+    /// Responds with a new producer ID as soon as one is available.
     pub(crate) fn give_producer_id(&mut self, config: &BrokerConfig, ctx: &mut Ctx<'_>, to: ReplyTo) {
         self.producer_ids.give(config, self.lifecycle.epoch, &mut self.channel, ctx, to);
     }
 
-    /// A new producer id, where there is one at hand.
+    /// Takes a new producer ID from the current block, if it has any left.
     pub(crate) const fn take_producer_id(&mut self) -> Option<i64> {
         self.producer_ids.take()
     }
 
-    /// Asks for producer ids; [`News::ProducerIds`] tells what came of it. False when this broker
-    /// cannot ask.
+    /// Requests a block of producer IDs; [`ControllerEvent::ProducerIds`] reports the outcome.
+    /// Returns `false` if the broker is not registered yet.
     pub(crate) fn request_producer_ids(&mut self, config: &BrokerConfig, ctx: &mut Ctx<'_>) -> bool {
         self.producer_ids.request(config, self.lifecycle.epoch, &mut self.channel, ctx)
     }
 
-    /// A client went away: what it waits for needs no answer.
+    /// Discards the pending requests of a closed connection.
     pub(crate) fn drop_connection(&mut self, connection: ConnectionId) {
         self.producer_ids.drop_connection(connection);
     }

@@ -1,4 +1,4 @@
-//! What comes of the controller's answers for the rest of the broker.
+//! Events that the controller link returns for the rest of the broker to handle.
 
 use std::fmt::Display;
 
@@ -7,44 +7,41 @@ use klamm_log::{AppendError, LogError};
 use klamm_metadata::SnapshotId;
 use klamm_node::NodeId;
 
-/// What the rest of the broker has to do now.
+/// An action that the broker must take after a controller response or a timer.
 #[derive(Debug, Clone)]
 pub(crate) enum News {
-    /// Nothing.
     None,
-    /// More of the metadata log may have been read: what it says is acted upon.
+    /// New metadata may have been loaded, and must be published.
     Metadata,
-    /// More of the metadata log came, and could not be taken.
+    /// Metadata fetched from this controller could not be applied.
     MetadataNotTaken(NodeId, NotTaken),
-    /// A snapshot of the metadata is here, from this controller.
+    /// A complete metadata snapshot was downloaded from this controller.
     Snapshot(NodeId, SnapshotId, Bytes),
-    /// The broker has read all metadata: logs that the metadata does not know are strays.
+    /// The broker has caught up with the metadata, so logs that are not in the metadata are strays.
     CaughtUp {
-        /// Whether the controller has not let the broker in yet.
+        /// Whether the broker is still fenced.
         is_fenced: bool,
     },
-    /// The transaction coordinator asked for producer ids, and there are some or there will be
-    /// none.
+    /// The transaction coordinator's request for a producer ID block has completed.
     ProducerIds {
-        /// Whether there are some.
+        /// Whether a block was allocated.
         arrived: bool,
     },
-    /// The broker may stop: its logs are closed first.
+    /// The broker may stop, after closing its logs.
     MayStop,
 }
 
-/// Why metadata could not be taken.
+/// An error in applying fetched metadata.
 #[derive(Debug, Clone)]
 pub(crate) struct NotTaken {
-    /// In words.
+    /// The error message.
     pub(crate) cause: String,
-    /// The failure of the disk behind it, if there is one: the metadata log's directory goes
-    /// offline.
+    /// The underlying disk failure, if any. It takes the metadata log's directory offline.
     pub(crate) failure: Option<LogError>,
 }
 
 impl NotTaken {
-    /// For a cause that is not the disk's.
+    /// Creates an error that is not caused by the disk.
     pub(super) fn because(cause: impl Display) -> Self {
         Self { cause: cause.to_string(), failure: None }
     }

@@ -1,4 +1,4 @@
-//! Producer ids in blocks from the controller (`RPCProducerIdManager`).
+//! Allocates producer IDs from blocks obtained from the controller (`RPCProducerIdManager`).
 
 use std::collections::VecDeque;
 
@@ -11,27 +11,27 @@ use klamm_wire::{ErrorCode, Response};
 use super::controller_channel::{Call, ControllerChannel};
 use crate::config::BrokerConfig;
 
-/// How many may wait for a block; more are asked to try again.
+/// The maximum number of requests waiting for a block. Further requests get a retriable error.
 const MAX_WAITING: usize = 1000;
 
-/// The block that ids are given out of, and who waits for the next.
+/// The current producer ID block, and the requests waiting for the next one.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ProducerIdManager {
     next: i64,
     end: i64,
     waiting: VecDeque<ReplyTo>,
-    /// The transaction coordinator waits for the next block.
+    /// Whether the transaction coordinator is waiting for the next block.
     wanted: bool,
     in_flight: bool,
 }
 
 impl ProducerIdManager {
-    /// A client went away.
+    /// Discards the waiting requests of a closed connection.
     pub(crate) fn drop_connection(&mut self, gone: ConnectionId) {
         self.waiting.retain(|to| !matches!(to, ReplyTo::Client { connection, .. } if *connection == gone));
     }
 
-    /// Answers with a new producer id, as soon as there is one.
+    /// Responds with a new producer ID as soon as one is available.
     pub(super) fn give(
         &mut self,
         config: &BrokerConfig,
@@ -47,7 +47,7 @@ impl ProducerIdManager {
         self.serve(config, epoch, channel, ctx);
     }
 
-    /// A new producer id, where there is one at hand.
+    /// Takes a new producer ID from the current block, if it has any left.
     pub(crate) const fn take(&mut self) -> Option<i64> {
         if self.next >= self.end {
             return None;
@@ -56,8 +56,8 @@ impl ProducerIdManager {
         Some(self.next - 1)
     }
 
-    /// Asks for a block on behalf of the transaction coordinator. False when this broker cannot
-    /// ask.
+    /// Requests a block for the transaction coordinator. Returns `false` if the broker is not
+    /// registered yet.
     pub(super) fn request(
         &mut self,
         config: &BrokerConfig,
@@ -91,7 +91,7 @@ impl ProducerIdManager {
         }
     }
 
-    /// Asks for a block, unless that is being done.
+    /// Requests a block if one is needed and no request is in flight.
     fn ask(&mut self, config: &BrokerConfig, epoch: i64, channel: &mut ControllerChannel, ctx: &mut Ctx<'_>) {
         if self.in_flight || (self.waiting.is_empty() && !self.wanted) {
             return;
@@ -109,8 +109,8 @@ impl ProducerIdManager {
         channel.ask(ctx, 0, request.into(), config.hot.request_timeout_ms, Call::ProducerIds);
     }
 
-    /// The controller answered. Whether there are producer ids, where the transaction coordinator
-    /// waits for them.
+    /// Handles the AllocateProducerIds response. If the transaction coordinator is waiting, returns
+    /// whether a block was allocated.
     pub(super) fn on_answer(
         &mut self,
         config: &BrokerConfig,
@@ -156,8 +156,8 @@ fn answer(producer_id: i64, error: ErrorCode) -> ResponseKind {
     )
 }
 
-/// What Kafka answers while the next block is not here: older clients take any other retriable
-/// error for a fatal one.
+/// Returns Kafka's response for when the next block is not available yet. Older clients treat any
+/// other retriable error as fatal.
 fn not_yet() -> ResponseKind {
     answer(-1, ErrorCode::CoordinatorLoadInProgress)
 }

@@ -1,9 +1,9 @@
-//! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31), versions 1–3. Answers to `AclApis`.
-//! The controller answers the latter two.
+//! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31), versions 1–3. Corresponds to
+//! `AclApis`. CreateAcls and DeleteAcls are forwarded to the controller.
 //!
-//! * v2 flexible · v3 ACLs of users
+//! * v2 flexible · v3 ACLs on user resources
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
 use klamm_metadata::answers::acls::{describe, disabled, names_the_unknown};
@@ -16,7 +16,7 @@ use crate::handlers::forward;
 use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 
-/// Tells ACLs, or has the controller change them.
+/// Describes ACLs, or forwards a change to the controller.
 pub(crate) fn handle(
     broker: &Parts,
     waiting: &mut WaitingRequests,

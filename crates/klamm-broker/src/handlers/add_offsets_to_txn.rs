@@ -1,8 +1,8 @@
-//! AddOffsetsToTxn (key 25), versions 0–4. Answers to `KafkaApis.handleAddOffsetsToTxnRequest`.
+//! AddOffsetsToTxn (key 25), versions 0–4. Corresponds to `KafkaApis.handleAddOffsetsToTxnRequest`.
 //!
 //! * v2 `PRODUCER_FENCED` · v3 flexible · v4 `TRANSACTION_ABORTABLE` (KIP-890)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::StrBytes;
@@ -13,7 +13,7 @@ use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddReply};
 
-/// Adds the partition of `__consumer_offsets` that keeps a group to a transaction.
+/// Adds the group's `__consumer_offsets` partition to a transaction.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -26,7 +26,8 @@ pub(crate) fn handle(
         producer_id: request.producer_id.0,
         producer_epoch: request.producer_epoch,
         topics: vec![(StrBytes::from_static_str(GROUP_METADATA_TOPIC), vec![partition])],
-        // A client of transaction.version 2 has its partitions added by what it sends to them.
+        // With transaction.version 2, partitions are added implicitly when the client writes to
+        // them.
         client_version: TransactionVersion::V0,
         reply: AddReply::Offsets { to: rc.reply_to, version: rc.api_version },
     };

@@ -1,11 +1,11 @@
-//! AddPartitionsToTxn (key 24), versions 0–5. Answers to
+//! AddPartitionsToTxn (key 24), versions 0–5. Corresponds to
 //! `KafkaApis.handleAddPartitionsToTxnRequest`.
 //!
-//! * v2 `PRODUCER_FENCED` · v3 flexible · v4 several transactions, from brokers, which may only ask
-//!   whether the partitions are in (KIP-890) · v5 `TRANSACTION_ABORTABLE`
+//! * v2 `PRODUCER_FENCED` · v3 flexible · v4 batched transactions from brokers, optionally
+//!   verify-only (KIP-890) · v5 `TRANSACTION_ABORTABLE`
 //!
-//! Difference: a request of version 4 or 5 about no transaction at all is answered; Kafka never
-//! does.
+//! Differences from Kafka: a version 4 or 5 request with no transactions gets a response. Kafka
+//! never responds to it.
 
 use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, RequestContext, TopicPartition};
@@ -21,10 +21,10 @@ use klamm_coordinator::host::is_internal;
 use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddReply, BatchId};
 
-/// The newest version that clients use.
+/// The highest version that clients use.
 const LAST_CLIENT_VERSION: i16 = 3;
 
-/// Adds partitions to transactions, or tells whether they are in.
+/// Adds partitions to transactions, or verifies that they have been added.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -50,7 +50,7 @@ pub(crate) fn handle(
     for transaction in transactions {
         let verify_only = transaction.verify_only;
         let add = partitions_of(transaction, client_version, batch);
-        // The internal topics are the coordinators' own: no client may write to them.
+        // Only coordinators write to the internal topics, never clients.
         let refused = |partition: &TopicPartition| match client_version {
             TransactionVersion::V0
                 if is_internal(&partition.topic)

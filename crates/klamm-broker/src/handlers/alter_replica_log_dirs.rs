@@ -1,7 +1,7 @@
-//! AlterReplicaLogDirs (key 34), versions 0–2. Answers to `ReplicaManager.alterReplicaLogDirs`.
+//! AlterReplicaLogDirs (key 34), versions 0–2. Corresponds to `ReplicaManager.alterReplicaLogDirs`.
 //!
-//! A replica that this broker does not have yet is made in the directory asked for; until it is
-//! there the answer is `REPLICA_NOT_AVAILABLE`, and administrators ask again.
+//! If this broker does not host the replica yet, it will be created in the requested directory.
+//! Until then the response is `REPLICA_NOT_AVAILABLE`, and admin clients retry.
 
 use klamm_node::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::ErrorCode;
@@ -14,13 +14,13 @@ use klamm_wire::messages::{
 
 use crate::parts::Parts;
 
-/// The longest name of a directory.
+/// The maximum length of a directory name.
 const LONGEST_NAME: usize = 255;
-/// What a future log's directory has behind its partition's: a dot, a UUID without dashes, and
+/// The length of the suffix of a future log's directory: a dot, a UUID without dashes, and
 /// `-future`.
 const FUTURE_SUFFIX: usize = 1 + 32 + 7;
 
-/// Begins to move replicas to other log directories.
+/// Starts moving replicas to other log directories.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,9 +1,11 @@
-//! ApiVersions (key 18), versions 0–5. Answers to `KafkaApis.handleApiVersionsRequest`.
+//! ApiVersions (key 18), versions 0–5. Corresponds to `KafkaApis.handleApiVersionsRequest`.
 //!
-//! * v3 client software name, features (KIP-511, KIP-584) · v4 features that begin at level 0
-//! * v5 the cluster and the node that the client means (KIP-1242)
+//! * v3 client software name, features (KIP-511, KIP-584) · v4 features with minimum level 0
+//! * v5 the cluster ID and node ID that the client expects (KIP-1242)
 //!
-//! A version not known is answered before it gets here, in version 0. Difference: none known.
+//! A request with an unknown version gets a version 0 response before it reaches this handler.
+//!
+//! Differences from Kafka: none known.
 
 use klamm_metadata::answers::api_versions::{answer, is_valid};
 use klamm_node::{Ctx, RequestContext};
@@ -12,7 +14,7 @@ use klamm_wire::{Api, ErrorCode, StrBytes};
 
 use crate::parts::Parts;
 
-/// Tells what this broker serves.
+/// Responds with the API versions that this broker supports.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -33,7 +35,7 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::ApiVersions(response));
 }
 
-/// Whether the request is in order, and its client at the broker that it means to be at.
+/// Validates the request, and checks that the client has reached the broker that it expects.
 fn check(broker: &Parts, version: i16, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
     if !is_valid(version, request) {
         return Err(ErrorCode::InvalidRequest);

@@ -1,10 +1,11 @@
 //! CreateDelegationToken (key 38), RenewDelegationToken (39), ExpireDelegationToken (40) and
-//! DescribeDelegationToken (41), versions 1–3 or 1–2 (KIP-48). Answers to
-//! `KafkaApis.handleCreateTokenRequest` and its neighbours. The controller answers the first three.
+//! DescribeDelegationToken (41), versions 1–3 or 1–2 (KIP-48). Corresponds to
+//! `KafkaApis.handleCreateTokenRequest` and the related methods. The first three are forwarded to
+//! the controller.
 //!
-//! * v2 flexible · v3 tokens for others (KIP-373)
+//! * v2 flexible · v3 tokens for other users (KIP-373)
 //!
-//! Difference: tokens are described in the order of their ids.
+//! Differences from Kafka: tokens are described in ID order.
 
 use klamm_metadata::answers::delegation_tokens::{not_created, owner, refusal};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
@@ -21,7 +22,7 @@ use crate::handlers::forward;
 use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 
-/// Tells tokens, or has the controller change them.
+/// Describes delegation tokens, or forwards a change to the controller.
 pub(crate) fn handle(
     broker: &Parts,
     waiting: &mut WaitingRequests,
@@ -50,7 +51,7 @@ pub(crate) fn handle(
     }
 }
 
-/// Tells the tokens that somebody may see, of some owners or of all.
+/// Returns the tokens that the requester may describe, optionally filtered by owner.
 fn describe(
     base: &Base,
     version: i16,

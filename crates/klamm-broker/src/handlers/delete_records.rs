@@ -1,6 +1,6 @@
-//! DeleteRecords (key 21), versions 0–2. Answers to `ReplicaManager.deleteRecords`.
+//! DeleteRecords (key 21), versions 0–2. Corresponds to `ReplicaManager.deleteRecords`.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::replication::purgatory::delete_records::{Awaited, DeleteRecordsOp};
 use crate::rights::allows_topic;
 use klamm_coordinator::host::is_internal;
 
-/// Stands for the high watermark.
+/// The offset value that means "up to the high watermark".
 const HIGH_WATERMARK: i64 = -1;
 
-/// Moves log starts, and answers when every live replica has moved its own.
+/// Advances the log start offsets, and responds once every live replica has advanced its own.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

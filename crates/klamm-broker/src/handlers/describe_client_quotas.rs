@@ -1,9 +1,9 @@
-//! DescribeClientQuotas (key 48), versions 0–1. Answers to
+//! DescribeClientQuotas (key 48), versions 0–1. Corresponds to
 //! `KafkaApis.handleDescribeClientQuotasRequest` and `ClientQuotasImage.describe`.
 //!
 //! * v1 flexible
 //!
-//! Difference: entities come in a stable order; Kafka's is that of a hash table.
+//! Differences from Kafka: entities come in a stable order; Kafka's is that of a hash table.
 
 use klamm_metadata::quotas::{CLIENT_ID, IP, USER};
 use klamm_metadata::{ClientQuotasImage, QuotaEntity};
@@ -15,18 +15,18 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::parts::Parts;
 
-/// What an entity's part of a type must be.
+/// A filter on one component of a quota entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Match {
-    /// This name.
+    /// Matches this name.
     Exact(StrBytes),
-    /// The default.
+    /// Matches the default entity.
     Default,
-    /// There.
+    /// Matches any entity that has the component.
     Specified,
 }
 
-/// Tells the quotas of the entities that a filter lets through.
+/// Responds with the quotas of the entities that match the filter.
 pub(crate) fn handle(
     broker: &Parts,
     ctx: &mut Ctx<'_>,
@@ -100,7 +100,7 @@ fn matching(image: &ClientQuotasImage, filter: &SortedMap<&str, Match>, strict: 
             (Some(name), Match::Default) => name.is_none(),
             (Some(name), Match::Exact(wanted)) => name == Some(wanted),
         });
-        // A strict filter of nothing lets nothing through: no entity has no parts.
+        // An empty strict filter matches nothing, because every entity has at least one component.
         parts && (!strict || entity.parts().len() == filter.len())
     };
     image

@@ -1,8 +1,8 @@
-//! DescribeCluster (key 60), versions 0–2. Answers to `KafkaApis.handleDescribeCluster`.
+//! DescribeCluster (key 60), versions 0–2. Corresponds to `KafkaApis.handleDescribeCluster`.
 //!
 //! * v1 endpoint type (KIP-919) · v2 fenced brokers (KIP-1073)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::answers::describe_cluster::{EndpointType, begin};
 use klamm_node::{Ctx, RequestContext};
@@ -14,7 +14,7 @@ use crate::handlers::metadata::some_alive_broker;
 use crate::parts::Parts;
 use crate::rights::cluster_operations;
 
-/// Tells the brokers of the cluster.
+/// Responds with the cluster's brokers.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

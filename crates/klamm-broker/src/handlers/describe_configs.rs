@@ -1,8 +1,9 @@
-//! DescribeConfigs (key 32), versions 0–4. Answers to `ConfigHelper.describeConfigs`.
+//! DescribeConfigs (key 32), versions 0–4. Corresponds to `ConfigHelper.describeConfigs`.
 //!
 //! * v1 synonyms (KIP-226) · v3 documentation and types (KIP-524) · v4 flexible
 //!
-//! Difference: a broker has one logger, `root`, and no say in what it logs.
+//! Differences from Kafka: a broker has a single logger, `root`, whose level has no effect on
+//! logging.
 
 use klamm_metadata::answers::describe_configs::{Source, answer, take_refused};
 use klamm_node::{Ctx, RequestContext};
@@ -10,7 +11,7 @@ use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::parts::Parts;
 
-/// Tells configurations.
+/// Responds with the configurations of the requested resources.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,12 +1,12 @@
-//! DescribeLogDirs (key 35), versions 0–5. Answers to `ReplicaManager.describeLogDirs`.
+//! DescribeLogDirs (key 35), versions 0–5. Corresponds to `ReplicaManager.describeLogDirs`.
 //!
-//! * v3 top-level error · v4 size of the volume (KIP-827) · v5 whether it gets no new replicas
-//!   (KIP-1066)
+//! * v3 top-level error · v4 volume size (KIP-827) · v5 cordoned directories (KIP-1066)
 //!
-//! A directory that failed has the error `KAFKA_STORAGE_ERROR` and nothing in it.
+//! A failed directory is reported with `KAFKA_STORAGE_ERROR` and no partitions.
 //!
-//! Difference: a disk has a size only while a fault fills it. It is then what the directory's logs
-//! have and what still fits; else total and usable bytes are -1 (unknown).
+//! Differences from Kafka: a disk has a size only while a disk-full fault is active. The total is
+//! then the size of the directory's logs plus the free space. Otherwise total and usable bytes are
+//! -1 (unknown).
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -20,7 +20,7 @@ use klamm_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, Resp
 use crate::parts::Parts;
 use crate::storage::log_dirs::Dir;
 
-/// Tells what lies in each log directory.
+/// Responds with the replicas in each log directory.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -34,7 +34,7 @@ pub(crate) fn handle(
         partitions.collect()
     });
     let mut by_dir: SortedMap<Dir, SortedMap<StrBytes, Vec<DescribeLogDirsPartition>>> = SortedMap::new();
-    // Of every log, whatever was asked for.
+    // Counts all logs, not only the requested ones.
     let mut used: SortedMap<Dir, u64> = SortedMap::new();
     for (_, partition) in broker.replication.replicas.iter() {
         *used.entry(partition.dir).or_default() += partition.log.size();
@@ -45,10 +45,10 @@ pub(crate) fn handle(
         if wanted.as_ref().is_some_and(|wanted| !wanted.contains(&key)) {
             continue;
         }
-        // How far the replica is behind what it knows to be committed.
+        // The replica's lag behind its high watermark.
         let lag = (partition.log.high_watermark() - partition.log.log_end_offset()).max(0);
         if let Some(future) = &partition.future {
-            // How far the copy is behind.
+            // The future log's lag behind the current log.
             let lag = partition.log.log_end_offset() - future.log.log_end_offset();
             by_dir.entry(future.dir).or_default().entry(key.0.clone()).or_default().push(
                 DescribeLogDirsPartition::default()
@@ -87,7 +87,7 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::DescribeLogDirs(response));
 }
 
-/// A number of bytes as the answer has it.
+/// Converts a byte count to the response's type, saturating on overflow.
 fn told(bytes: u64) -> i64 {
     i64::try_from(bytes).unwrap_or(i64::MAX)
 }

@@ -1,7 +1,7 @@
-//! DescribeProducers (key 61), version 0. Answers to `KafkaApis.handleDescribeProducersRequest`
+//! DescribeProducers (key 61), version 0. Corresponds to `KafkaApis.handleDescribeProducersRequest`
 //! (KIP-664).
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, topic_name};
 use klamm_node::{Ctx, RequestContext, TopicPartition};
@@ -13,7 +13,7 @@ use crate::parts::Parts;
 use crate::rights::allows_topic;
 use klamm_coordinator::UNKNOWN_PARTITION;
 
-/// Tells what this broker's replicas know of those who produce to them.
+/// Responds with the active producers of this broker's replicas.
 pub(crate) fn handle(
     broker: &Parts,
     ctx: &mut Ctx<'_>,
@@ -50,7 +50,7 @@ pub(crate) fn handle(
 }
 
 fn describe(broker: &Parts, name: &TopicPartition) -> PartitionResponse {
-    // A follower tells what it knows too: tools ask the leader, for its word counts.
+    // A follower also responds, but tools query the leader because its state is authoritative.
     let partition = match broker.replication.replica(&broker.base, name) {
         Ok(partition) => partition,
         Err(error) => return PartitionResponse::default().with_error_code(error.code()),

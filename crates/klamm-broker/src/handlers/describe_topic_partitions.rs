@@ -1,7 +1,7 @@
-//! DescribeTopicPartitions (key 75), version 0 (KIP-966). Answers to
+//! DescribeTopicPartitions (key 75), version 0 (KIP-966). Corresponds to
 //! `DescribeTopicPartitionsRequestHandler`.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::{ResourceType, topic_name};
 use klamm_node::{Ctx, RequestContext};
@@ -19,7 +19,7 @@ use crate::parts::Parts;
 use crate::rights::sees_topic;
 use klamm_coordinator::host::is_internal;
 
-/// Tells a page of partitions, and where the next one begins.
+/// Responds with one page of partitions and a cursor to the next page.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -37,7 +37,7 @@ pub(crate) fn handle(
     };
     let lost_cursor = !all && request.cursor.is_some() && !names.contains(&cursor_topic);
     if lost_cursor || cursor_partition < 0 {
-        // Kafka's error answer names the topics of the request
+        // Kafka's error response lists the requested topics
         // (`DescribeTopicPartitionsRequest.getErrorResponse`).
         let topics = request.topics.into_iter().map(|topic| {
             DescribeTopicPartitionsResponseTopic::default()

@@ -1,7 +1,7 @@
-//! DescribeTransactions (key 65), version 0. Answers to
+//! DescribeTransactions (key 65), version 0. Corresponds to
 //! `KafkaApis.handleDescribeTransactionsRequest`.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, ResourceType};
 use klamm_node::{Ctx, RequestContext};
@@ -12,7 +12,7 @@ use klamm_wire::messages::{DescribeTransactionsRequest, DescribeTransactionsResp
 use crate::parts::Parts;
 use crate::rights::sees_topic;
 
-/// Tells what is known of transactional ids.
+/// Responds with the state of the requested transactional IDs.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

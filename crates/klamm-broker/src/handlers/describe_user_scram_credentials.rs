@@ -1,4 +1,5 @@
-//! DescribeUserScramCredentials (key 50), version 0 (KIP-554). Answers to `ScramImage.describe`.
+//! DescribeUserScramCredentials (key 50), version 0 (KIP-554). Corresponds to
+//! `ScramImage.describe`.
 
 use klamm_metadata::ScramImage;
 use klamm_node::{Ctx, RequestContext};
@@ -13,7 +14,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::parts::Parts;
 
-/// Says with which mechanisms users can log in: those that were asked about, or all.
+/// Responds with the SCRAM mechanisms of the requested users, or of all users.
 pub(crate) fn handle(
     broker: &Parts,
     ctx: &mut Ctx<'_>,

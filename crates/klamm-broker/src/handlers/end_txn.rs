@@ -1,9 +1,9 @@
-//! EndTxn (key 26), versions 0–5. Answers to `KafkaApis.handleEndTxnRequest`.
+//! EndTxn (key 26), versions 0–5. Corresponds to `KafkaApis.handleEndTxnRequest`.
 //!
-//! * v2 `PRODUCER_FENCED` · v3 flexible · v4 `TRANSACTION_ABORTABLE` · v5 each transaction has an
-//!   epoch of its own, which the answer tells (KIP-890)
+//! * v2 `PRODUCER_FENCED` · v3 flexible · v4 `TRANSACTION_ABORTABLE` · v5 each transaction bumps
+//!   the epoch, which the response returns (KIP-890)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::EndTxnRequest;

@@ -1,7 +1,7 @@
-//! Kafka's words for errors that a handler has nothing to add to.
+//! Kafka's default error messages, for handlers that have no more specific one.
 
 use klamm_wire::ErrorCode;
 
-/// What Kafka says of an invalid request when there is nothing more to say of it
-/// (`Errors.INVALID_REQUEST`).
-pub(crate) const INVALID_REQUEST: &str = ErrorCode::InvalidRequest.message().expect("Kafka has words for it");
+/// The default message of `Errors.INVALID_REQUEST`.
+pub(crate) const INVALID_REQUEST: &str =
+    ErrorCode::InvalidRequest.message().expect("INVALID_REQUEST has a default message");

@@ -1,13 +1,13 @@
-//! Fetch (key 1), versions 4–18. Answers to `KafkaApis.handleFetchRequest` and
+//! Fetch (key 1), versions 4–18. Corresponds to `KafkaApis.handleFetchRequest` and
 //! `FetchManager.newContext`.
 //!
 //! * v4 isolation level · v5 log start offset · v7 sessions (KIP-227) · v9 leader epochs (KIP-320)
 //!   · v11 racks (KIP-392)
-//! * v12 diverging epochs (KIP-595) · v13 topic ids (KIP-516) · v15 broker epochs (KIP-903) · v16
+//! * v12 diverging epochs (KIP-595) · v13 topic IDs (KIP-516) · v15 broker epochs (KIP-903) · v16
 //!   node endpoints (KIP-951)
 //!
-//! From version 11 on a follower answers consumers too, below its own high watermark, and a leader
-//! may send them to one (KIP-392).
+//! From version 11 a follower also serves consumers, up to its own high watermark, and the leader
+//! may redirect them to a preferred read replica (KIP-392).
 
 use indexmap::IndexMap;
 use klamm_log::FetchIsolation;
@@ -26,7 +26,7 @@ use crate::replication::purgatory::fetch::{Asker, FetchItem, FetchOp, FetchScope
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
 
-/// Answers with records, or waits for enough of them.
+/// Responds with records, or delays the fetch until enough are available.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, request: FetchRequest) {
     if !matches!(request.isolation_level, 0 | 1) {
         return refuse(ctx, &rc, &request);
@@ -47,7 +47,8 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, 
     broker.replication.start_fetch(&mut broker.base, ctx, op, request.max_wait_ms);
 }
 
-/// Which topics the fetcher may read, where that is not any. Followers are the cluster's own.
+/// Returns the restriction on the topics that the fetcher may read, or `None` if there is none.
+/// Followers need `ClusterAction` instead of topic permissions.
 fn reads(base: &Base, rc: &RequestContext, params: &FetchParams) -> Option<Reads> {
     let rights = base.authorizer(rc);
     match params.is_from_follower() {
@@ -124,8 +125,8 @@ fn scope(
     session.fetches += 1;
     session.epoch = next_epoch(epoch);
     session.last_fetch_ms = ctx.wall.millis();
-    // A fetch that still waits was given up by the fetcher: it ends with an epoch that is not the
-    // session's.
+    // The fetcher has abandoned any fetch that is still delayed. That fetch completes with an epoch
+    // that no longer matches the session's.
     session.parked = None;
     let next = session.epoch;
     let empty = session.len() == 0;
@@ -136,7 +137,7 @@ fn scope(
     }
     if empty {
         broker.replication.sessions.remove(id);
-        // What the request names is read all the same, though it is let go too.
+        // The requested partitions are still read, even though the request also forgets them.
         return Ok(FetchScope::Full { items: items(request, api_version), wants_session: false });
     }
     broker.replication.sessions.note_use(id, ctx.now.as_millis());
@@ -148,14 +149,14 @@ fn partition_ref(api_version: i16, topic: &TopicName, topic_id: Uuid, partition:
     PartitionRef { topic, partition }
 }
 
-/// What the request names, to be read. Of a partition that is named twice the last word counts, in
-/// the first one's place.
+/// Returns the partitions to read. For a duplicate partition, the last entry is used at the
+/// position of the first.
 fn items(request: &FetchRequest, api_version: i16) -> Vec<FetchItem> {
     let distinct: IndexMap<PartitionRef, PartitionFetch> = asked(request, api_version).collect();
     distinct.into_iter().map(|(target, fetch)| FetchItem::new(target, fetch)).collect()
 }
 
-/// What the request names, in its order.
+/// Returns the requested partitions, in request order.
 fn asked(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (PartitionRef, PartitionFetch)> {
     request.topics.iter().flat_map(move |topic| {
         topic.partitions.iter().map(move |partition| {
@@ -171,8 +172,7 @@ fn asked(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (Part
     })
 }
 
-/// Kafka's answer to a request that it cannot read the isolation level of
-/// (`FetchRequest.getErrorResponse`).
+/// Sends Kafka's error response for an invalid isolation level (`FetchRequest.getErrorResponse`).
 fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, request: &FetchRequest) {
     let error_code = ErrorCode::UnknownServerError;
     let topics = request.topics.iter().filter(|_| rc.api_version < 13).map(|topic| FetchTopic {

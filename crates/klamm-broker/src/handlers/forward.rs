@@ -1,11 +1,11 @@
-//! The requests that a broker passes on to the active controller (`ForwardingManager`).
+//! Forwards requests to the active controller (`ForwardingManager`).
 //!
-//! A request waits here until the controller has answered it, and is sent again while no
-//! controller is active. This file does not know what the requests ask: `handlers/mod.rs` says
-//! which come here.
+//! A request stays here until the controller responds, and is retried while no controller is
+//! active. Forwarding does not depend on the request type; `handlers/mod.rs` decides which requests
+//! are forwarded.
 //!
-//! Difference: the request travels as it is, with the client beside it, instead of inside an
-//! Envelope (KIP-590).
+//! Differences from Kafka: the request is sent unchanged, together with the client's identity,
+//! instead of inside an Envelope (KIP-590).
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::config::BrokerConfig;
 use crate::control::controller_channel::ControllerChannel;
 use crate::quota;
 
-/// Passes a request on to the controller. The controller's answer becomes the broker's.
+/// Forwards a request to the controller and relays the response to the client.
 pub(crate) fn handle(
     waiting: &mut WaitingRequests,
     config: &BrokerConfig,
@@ -30,7 +30,8 @@ pub(crate) fn handle(
     rc: RequestContext,
     request: Request,
 ) {
-    // A controller's queue drops what has no time left when it comes (`KafkaEventQueue`).
+    // The controller's queue rejects a request whose deadline has passed on arrival
+    // (`KafkaEventQueue`).
     if has_no_time(&request)
         && let Some(response) = error_response(&request, rc.api_version, ErrorCode::RequestTimedOut)
     {
@@ -51,7 +52,7 @@ pub(crate) fn handle(
 }
 
 impl WaitingRequests {
-    /// Sends a waiting request to the controller that is believed to be active.
+    /// Sends a pending request to the presumed active controller.
     pub(crate) fn forward_again(&mut self, channel: &ControllerChannel, ctx: &mut Ctx<'_>, id: u64) {
         let Some(forwarded) = self.forwarded.get(&id) else { return };
         let left = forwarded.deadline.since(ctx.now).as_millis();
@@ -65,7 +66,7 @@ impl WaitingRequests {
         self.forward_calls.insert(call, id);
     }
 
-    /// The controller answered, or could not be reached.
+    /// Handles the response to a forwarded request, or its failure.
     pub(crate) fn on_forwarded(
         &mut self,
         channel: &ControllerChannel,
@@ -76,7 +77,8 @@ impl WaitingRequests {
         match result {
             Ok(response) if !is_not_controller(&response) => {
                 if let Some(forwarded) = self.forwarded.remove(&id) {
-                    // The controller says how long; its client's channel is here.
+                    // The controller determines the throttle time, but the client's connection is
+                    // on this broker.
                     let client_id = forwarded.asker.and_then(|asker| asker.client_id).unwrap_or_default();
                     let by = throttle_time(&response).into();
                     quota::throttle(ctx, forwarded.reply_to, &client_id, CONTROLLER_MUTATION_RATE, by);
@@ -105,13 +107,13 @@ impl WaitingRequests {
     }
 }
 
-/// Whether a request leaves itself no time: its timeout is 0 or less.
+/// Whether the request's timeout is zero or negative.
 fn has_no_time(request: &Request) -> bool {
     match request {
         Request::CreateTopics(r) => r.timeout_ms <= 0,
         Request::DeleteTopics(r) => r.timeout_ms <= 0,
         Request::CreatePartitions(r) => r.timeout_ms <= 0,
-        // These two are answered before they are queued when they ask for nothing.
+        // Empty requests of these two types get a response without being queued.
         Request::ElectLeaders(r) => {
             r.timeout_ms <= 0 && r.topic_partitions.as_ref().is_none_or(|topics| !topics.is_empty())
         }
@@ -120,7 +122,7 @@ fn has_no_time(request: &Request) -> bool {
     }
 }
 
-/// Whether a controller says that it is not the active one.
+/// Whether the response has a `NOT_CONTROLLER` error.
 fn is_not_controller(response: &Response) -> bool {
     let Response::Other(kind) = response else { return false };
     let code = match &**kind {
@@ -130,7 +132,7 @@ fn is_not_controller(response: &Response) -> bool {
         ResponseKind::AlterConfigs(r) => r.responses.first().map(|t| t.error_code),
         ResponseKind::IncrementalAlterConfigs(r) => r.responses.first().map(|t| t.error_code),
         ResponseKind::AlterClientQuotas(r) => r.entries.first().map(|e| e.error_code),
-        // Version 0 has no error but that of each partition.
+        // Version 0 has only per-partition errors.
         ResponseKind::ElectLeaders(r) => {
             let partitions = r.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
             let codes = partitions.map(|partition| partition.error_code);
@@ -170,7 +172,7 @@ mod tests {
             assert!(is_not_controller(&refusal), "v{version}");
             let frame = encode_response(ApiKey::ElectLeaders, version, 7, &refusal).unwrap().remove(0);
             let (_, read) = decode_response(ApiKey::ElectLeaders, version, frame.slice(4..)).unwrap();
-            assert!(is_not_controller(&read.into()), "v{version} as a client reads it");
+            assert!(is_not_controller(&read.into()), "v{version} after decoding");
         }
     }
 }

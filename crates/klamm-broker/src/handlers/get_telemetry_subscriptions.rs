@@ -1,7 +1,8 @@
-//! GetTelemetrySubscriptions (key 71), version 0. Answers to
+//! GetTelemetrySubscriptions (key 71), version 0. Corresponds to
 //! `ClientMetricsManager.processGetTelemetrySubscriptionRequest`.
 //!
-//! Difference: it is always served; Kafka advertises it where a plug-in receives metrics.
+//! Differences from Kafka: the API is always enabled. Kafka advertises it only if a plugin receives
+//! the metrics.
 
 use klamm_node::config::broker::TELEMETRY_MAX_BYTES;
 use klamm_node::{Ctx, RequestContext};
@@ -9,7 +10,7 @@ use klamm_wire::messages::{GetTelemetrySubscriptionsRequest, ResponseKind};
 
 use crate::parts::Parts;
 
-/// Tells a client which metrics to push, and how often.
+/// Responds with the metrics that the client should push, and the push interval.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

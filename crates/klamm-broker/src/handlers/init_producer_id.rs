@@ -1,10 +1,10 @@
-//! InitProducerId (key 22), versions 0–5. Answers to `KafkaApis.handleInitProducerIdRequest`.
+//! InitProducerId (key 22), versions 0–5. Corresponds to `KafkaApis.handleInitProducerIdRequest`.
 //!
-//! * v2 flexible · v3 the producer's present id and epoch (KIP-360) · v4 `PRODUCER_FENCED` · v5
+//! * v2 flexible · v3 the producer's current ID and epoch (KIP-360) · v4 `PRODUCER_FENCED` · v5
 //!   `TRANSACTION_ABORTABLE` (KIP-890)
 //!
-//! Difference: a request that needs a new block of producer ids waits for it; Kafka has the client
-//! come again (`COORDINATOR_LOAD_IN_PROGRESS`).
+//! Differences from Kafka: a request that needs a new producer ID block waits for it. Kafka makes
+//! the client retry (`COORDINATOR_LOAD_IN_PROGRESS`).
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
@@ -13,7 +13,7 @@ use klamm_wire::messages::{InitProducerIdRequest, InitProducerIdResponse, Produc
 use crate::parts::Parts;
 use klamm_coordinator::transaction::InitProducerId;
 
-/// Gives out a producer id, or the next epoch of a transactional id's.
+/// Allocates a producer ID, or bumps the epoch of a transactional ID.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -29,7 +29,7 @@ pub(crate) fn handle(
     };
     let expected = match (request.producer_id.0, request.producer_epoch) {
         (-1, -1) => None,
-        // Both or neither.
+        // The producer ID and epoch must be both set or both unset.
         (-1, _) | (_, -1) => return refuse(ctx, ErrorCode::InvalidRequest),
         (producer_id, epoch) => Some((producer_id, epoch)),
     };

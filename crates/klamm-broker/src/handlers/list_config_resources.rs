@@ -1,9 +1,10 @@
-//! ListConfigResources (key 74), versions 0–1. Answers to `KafkaApis.handleListConfigResources`.
+//! ListConfigResources (key 74), versions 0–1. Corresponds to
+//! `KafkaApis.handleListConfigResources`.
 //!
 //! * v0 client metrics only, as ListClientMetricsResources (KIP-1000) · v1 every kind of resource
 //!   (KIP-1142)
 //!
-//! Difference: resources come in a stable order; Kafka's is that of hash tables.
+//! Differences from Kafka: resources come in a stable order; Kafka's is that of hash tables.
 
 use klamm_metadata::ConfigResourceKind;
 use klamm_node::{Ctx, RequestContext};
@@ -14,8 +15,8 @@ use klamm_wire::{ErrorCode, StrBytes};
 use crate::base::Base;
 use crate::parts::Parts;
 
-/// What a request of version 1 may name, and lists when it names nothing; in the order of Kafka's
-/// answer.
+/// The resource types that a version 1 request can specify, and the default if it specifies none,
+/// in Kafka's response order.
 const KINDS: &[ConfigResourceKind] = &[
     ConfigResourceKind::Group,
     ConfigResourceKind::ClientMetrics,
@@ -24,8 +25,8 @@ const KINDS: &[ConfigResourceKind] = &[
     ConfigResourceKind::Topic,
 ];
 
-/// Names what has a configuration: groups and client metrics subscriptions that have a key set,
-/// and every living broker and topic.
+/// Lists the configurable resources: groups and client metrics subscriptions with at least one key
+/// set, and all live brokers and topics.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,13 +1,13 @@
-//! ListOffsets (key 2), versions 1–11; version 0 is [`super::list_offsets_0`]. Answers to
+//! ListOffsets (key 2), versions 1–11; version 0 is in [`super::list_offsets_v0`]. Corresponds to
 //! `ReplicaManager.fetchOffset` and `Partition.fetchOffsetForTimestamp`.
 //!
 //! * v2 isolation level · v4 leader epochs (KIP-320) · v5 OFFSET_NOT_AVAILABLE (KIP-207) · v7
-//!   largest timestamp (KIP-734)
-//! * v8 earliest local (KIP-405) · v9 latest tiered (KIP-1005) · v10 timeout, which only tiered
-//!   storage makes use of
-//! * v11 earliest that is still to be tiered (KIP-1023)
+//!   max timestamp (KIP-734)
+//! * v8 earliest local (KIP-405) · v9 latest tiered (KIP-1005) · v10 timeout, used only by tiered
+//!   storage
+//! * v11 earliest pending upload (KIP-1023)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_log::{TimestampOffset, special_timestamp};
 use klamm_node::{Ctx, Era, RequestContext, TopicPartition};
@@ -24,10 +24,10 @@ use crate::rights::{sees_topic, take_refused};
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
-/// The replica id of a debugging tool, which may ask a follower.
+/// The replica ID of a debugging tool, which may query a follower.
 const DEBUGGING: i32 = -2;
 
-/// Tells offsets by timestamp.
+/// Looks up offsets by timestamp.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -52,7 +52,7 @@ pub(crate) fn handle(
     for topic in &request.topics {
         let mut answer = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
         for partition in &topic.partitions {
-            // Kafka's answers are a map: what is named twice is answered once.
+            // Kafka collects the results in a map, so a duplicate partition appears once.
             if !answered.insert((&topic.name, partition.partition_index)) {
                 continue;
             }
@@ -83,14 +83,14 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::ListOffsets(response));
 }
 
-/// What is said of a topic that the asker may not see.
+/// Builds the result for a topic that the principal may not describe.
 pub(super) fn refusal(version: i16, topic: ListOffsetsTopic) -> ListOffsetsTopicResponse {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|p| describe(version, p.partition_index, Err(error)));
     ListOffsetsTopicResponse::default().with_partitions(partitions.collect()).with_name(topic.name)
 }
 
-/// Whether a version knows a special timestamp.
+/// Whether this request version supports the (special) timestamp.
 const fn is_supported(timestamp: i64, version: i16) -> bool {
     match timestamp {
         special_timestamp::LATEST | special_timestamp::EARLIEST => true,
@@ -120,7 +120,8 @@ fn lookup(
         (true, 1) => offsets.last_stable_offset,
         (true, _) => offsets.high_watermark,
     };
-    // A new leader's high watermark may lag behind what its predecessor already showed (KIP-207).
+    // A new leader's high watermark may be lower than the one that the previous leader exposed
+    // (KIP-207).
     let lagging = from_client
         && !partition.eras.on(Era::NoOffsetGuard)
         && partition.leading.as_ref().is_some_and(|l| l.epoch_start_offset > offsets.high_watermark);

@@ -1,8 +1,8 @@
-//! ListOffsets (key 2), version 0, which Kafka served until 3.9. Answers to
-//! `UnifiedLog.legacyFetchOffsetsBefore`: where the segments begin that were last written to by a
-//! time, and where the log ends, newest first.
+//! ListOffsets (key 2), version 0, which Kafka supported until 3.9. Corresponds to
+//! `UnifiedLog.legacyFetchOffsetsBefore`: returns the base offsets of the segments last modified at
+//! or before a timestamp, and the log end offset, newest first.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_log::special_timestamp;
 use klamm_node::{Ctx, RequestContext, TopicPartition};
@@ -16,10 +16,10 @@ use crate::parts::Parts;
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
-/// The replica id of a debugging tool, which may ask a follower.
+/// The replica ID of a debugging tool, which may query a follower.
 const DEBUGGING: i32 = -2;
 
-/// Tells offsets by the times of segments, and refuses what the asker may not see.
+/// Looks up offsets by segment modification time, and adds errors for the `unauthorized` topics.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -71,7 +71,7 @@ fn lookup(
     let count = usize::try_from(asked.max_num_offsets).map_err(|_| ErrorCode::UnknownServerError)?;
     let mut offsets: Vec<i64> = marks.iter().rev().take(count).map(|(offset, _)| *offset).collect();
     if replica_id == CONSUMER && offsets.first().is_some_and(|newest| *newest > log.high_watermark) {
-        // A consumer is shown the high watermark in place of what is above it.
+        // For a consumer, offsets above the high watermark are replaced by the high watermark.
         offsets.retain(|offset| *offset <= log.high_watermark);
         offsets.insert(0, log.high_watermark);
     }

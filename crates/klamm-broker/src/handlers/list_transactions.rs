@@ -1,9 +1,9 @@
-//! ListTransactions (key 66), versions 0–2. Answers to `KafkaApis.handleListTransactionsRequest`.
+//! ListTransactions (key 66), versions 0–2. Corresponds to
+//! `KafkaApis.handleListTransactionsRequest`.
 //!
-//! * v1 only those that are open for longer than a duration (KIP-994) · v2 only those whose ids
-//!   match a pattern (KIP-1152)
+//! * v1 filter by duration (KIP-994) · v2 filter by transactional ID pattern (KIP-1152)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, ResourceType};
 use klamm_node::{Ctx, RequestContext};

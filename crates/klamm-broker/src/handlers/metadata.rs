@@ -1,4 +1,4 @@
-//! Metadata (key 3), versions 0–13. Answers to `KafkaApis.handleTopicMetadataRequest` and
+//! Metadata (key 3), versions 0–13. Corresponds to `KafkaApis.handleTopicMetadataRequest` and
 //! `KRaftMetadataCache`.
 //!
 //! * v1 all topics by null · v4 auto-creation by request · v5 offline replicas · v7 leader epochs ·
@@ -6,7 +6,7 @@
 //! * v9 flexible · v10 topic ids in the response · v12 topic ids in the request (KIP-516) · v13
 //!   top-level error
 //!
-//! Difference: topics come in order of name (Kafka's order is that of a hash set).
+//! Differences from Kafka: topics come in order of name (Kafka's order is that of a hash set).
 
 use klamm_metadata::{
     AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
@@ -25,8 +25,8 @@ use crate::parts::Parts;
 use crate::rights::{allows_topic, cluster_operations, sees_topic};
 use klamm_coordinator::host::is_internal;
 
-/// Tells the cluster as this broker knows it, and creates the topics that were asked for and are
-/// not there.
+/// Responds with this broker's view of the cluster, and auto-creates requested topics that do not
+/// exist.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, request: MetadataRequest) {
     let version = rc.api_version;
     let rights = broker.base.authorizer(&rc);
@@ -38,8 +38,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, 
         response.cluster_authorized_operations = cluster_operations(&rights);
     }
 
-    // Topics that the asker may not see, or not create: they are named last, and nothing is said of
-    // them.
+    // Topics that the principal may not describe or create. They are listed last, without details.
     let mut refused = Vec::new();
     // In version 0 an empty list means every topic.
     let asked = request.topics.filter(|topics| version > 0 || !topics.is_empty());
@@ -53,7 +52,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, 
                 return refuse(ctx, &rc, &asked, ErrorCode::InvalidRequest);
             }
             if asked.iter().any(|topic| topic.name.is_none() && topic.topic_id.is_nil()) {
-                // Neither name nor id: Kafka trips over it.
+                // With neither a name nor an ID, Kafka fails with an unexpected exception.
                 return refuse(ctx, &rc, &asked, ErrorCode::UnknownServerError);
             }
             let ids: SortedSet<Uuid> =
@@ -88,8 +87,8 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, 
     ctx.reply(rc.reply_to, ResponseKind::Metadata(response));
 }
 
-/// Takes out of the names those that the asker may not see, and those that would have to be created
-/// and that the asker may not create. Their answers.
+/// Removes from `names` the topics that the principal may not describe, and those that would be
+/// auto-created but that it may not create. Returns their error results.
 fn refuse_names(
     base: &Base,
     version: i16,
@@ -106,7 +105,7 @@ fn refuse_names(
     names.retain(|name| {
         let error = ErrorCode::TopicAuthorizationFailed;
         if !sees_topic(rights, name) {
-            // Not even whether it is one of Kafka's own.
+            // Do not even reveal whether the topic is internal.
             not_seen.push(missing(Some(name), Uuid::nil(), error).with_is_internal(false));
             return false;
         }
@@ -144,8 +143,7 @@ fn by_name(
             }
         }
     }
-    // Versions before 4 cannot say that they do not want topics created, and Kafka reads that as
-    // yes.
+    // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
     if (may_create || version < 4) && base.config.hot.auto_create_topics && !to_create.is_empty() {
         base.control.create_topics(&base.config, ctx, rc.asker(), &to_create);
     }
@@ -159,12 +157,12 @@ fn missing(name: Option<&StrBytes>, id: Uuid, error: ErrorCode) -> MetadataRespo
         .with_is_internal(name.is_some_and(|name| is_internal(name)))
 }
 
-/// The same error for every topic that was asked for (`MetadataRequest.getErrorResponse`).
+/// Responds with the same error for every requested topic (`MetadataRequest.getErrorResponse`).
 fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, asked: &[MetadataRequestTopic], error: ErrorCode) {
     let topics = asked.iter().map(|topic| {
         let id = if rc.api_version >= 10 { topic.topic_id } else { Uuid::nil() };
         MetadataResponseTopic::default()
-            // A null name cannot be written in the older versions.
+            // Older versions cannot encode a null name.
             .with_name(Some(topic.name.clone().unwrap_or_default()))
             .with_topic_id(id)
             .with_error_code(error.code())
@@ -179,7 +177,7 @@ fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, asked: &[MetadataRequestTopic]
     ctx.reply(rc.reply_to, ResponseKind::Metadata(response));
 }
 
-/// The brokers that live, and where.
+/// Returns the live brokers and their addresses.
 fn brokers(base: &Base) -> Vec<MetadataResponseBroker> {
     let alive = base.image().cluster.brokers().filter_map(|broker| {
         let address = base.metadata().address(broker.id)?;
@@ -194,7 +192,8 @@ fn brokers(base: &Base) -> Vec<MetadataResponseBroker> {
     alive.collect()
 }
 
-/// Clients may take any broker for the controller: each forwards what the controller answers.
+/// Returns a random live broker to advertise as the controller. Any broker will do, because all of
+/// them forward controller requests.
 pub(crate) fn some_alive_broker(base: &Base, ctx: &mut Ctx<'_>) -> BrokerId {
     let alive: Vec<NodeId> = base.image().cluster.brokers().filter(|b| !b.fenced).map(|b| b.id).collect();
     if alive.is_empty() {
@@ -219,7 +218,7 @@ fn describe_partition(
     partition: &PartitionRegistration,
     version: i16,
 ) -> MetadataResponsePartition {
-    // Version 0 leaves out replicas that are down, and says so with an error.
+    // Version 0 omits offline replicas and reports an error instead.
     let visible = |ids: &[NodeId]| -> Vec<BrokerId> {
         let seen = ids.iter().filter(|id| version > 0 || image.cluster.is_unfenced(**id));
         seen.map(|id| BrokerId(id.0)).collect()
@@ -245,7 +244,7 @@ fn describe_partition(
         .with_offline_replicas(offline_replicas(image, partition))
 }
 
-/// The replicas that cannot be reached: their broker is down, or their log directory has failed
+/// Returns the offline replicas: those whose broker is down or whose log directory has failed
 /// (`KRaftMetadataCache.getOfflineReplicas`).
 pub(crate) fn offline_replicas(image: &MetadataImage, partition: &PartitionRegistration) -> Vec<BrokerId> {
     let is_online = |id: NodeId| {
@@ -258,7 +257,7 @@ pub(crate) fn offline_replicas(image: &MetadataImage, partition: &PartitionRegis
     offline.map(|id| BrokerId(id.0)).collect()
 }
 
-/// Topics by name, for those who ask for pages of them.
+/// Returns the topics from `first` onwards, sorted by name, for paginated requests.
 pub(crate) fn topics_from<'a>(
     image: &'a MetadataImage,
     first: &'a str,

@@ -1,8 +1,8 @@
-//! Every request a broker can get, and who answers it (Kafka's `KafkaApis`).
+//! Dispatches every request that a broker can receive to its handler (Kafka's `KafkaApis`).
 //!
-//! A handler checks a request's form, has the parts of the broker do what is asked, and words the
-//! answer. What waits for another node stays here, in [`WaitingRequests`]; what waits for a
-//! partition or a coordinator waits there.
+//! A handler validates the request, calls the broker's components, and builds the response.
+//! Requests that wait for another node are kept in [`PendingRequests`]. Those that wait for a
+//! partition or a coordinator are kept by that component.
 
 mod acls;
 mod add_offsets_to_txn;
@@ -51,7 +51,7 @@ use klamm_wire::{ErrorCode, Request};
 use self::waiting::WaitingRequests;
 use crate::parts::Parts;
 
-/// Answers a request, now or later.
+/// Handles a request. The response may be sent immediately or later.
 pub(crate) fn dispatch(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -131,8 +131,8 @@ pub(crate) fn dispatch(
             delegation_tokens::handle(broker, waiting, ctx, rc, request);
         }
 
-        // Version 0 is about offsets in ZooKeeper, which a cluster with KRaft does not have. Kafka
-        // 3 serves it to say so.
+        // Version 0 stores offsets in ZooKeeper, which a KRaft cluster does not have. Kafka 3
+        // accepts it only to return this error.
         request @ (Request::OffsetCommit(_) | Request::OffsetFetch(_)) if rc.api_version == 0 => {
             if let Some(refusal) = error_response(&request, 0, ErrorCode::UnsupportedVersion) {
                 ctx.reply(rc.reply_to, refusal);
@@ -168,15 +168,15 @@ pub(crate) fn dispatch(
         | Request::DeleteShareGroupState(_)
         | Request::ReadShareGroupStateSummary(_)) => share_state::handle(broker, ctx, &rc, request),
 
-        // Where a client has to log in, these come here once it has.
+        // On a SASL listener, these reach this point only after authentication has completed.
         request @ (Request::SaslHandshake(_) | Request::SaslAuthenticate(_)) => {
             if let Some(refusal) = error_response(&request, rc.api_version, no_login()) {
                 ctx.reply(rc.reply_to, refusal);
             }
         }
 
-        // Not served by brokers, or not yet: never advertised, and whoever sends one is cut off, as
-        // Kafka does.
+        // Not handled by brokers (or not yet), and never advertised. Close the connection, as Kafka
+        // does.
         Request::Vote(_)
         | Request::BeginQuorumEpoch(_)
         | Request::EndQuorumEpoch(_)

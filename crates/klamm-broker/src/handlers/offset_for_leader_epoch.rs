@@ -1,9 +1,9 @@
-//! OffsetForLeaderEpoch (key 23), versions 0–4. Answers to
+//! OffsetForLeaderEpoch (key 23), versions 0–4. Corresponds to
 //! `KafkaApis.handleOffsetForLeaderEpochRequest`.
 //!
 //! * v1 the epoch found · v2 current leader epoch (KIP-320) · v3 replica id · v4 flexible
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, RequestContext, TopicPartition};
@@ -15,7 +15,7 @@ use klamm_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResp
 use crate::parts::Parts;
 use crate::rights::{sees_topic, take_refused};
 
-/// Tells where leader epochs end.
+/// Responds with the end offsets of the requested leader epochs.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -23,7 +23,7 @@ pub(crate) fn handle(
     mut request: OffsetForLeaderEpochRequest,
 ) {
     let rights = broker.base.authorizer(&rc);
-    // Followers ask for any topic.
+    // Followers have `ClusterAction` permission, which covers all topics.
     let refused = match rights.allows_cluster(AclOperation::ClusterAction) {
         true => Vec::new(),
         false => take_refused(&rights, &mut request.topics, |rights, topic| sees_topic(rights, &topic.topic)),
@@ -47,7 +47,7 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::OffsetForLeaderEpoch(response));
 }
 
-/// What is said of a topic that the asker may not see.
+/// Builds the result for a topic that the principal may not describe.
 fn refusal(topic: OffsetForLeaderTopic) -> OffsetForLeaderTopicResult {
     let partitions = topic.partitions.iter().map(|asked| {
         EpochEndOffset::default()

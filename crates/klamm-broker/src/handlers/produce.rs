@@ -1,11 +1,11 @@
-//! Produce (key 0), versions 3–13. Answers to `KafkaApis.handleProduceRequest` and
+//! Produce (key 0), versions 3–13. Corresponds to `KafkaApis.handleProduceRequest` and
 //! `ReplicaManager.appendRecords`.
 //!
 //! * v3 record batches only · v5 log start offset · v8 per-record errors (KIP-467) · v9 flexible
 //! * v10 current leader in the response (KIP-951) · v11 `TRANSACTION_ABORTABLE` (KIP-890)
-//! * v12 a transaction's partitions are added to it on the way (KIP-890) · v13 topic ids (KIP-516)
+//! * v12 a transaction's partitions are added implicitly (KIP-890) · v13 topic ids (KIP-516)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 mod append;
 pub(crate) mod codecs;
@@ -23,7 +23,7 @@ use super::verification::Verdicts;
 use super::waiting::WaitingRequests;
 use crate::parts::Parts;
 
-/// Appends a request's records, and answers when as many replicas have them as the request asks.
+/// Appends the request's records, and responds once they are replicated as `acks` requires.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -33,7 +33,7 @@ pub(crate) fn handle(
     inspected: Option<InspectedProduce>,
 ) {
     if request.topic_data.iter().flat_map(|topic| &topic.partition_data).any(|data| data.records.is_none()) {
-        // The schema allows it, Kafka trips over it.
+        // The schema allows null records, but Kafka fails on them.
         return ctx.close(rc.reply_to);
     }
     let inspected = inspected.unwrap_or_else(|| inspect_produce(&request, rc.api_version));
@@ -51,7 +51,7 @@ pub(crate) fn handle(
     }
 }
 
-/// Answers a request that is refused as a whole.
+/// Rejects the whole request with `error`.
 fn refuse_all(ctx: &mut Ctx<'_>, rc: &RequestContext, request: ProduceRequest, error: ErrorCode) {
     let acks = request.acks;
     match error_response(&Request::Produce(request), rc.api_version, error) {

@@ -1,7 +1,8 @@
-//! PushTelemetry (key 72), version 0. Answers to
+//! PushTelemetry (key 72), version 0. Corresponds to
 //! `ClientMetricsManager.processPushTelemetryRequest`.
 //!
-//! Difference: it is always served; Kafka advertises it where a plug-in receives metrics.
+//! Differences from Kafka: the API is always enabled. Kafka advertises it only if a plugin receives
+//! the metrics.
 
 use klamm_node::config::broker::TELEMETRY_MAX_BYTES;
 use klamm_node::{Ctx, RequestContext};
@@ -9,7 +10,7 @@ use klamm_wire::messages::{PushTelemetryRequest, PushTelemetryResponse, Response
 
 use crate::parts::Parts;
 
-/// Takes the metrics of a client.
+/// Accepts the metrics that a client pushes.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

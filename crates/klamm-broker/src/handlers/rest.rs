@@ -1,7 +1,8 @@
-//! What an authorizer adds to the answer of a coordinator, and what it takes out.
+//! Merges authorization results into coordinator responses.
 //!
-//! A coordinator hears only of what the asker is allowed. What was refused waits here, and joins
-//! the answer as it leaves; so does whoever may not see every topic of a group that is told whole.
+//! The coordinator sees only the authorized part of a request. The unauthorized entries are kept
+//! here and merged into its response. For "all topics" requests, topics that the principal may not
+//! describe are filtered out.
 
 use klamm_metadata::Authorizer;
 use klamm_node::{ConnectionId, Effect, ReplyTo};
@@ -18,34 +19,31 @@ use rustc_hash::FxHashMap;
 
 use crate::rights::sees_topic;
 
-/// The rest of an answer.
+/// The authorization results to merge into one response.
 #[derive(Debug, Clone)]
 pub(crate) enum Rest {
-    /// Groups that were not deleted; they come last.
+    /// The unauthorized groups, which are listed last.
     DeleteGroups(Vec<DeletableGroupResult>),
-    /// Offsets of groups.
     OffsetFetch {
-        /// Who sees them.
+        /// The authorizer for the requesting principal.
         rights: Authorizer,
-        /// Whether a group's offsets were asked for in all topics: for each group that was looked
-        /// at.
+        /// For each authorized group, whether all topics were requested.
         of_all: Vec<bool>,
-        /// Groups that were not looked at, and their places in the answer, in order.
+        /// The unauthorized groups and their positions in the response, in ascending order.
         refused: Vec<(usize, OffsetFetchResponseGroup)>,
     },
-    /// Offsets of share groups.
     DescribeShareGroupOffsets {
-        /// Who sees them.
+        /// The authorizer for the requesting principal.
         rights: Authorizer,
-        /// The topics that were refused, for each group that was looked at; `None` where all topics
-        /// were asked for.
+        /// For each authorized group, its unauthorized topics, or `None` if all topics were
+        /// requested.
         topics: Vec<Option<Vec<DescribeShareGroupOffsetsResponseTopic>>>,
-        /// Groups that were not looked at, and their places in the answer, in order.
+        /// The unauthorized groups and their positions in the response, in ascending order.
         refused: Vec<(usize, DescribeShareGroupOffsetsResponseGroup)>,
     },
-    /// Topics in which a share group does not begin elsewhere; they come first.
+    /// The unauthorized topics, which are listed first.
     AlterShareGroupOffsets(Vec<AlterShareGroupOffsetsResponseTopic>),
-    /// Topics that a share group does not forget; they come first.
+    /// The unauthorized topics, which are listed first.
     DeleteShareGroupOffsets(Vec<DeleteShareGroupOffsetsResponseTopic>),
 }
 
@@ -59,7 +57,7 @@ impl Rest {
                 for (group, _) in answer.groups.iter_mut().zip(&of_all).filter(|(_, of_all)| **of_all) {
                     group.topics.retain(|topic| sees_topic(&rights, &topic.name));
                 }
-                // An old version tells of one group.
+                // Older versions have a single group at the top level.
                 if of_all.first() == Some(&true) {
                     answer.topics.retain(|topic| sees_topic(&rights, &topic.name));
                 }
@@ -93,17 +91,17 @@ impl Rest {
     }
 }
 
-/// The rests of all answers that coordinators have yet to give.
+/// The authorization results for all pending coordinator responses.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Rests(FxHashMap<ReplyTo, Rest>);
 
 impl Rests {
-    /// Keeps the rest of an answer until the coordinator gives its part.
+    /// Stores the results until the coordinator responds.
     pub(super) fn keep(&mut self, to: ReplyTo, rest: Rest) {
         self.0.insert(to, rest);
     }
 
-    /// Joins the rests to the answers that leave with these effects.
+    /// Merges the stored results into the responses among `effects`.
     pub(crate) fn join(&mut self, effects: &mut [Effect]) {
         if self.0.is_empty() {
             return;
@@ -121,7 +119,7 @@ impl Rests {
         }
     }
 
-    /// A client went away.
+    /// Discards the results of a closed connection.
     pub(super) fn drop_connection(&mut self, gone: ConnectionId) {
         self.0.retain(|to, _| !matches!(to, ReplyTo::Client { connection, .. } if *connection == gone));
     }

@@ -1,8 +1,8 @@
-//! TxnOffsetCommit (key 28), versions 0–6. Answers to `KafkaApis.handleTxnOffsetCommitRequest`.
+//! TxnOffsetCommit (key 28), versions 0–6. Corresponds to `KafkaApis.handleTxnOffsetCommitRequest`.
 //!
 //! * v2 leader epochs (KIP-320) · v3 flexible, member and generation (KIP-447) · v4
 //!   `TRANSACTION_ABORTABLE` (KIP-890)
-//! * v5 the offsets' partition is added to the transaction on the way (KIP-890)
+//! * v5 the offsets' partition is added to the transaction implicitly (KIP-890)
 //! * v6 topic ids instead of names, `GROUP_ID_NOT_FOUND` and `STALE_MEMBER_EPOCH` (KIP-1319)
 
 use klamm_metadata::AclOperation;
@@ -18,11 +18,11 @@ use crate::rights::allows_topic;
 use klamm_coordinator::group::txn::{self, TxnCommit};
 use klamm_coordinator::group::{coordinator_error, offsets_partition};
 
-/// Since this version topics are named by their ids.
+/// The first version that identifies topics by ID.
 const FIRST_WITH_IDS: i16 = 6;
 
-/// Answers once the offsets are in the transaction and committed as such; partitions that do not
-/// exist are refused here.
+/// Responds once the offsets have been written to the transaction and replicated. Unknown
+/// partitions are rejected here.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -58,8 +58,8 @@ pub(crate) fn handle(
             exists
         });
         if let Some((name, id)) = &known {
-            // The metadata's own name: it is kept, and that of the request would keep the request
-            // with it.
+            // Use the metadata's copy of the name. The name is stored, and the request's copy would
+            // keep the whole request buffer alive.
             topic.name = TopicName::from(name.clone());
             topic.topic_id = *id;
             answer.name = topic.name.clone();
@@ -83,7 +83,7 @@ pub(crate) fn handle(
     }
     let place = offsets_partition(broker.coordinators.groups.partition_for(&commit.request.group_id));
     let producer = (commit.request.producer_id.0, commit.request.producer_epoch);
-    // Offsets have no sequences.
+    // Offset commits have no sequence numbers.
     let started = broker.replication.start_verification(&broker.base, ctx, &place, producer, -1, bumps_epoch);
     match started {
         Ok(None) => commit_now(broker, ctx, &rc, commit),
@@ -108,7 +108,7 @@ fn commit_now(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, commit
     groups.commit_transactional(host, ctx, rc, commit);
 }
 
-/// The transaction coordinator has answered.
+/// Handles the transaction coordinator's verification result.
 pub(crate) fn verified(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,9 +1,10 @@
-//! Asking the transaction coordinator whether partitions are in a transaction before records of it
-//! are appended, or putting them into it (`AddPartitionsToTxnManager`, KIP-890).
+//! Verifies with the transaction coordinator that partitions are part of a transaction, or adds
+//! them to it, before its records are appended (`AddPartitionsToTxnManager`, KIP-890).
 //!
-//! A coordinator is asked with one request at a time; what comes up meanwhile goes into the next,
-//! with one question a transactional id. Kafka words all errors of a request for the client that
-//! asked first; here each question's are worded for its own client.
+//! At most one request per coordinator is in flight. Verifications that arrive in the meantime are
+//! batched into the next request, one per transactional ID. Kafka maps all errors of a batch
+//! according to the first client's version; here each verification's errors are mapped for its own
+//! client.
 
 use std::collections::VecDeque;
 
@@ -29,23 +30,23 @@ use klamm_coordinator::group::txn::TxnCommit;
 use klamm_coordinator::host::TRANSACTION_STATE_TOPIC;
 use klamm_coordinator::partition_for;
 
-/// The first version of AddPartitionsToTxn that can ask without adding, and for many transactions.
+/// The first AddPartitionsToTxn version that supports verify-only and batched transactions.
 const FIRST_FOR_BROKERS: i16 = 4;
 
-/// What a client can be told, and whether its partitions are added to its transaction on the way
-/// (`TransactionSupportedOperation`).
+/// The errors that a client understands, and whether its partitions are added to the transaction
+/// implicitly (`TransactionSupportedOperation`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TransactionSupportedOperation {
-    /// It does not know `TRANSACTION_ABORTABLE`.
+    /// The client does not support `TRANSACTION_ABORTABLE`.
     DefaultError,
-    /// It knows all errors, and adds its partitions itself.
+    /// The client supports all errors, and adds its partitions explicitly.
     GenericErrorSupported,
-    /// It leaves adding to the partition's leader (`transaction.version` 2).
+    /// The partition leader adds the partitions for the client (`transaction.version` 2).
     AddPartition,
 }
 
 impl TransactionSupportedOperation {
-    /// Of a Produce in this version.
+    /// Returns the operation for a Produce request version.
     pub(crate) const fn of_produce(version: i16) -> Self {
         match version {
             12.. => Self::AddPartition,
@@ -54,7 +55,7 @@ impl TransactionSupportedOperation {
         }
     }
 
-    /// Of a TxnOffsetCommit in this version.
+    /// Returns the operation for a TxnOffsetCommit request version.
     pub(crate) const fn of_txn_offset_commit(version: i16) -> Self {
         match version {
             5.. => Self::AddPartition,
@@ -63,60 +64,54 @@ impl TransactionSupportedOperation {
         }
     }
 
-    /// Whether the producer takes a new epoch with each transaction.
+    /// Whether the producer epoch is bumped for every transaction.
     pub(crate) const fn bumps_epoch(self) -> bool {
         matches!(self, Self::AddPartition)
     }
 }
 
-/// What a coordinator is asked.
+/// One transaction's entry in a request to the coordinator.
 #[derive(Debug, Clone)]
 pub(crate) struct Question {
-    /// The transaction's id.
     pub(crate) transactional_id: StrBytes,
-    /// The producer.
     pub(crate) producer_id: i64,
-    /// Its epoch.
     pub(crate) producer_epoch: i16,
-    /// The partitions.
     pub(crate) partitions: Vec<TopicPartition>,
-    /// Whether they are added, and what the client can be told.
+    /// Whether to add or only verify the partitions, and which errors the client understands.
     pub(crate) operation: TransactionSupportedOperation,
 }
 
-/// What is known of a request's partitions before they are appended to.
+/// The verification results for a request's partitions.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Verdicts {
-    /// What lets records begin a transaction.
+    /// The guards that allow records to start a transaction.
     pub(super) guards: SortedMap<TopicPartition, VerificationGuard>,
-    /// What keeps them out.
+    /// The partitions that failed verification.
     pub(super) errors: PartitionErrors,
-    /// Whether the client adds no partitions to its transaction itself.
+    /// Whether the client relies on its partitions being added implicitly.
     pub(super) bumps_epoch: bool,
-    /// Whether clients hear of it that the coordinator could not be reached, as before 3.7
+    /// Whether clients get `NETWORK_EXCEPTION` if the coordinator is unreachable, as before 3.7
     /// (KAFKA-16386).
     pub(super) tells_network: bool,
 }
 
-/// A Produce that waits for the transaction coordinator.
+/// A Produce request that is waiting for the transaction coordinator.
 #[derive(Debug, Clone)]
 pub(crate) struct ProduceWaiter {
-    /// Who asked.
     pub(super) rc: RequestContext,
-    /// What it asked.
     pub(super) request: ProduceRequest,
-    /// Its records.
+    /// The request's parsed record batches.
     pub(super) inspected: InspectedProduce,
-    /// The producer, and its epoch.
+    /// The producer ID and epoch.
     pub(super) producer: (i64, i16),
-    /// The partitions with transactional records, and their first sequences.
+    /// The partitions with transactional records, and the first sequence number of each.
     pub(super) partitions: SortedMap<TopicPartition, i32>,
-    /// When it came.
+    /// The request's arrival time.
     pub(super) since: Timestamp,
     pub(super) verdicts: Verdicts,
 }
 
-/// A TxnOffsetCommit that waits for the transaction coordinator.
+/// A TxnOffsetCommit request that is waiting for the transaction coordinator.
 #[derive(Debug, Clone)]
 pub(crate) struct CommitWaiter {
     pub(super) rc: RequestContext,
@@ -124,44 +119,42 @@ pub(crate) struct CommitWaiter {
     pub(super) place: TopicPartition,
 }
 
-/// What goes on once a question is answered.
+/// A request to resume once its verification completes.
 #[derive(Debug, Clone)]
 pub(crate) enum Waiter {
-    /// A Produce.
     Produce(Box<ProduceWaiter>),
-    /// A TxnOffsetCommit.
     TxnOffsetCommit(Box<CommitWaiter>),
 }
 
-/// Errors of partitions; those without one may go on.
+/// Errors by partition. Partitions without an entry passed verification.
 pub(crate) type PartitionErrors = SortedMap<TopicPartition, ErrorCode>;
 
 type Asked = SortedMap<StrBytes, (Question, Waiter)>;
 
-/// Questions to transaction coordinators, and those who wait for the answers.
+/// The queued and in-flight verifications, and the requests waiting for them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct AddPartitionsToTxnManager {
     queued: SortedMap<NodeId, Asked>,
     in_flight: SortedMap<NodeId, Asked>,
-    /// What was answered and has not gone on yet.
+    /// Completed verifications whose requests have not been resumed yet.
     pub(crate) answered: VecDeque<(Waiter, PartitionErrors)>,
-    /// The coordinators that were asked.
+    /// The in-flight requests and their coordinators.
     pub(crate) calls: FxHashMap<CallId, NodeId>,
-    /// Those that ask again later, by the number of their timer.
+    /// Requests waiting to retry, by timer ID.
     pub(crate) again: SortedMap<u64, Waiter>,
-    /// The next timer's number.
+    /// The next retry timer ID.
     pub(crate) next_again: u64,
 }
 
 impl AddPartitionsToTxnManager {
-    /// How many questions wait for their answer.
+    /// Returns the number of pending verifications.
     pub(crate) fn len(&self) -> usize {
         let asked = self.queued.values().chain(self.in_flight.values());
         asked.map(SortedMap::len).sum::<usize>() + self.answered.len() + self.again.len()
     }
 
-    /// Asks the coordinator of a transaction; `waiter` goes on with the answer before the step ends
-    /// in which it comes.
+    /// Queues a verification for the transaction's coordinator. `waiter` is resumed in the step in
+    /// which the response arrives.
     pub(super) fn ask(&mut self, metadata: &Metadata, question: Question, waiter: Waiter) {
         let Some(node) = transaction_coordinator(metadata, &question.transactional_id) else {
             let errors = all(&question, ErrorCode::CoordinatorNotAvailable);
@@ -175,8 +168,8 @@ impl AddPartitionsToTxnManager {
                 self.answered.push_back((waiter, errors));
                 return;
             }
-            // The client is likely to have come again: its first try gets an error to retry on, or
-            // is fenced.
+            // The client has probably retried. Its earlier attempt gets a retriable error, or is
+            // fenced.
             let error = match earlier.producer_epoch < question.producer_epoch {
                 true => ErrorCode::InvalidProducerEpoch,
                 false => ErrorCode::NetworkException,
@@ -188,8 +181,8 @@ impl AddPartitionsToTxnManager {
         queued.insert(question.transactional_id.clone(), (question, waiter));
     }
 
-    /// Sends what is queued to coordinators that have answered the last. True when something was
-    /// done.
+    /// Sends the queued verifications to a coordinator that has no request in flight. Returns
+    /// `true` if any were processed.
     #[inline]
     pub(crate) fn send(&mut self, config: &BrokerConfig, ctx: &mut Ctx<'_>) -> bool {
         !self.queued.is_empty() && self.send_next(config, ctx)
@@ -201,7 +194,8 @@ impl AddPartitionsToTxnManager {
         let Some(asked) = self.queued.remove(&node) else { return false };
         let version = Api::of(ApiKey::AddPartitionsToTxn).versions_in(config.settings.kafka_version);
         let Some((_, version)) = version.filter(|(_, max)| *max >= FIRST_FOR_BROKERS) else {
-            // A coordinator of that age cannot be asked: as in Kafka, its clients are believed.
+            // This release's coordinator does not support verification. As in Kafka, clients are
+            // trusted.
             let answered = asked.into_values().map(|(_, waiter)| (waiter, PartitionErrors::new()));
             self.answered.extend(answered);
             return true;
@@ -215,7 +209,7 @@ impl AddPartitionsToTxnManager {
         true
     }
 
-    /// A coordinator answered, or did not.
+    /// Handles a coordinator's response, or the failure of the request.
     pub(crate) fn on_answer(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -237,7 +231,7 @@ impl AddPartitionsToTxnManager {
         };
         for (question, waiter) in asked.into_values() {
             let errors = match (answer, refused) {
-                // Clients shall not hear that their broker may not ask.
+                // Do not expose the broker's own authorization failure to clients.
                 (_, Some(ErrorCode::ClusterAuthorizationFailed)) => {
                     all(&question, ErrorCode::InvalidTxnState)
                 }
@@ -272,7 +266,7 @@ fn transaction(question: &Question) -> AddPartitionsToTxnTransaction {
         .with_topics(topics.collect())
 }
 
-/// The errors of a transaction's partitions, in words that the client knows.
+/// Returns the errors of a transaction's partitions, mapped to codes that the client understands.
 fn errors_of(answer: &AddPartitionsToTxnResponse, question: &Question) -> PartitionErrors {
     let results = answer.results_by_transaction.iter();
     let mut of_this =
@@ -285,7 +279,7 @@ fn errors_of(answer: &AddPartitionsToTxnResponse, question: &Question) -> Partit
         for partition in &topic.results_by_partition {
             let error = match error_code(partition.partition_error_code) {
                 ErrorCode::None => continue,
-                // What producers expect to hear in its place.
+                // Producers expect this code instead.
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
                 ErrorCode::TransactionAbortable
                     if question.operation == TransactionSupportedOperation::DefaultError =>
@@ -305,7 +299,7 @@ fn error_code(code: i16) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
 
-/// One error for all that was asked about.
+/// Returns the same error for all partitions of the transaction.
 fn all(question: &Question, error: ErrorCode) -> PartitionErrors {
     question.partitions.iter().map(|partition| (partition.clone(), error)).collect()
 }

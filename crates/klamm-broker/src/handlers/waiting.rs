@@ -1,4 +1,4 @@
-//! Requests that wait for the answer of another node, or for a topic that is being made.
+//! Requests that are waiting for a response from another node, or for a topic to be created.
 
 use std::collections::VecDeque;
 
@@ -11,18 +11,18 @@ use rustc_hash::FxHashMap;
 use super::rest::Rests;
 use super::verification::AddPartitionsToTxnManager;
 
-/// Why a request is looked at again at a time.
+/// The timers of pending requests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// Forward it again.
+    /// Retry a forwarded request.
     Forward(u64),
-    /// Ask again for partitions to be added to a transaction.
+    /// Retry adding partitions to a transaction.
     AddPartitionsAgain(u64),
-    /// A FindCoordinator has waited for the coordinators' topic for long enough.
+    /// A FindCoordinator request has timed out waiting for the internal topic.
     FindCoordinator,
 }
 
-/// A request on its way to the controller.
+/// A request that is being forwarded to the controller.
 #[derive(Debug, Clone)]
 pub(super) struct Forwarded {
     pub(super) reply_to: ReplyTo,
@@ -32,28 +32,28 @@ pub(super) struct Forwarded {
     pub(super) deadline: Timestamp,
 }
 
-/// Every request that waits for somebody else than a partition, a coordinator or a share group of
-/// this broker.
+/// All pending requests, other than those waiting for a local partition, coordinator or share
+/// group.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct WaitingRequests {
-    /// The number of the next request that is forwarded.
+    /// The ID of the next forwarded request.
     pub(super) next_forwarded: u64,
-    /// Requests that the controller answers.
+    /// Requests that are being forwarded to the controller.
     pub(super) forwarded: SortedMap<u64, Forwarded>,
-    /// Those that are on their way.
+    /// The in-flight calls of the forwarded requests.
     pub(crate) forward_calls: FxHashMap<CallId, u64>,
-    /// Requests with records of transactions, and what transaction coordinators are asked for them.
+    /// Transactional requests that are waiting for verification.
     pub(crate) verification: AddPartitionsToTxnManager,
-    /// FindCoordinator requests that wait for the coordinators' topic, in the order they came.
+    /// FindCoordinator requests that are waiting for the internal topic, in arrival order.
     pub(super) finds: VecDeque<(Timestamp, RequestContext, FindCoordinatorRequest)>,
-    /// What joins the answers of coordinators.
+    /// Authorization results to merge into coordinator responses.
     pub(crate) rests: Rests,
-    /// When to look at them again.
     pub(crate) timers: TimerTable<Timer>,
 }
 
 impl WaitingRequests {
-    /// A client went away: the controller may still act, but nobody is told.
+    /// Discards the requests of a closed connection. The controller may still execute them, but no
+    /// response is sent.
     pub(crate) fn drop_connection(&mut self, gone: ConnectionId) {
         self.rests.drop_connection(gone);
         self.forwarded.retain(|_, forwarded| {

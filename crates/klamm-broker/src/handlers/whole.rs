@@ -1,6 +1,6 @@
-//! The rights without which a request is refused as a whole (`KafkaApis`).
+//! Authorization checks that apply to a request as a whole (`KafkaApis`).
 //!
-//! What is asked about each topic, group or transaction of a request stands in its handler.
+//! Checks for individual topics, groups or transactions are in each request's handler.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_node::RequestContext;
@@ -12,7 +12,7 @@ use super::share;
 use crate::base::Base;
 use crate::rights::sees_topic;
 
-/// Why a request is refused, if whoever sent it lacks a right to send it.
+/// Returns the authorization error for the request as a whole, or `None` if it is authorized.
 pub(super) fn refusal(base: &Base, rc: &RequestContext, request: &Request) -> Option<ErrorCode> {
     use AclOperation::{Alter, ClusterAction, Delete, Describe, DescribeConfigs, Read};
     let rights = &base.authorizer(rc);
@@ -20,14 +20,14 @@ pub(super) fn refusal(base: &Base, rc: &RequestContext, request: &Request) -> Op
         return None;
     }
     match request {
-        // Version 0 is about ZooKeeper's, which there are none of.
+        // Version 0 accesses offsets in ZooKeeper, which do not exist here.
         Request::OffsetCommit(_) | Request::OffsetFetch(_) if rc.api_version == 0 => None,
         Request::OffsetCommit(r) => group(rights, Read, &r.group_id),
-        // Newer versions are about several groups.
+        // Newer versions batch several groups.
         Request::OffsetFetch(r) if rc.api_version < 8 => group(rights, Describe, &r.group_id),
         Request::OffsetDelete(r) => group(rights, Delete, &r.group_id),
         Request::JoinGroup(r) => group(rights, Read, &r.group_id),
-        // One without its protocol is wrong, whoever sends it.
+        // A request without its protocol is invalid regardless of the principal.
         Request::SyncGroup(r)
             if rc.api_version < 5 || r.protocol_type.is_some() && r.protocol_name.is_some() =>
         {
@@ -67,7 +67,7 @@ pub(super) fn refusal(base: &Base, rc: &RequestContext, request: &Request) -> Op
                 (!may).then_some(ErrorCode::ClusterAuthorizationFailed)
             }
         },
-        // Newer versions come from brokers.
+        // Newer versions are sent by brokers.
         Request::AddPartitionsToTxn(r) if rc.api_version <= 3 => {
             transaction(rights, &r.v3_and_below_transactional_id)
         }
@@ -104,7 +104,7 @@ fn transaction(rights: &Authorizer, id: &str) -> Option<ErrorCode> {
     (!may).then_some(ErrorCode::TransactionalIdAuthorizationFailed)
 }
 
-/// Nobody subscribes to topics that are hidden from them.
+/// Checks that the principal may describe every subscribed topic.
 fn subscription(rights: &Authorizer, topics: &[TopicName]) -> Option<ErrorCode> {
     let may = topics.iter().all(|topic| sees_topic(rights, topic));
     (!may).then_some(ErrorCode::TopicAuthorizationFailed)

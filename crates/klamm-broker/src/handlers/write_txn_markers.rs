@@ -1,7 +1,8 @@
-//! WriteTxnMarkers (key 27), versions 0 to 2. Answers to `KafkaApis.handleWriteTxnMarkersRequest`.
+//! WriteTxnMarkers (key 27), versions 0 to 2. Corresponds to
+//! `KafkaApis.handleWriteTxnMarkersRequest`.
 //!
 //! * v1 flexible
-//! * v2 the `transaction.version` of each marker (KIP-1228); before that it is taken to be 0
+//! * v2 the `transaction.version` of each marker (KIP-1228); earlier versions imply 0
 
 use std::time::Duration;
 
@@ -18,8 +19,8 @@ use crate::replication::purgatory::produce::{Appended, Awaited, ProduceOp};
 use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::marker::{MarkerOutcome, TxnEnd};
 
-/// Writes each transaction's end to its partitions. What a group committed in it is for the group
-/// coordinator to settle.
+/// Writes each transaction's marker to its partitions. Markers for `__consumer_offsets` go through
+/// the group coordinator, which completes the transaction's offset commits.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -37,7 +38,8 @@ pub(crate) fn handle(
                 committed: marker.transaction_result,
                 coordinator_epoch: marker.coordinator_epoch,
             },
-            // Between brokers nothing is encoded that would leave the field out.
+            // Requests between brokers are not encoded, so the field can be set even in older
+            // versions.
             version: if rc.api_version >= 2 { marker.transaction_version.into() } else { 0 },
         };
         for partition in partitions(marker) {
@@ -80,19 +82,19 @@ pub(crate) fn handle(
     }
 }
 
-/// A marker that cannot be written fails the request as a whole, as the exception does that Kafka
-/// meets on the way; what was appended before it stays.
+/// Builds the response for a marker that cannot be written. Like the exception in Kafka, it fails
+/// the whole request; markers that were already appended remain.
 fn failed(request: &WriteTxnMarkersRequest) -> WriteTxnMarkersResponse {
     let mut errors: SortedMap<i64, SortedMap<TopicPartition, ErrorCode>> = SortedMap::new();
     for marker in &request.markers {
-        // Of two markers of one producer Kafka tells the last one's partitions.
+        // If a producer has two markers, Kafka reports the partitions of the last one.
         let all = partitions(marker).into_iter().map(|name| (name, ErrorCode::UnknownServerError));
         errors.insert(marker.producer_id.0, all.collect());
     }
     response(errors)
 }
 
-/// The partitions of a marker, each once.
+/// Returns a marker's partitions without duplicates.
 fn partitions(marker: &WritableTxnMarker) -> klamm_sorted::SortedSet<TopicPartition> {
     let topics = marker.topics.iter();
     topics

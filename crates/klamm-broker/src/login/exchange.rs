@@ -1,4 +1,4 @@
-//! What clients and brokers say to each other, by mechanism.
+//! The SASL mechanisms and their token exchanges.
 
 use klamm_node::config::{broker, plain_users};
 use klamm_node::scram::ScramMechanism;
@@ -12,7 +12,7 @@ use super::{plain, scram};
 use crate::base::Base;
 use crate::config::BrokerConfig;
 
-/// A way to log in.
+/// A SASL mechanism.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mechanism {
     Plain,
@@ -30,7 +30,7 @@ impl Mechanism {
         Self::OAuthBearer,
     ];
 
-    /// Its name, such as `PLAIN`.
+    /// Returns the mechanism's name, such as `PLAIN`.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Plain => "PLAIN",
@@ -40,7 +40,7 @@ impl Mechanism {
         }
     }
 
-    /// Those by which clients can log in on a listener.
+    /// Returns the mechanisms that are enabled on a listener.
     pub(super) fn enabled(config: &BrokerConfig, listener: &str) -> Vec<Self> {
         let names = config.layers().get_for(listener, "", broker::SASL_ENABLED_MECHANISMS);
         let known = |name: &String| Self::ALL.iter().find(|mechanism| mechanism.name() == name);
@@ -48,54 +48,56 @@ impl Mechanism {
     }
 }
 
-/// What a token comes to.
+/// The result of evaluating a client token.
 #[derive(Debug)]
 pub(super) enum Progress {
-    /// The client is to answer this.
+    /// The exchange continues with this challenge.
     Goes { on: Vec<u8> },
-    /// The client's token is refused. It is told this, and is to confirm it or to send another one.
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only a token is refused like this"))]
+    /// The token is rejected with an error challenge. The client must acknowledge it or send
+    /// another token.
+    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
     Refused {
         told: String,
         cause: String,
-        /// The key that the token lacks: the URL of the authority's keys, and the name.
+        /// The JWKS URL and key ID, if the token's signing key is unknown.
         missing: Option<(StrBytes, StrBytes)>,
     },
-    /// The client is known, and told this.
+    /// The client is authenticated, and receives this final message.
     Done { known: Known, last: Vec<u8> },
 }
 
-/// Who a client has proved to be.
+/// The identity that a client has proved.
 #[derive(Debug, Clone)]
 pub(super) struct Known {
     pub(super) principal: Principal,
-    /// Until when that holds; `None` for good.
+    /// The expiry time of the credential, or `None` if it does not expire.
     pub(super) until: Option<WallTime>,
 }
 
 impl Known {
-    /// A user who has a password.
+    /// Returns a password-authenticated user.
     pub(super) fn user(name: &str) -> Self {
         Self { principal: Principal::user(name.to_owned().into()), until: None }
     }
 }
 
-/// Why a token is refused.
+/// The reason that authentication failed.
 #[derive(Debug)]
 pub(super) enum Refusal {
-    /// The client is told.
+    /// The message is sent to the client.
     Told(String),
-    /// The client is not told: it may not learn which users there are.
+    /// The message is not sent to the client, because it could reveal which users exist.
     Kept(String),
-    /// The client is told what it has confirmed, after [`Progress::Refused`].
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only a token is refused like this"))]
+    /// The client acknowledged [`Progress::Rejected`], and is sent the same error again.
+    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
     Confirmed(String),
-    /// The client hears nothing, and its connection ends at once: Kafka's code fails.
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only a token is refused like this"))]
+    /// The connection closes immediately without a response, because Kafka throws an unexpected
+    /// exception here.
+    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
     Unheard(String),
 }
 
-/// An exchange of tokens.
+/// The server side of a SASL token exchange.
 #[derive(Debug, Clone)]
 pub(super) enum Exchange {
     Plain,
@@ -114,8 +116,11 @@ impl Exchange {
         }
     }
 
-    /// The client's next token. `keys` are those of authorities, by their URLs.
-    #[cfg_attr(not(feature = "oauth"), expect(unused_variables, reason = "only tokens are signed with keys"))]
+    /// Evaluates the client's next token. `jwks` has the JSON Web Key Sets by URL.
+    #[cfg_attr(
+        not(feature = "oauth"),
+        expect(unused_variables, reason = "only OAUTHBEARER uses the key sets")
+    )]
     pub(super) fn take(
         &mut self,
         base: &Base,

@@ -1,7 +1,7 @@
-//! How clients log in where a listener asks for it (`SaslServerAuthenticator`).
+//! Client authentication on SASL listeners (`SaslServerAuthenticator`).
 //!
-//! A client may ask for the versions of the APIs, names a mechanism, and sends that mechanism's
-//! tokens until it is known or refused. Anything else that it asks before that ends its connection.
+//! A client may send ApiVersions, then selects a mechanism and exchanges that mechanism's tokens
+//! until authentication succeeds or fails. Any other request before then closes the connection.
 
 mod exchange;
 #[cfg(feature = "oauth")]
@@ -29,48 +29,49 @@ use self::exchange::{Exchange, Mechanism, Progress, Refusal};
 pub use self::oauth::signing_keys;
 use crate::base::Base;
 
-/// How long a client must be known before it can log in again (`KafkaChannel`).
+/// The minimum interval between re-authentications (`KafkaChannel`).
 const BETWEEN_LOGINS: Duration = Duration::from_secs(1);
-/// How many milliseconds a client can be known for: as many as are nanoseconds for Java.
+/// The maximum session lifetime in milliseconds: the largest value that fits a Java `long` when
+/// converted to nanoseconds.
 const LONGEST: i64 = i64::MAX / 1_000_000;
 
-/// What a client sends next, as far as its login goes.
+/// The SASL state of a connection, which determines what the client sends next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LoginStage {
-    /// Requests by which it logs in.
+    /// The client sends SaslHandshake and SaslAuthenticate requests.
     Requests,
-    /// A token with nothing around it: it began with version 0 of SaslHandshake.
+    /// The client sends a raw SASL token, because it used version 0 of SaslHandshake.
     Token,
-    /// Whatever it wants: it is logged in, or need not be.
+    /// The client may send any request: it is authenticated, or does not need to be.
     Over,
 }
 
-/// The clients that came by a listener where they have to log in.
+/// The authentication state of all connections that use SASL or a client certificate.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Logins {
     clients: SortedMap<ConnectionId, Login>,
-    /// What authorities sign tokens with: JSON Web Key Sets, by their URLs.
+    /// JSON Web Key Sets (JWKS) for verifying OAuth tokens, keyed by URL.
     keys: SortedMap<StrBytes, StrBytes>,
 }
 
 impl Logins {
-    /// Nobody yet; authorities have these keys.
+    /// Creates the state with these key sets and no connections.
     pub(crate) fn of(keys: SortedMap<StrBytes, StrBytes>) -> Self {
         Self { clients: SortedMap::new(), keys }
     }
 
-    /// An authority signs tokens with these keys from now on.
+    /// Sets the JWKS for `url`.
     pub(crate) fn set_keys(&mut self, url: StrBytes, keys: StrBytes) {
         self.keys.insert(url, keys);
     }
 
-    /// A client connects that has to log in; `listener` says how.
+    /// Registers a connection that must authenticate with the mechanisms of `listener`.
     pub(crate) fn expect(&mut self, connection: ConnectionId, listener: StrBytes) {
         let stage = Some(Stage::Greeting { has_versions: false });
         self.clients.insert(connection, Login { listener, stage, session: None });
     }
 
-    /// A client has shown a certificate where nobody logs in: it is known now
+    /// Authenticates a client by its TLS certificate, on a listener without SASL
     /// (`DefaultKafkaPrincipalBuilder`).
     pub(crate) fn take_certificate(
         &mut self,
@@ -89,19 +90,19 @@ impl Logins {
         Ok(principal)
     }
 
-    /// A client's connection ended.
+    /// Discards the state of a closed connection.
     pub(crate) fn drop_connection(&mut self, connection: ConnectionId) {
         self.clients.remove(&connection);
     }
 
-    /// Who asked, if it is a client that has logged in.
+    /// Returns the authenticated principal of a request's connection, or the anonymous principal.
     pub(crate) fn principal(&self, asker: ReplyTo) -> Principal {
         let ReplyTo::Client { connection, .. } = asker else { return Principal::ANONYMOUS };
         let session = self.clients.get(&connection).and_then(|login| login.session.as_ref());
         session.map_or(Principal::ANONYMOUS, |session| session.principal.clone())
     }
 
-    /// What a client sends next.
+    /// Returns the connection's SASL state.
     pub(crate) fn stage(&self, connection: ConnectionId) -> LoginStage {
         match self.clients.get(&connection).and_then(|login| login.stage.as_ref()) {
             None => LoginStage::Over,
@@ -112,8 +113,7 @@ impl Logins {
         }
     }
 
-    /// Gives back a request that is to be served, with whom it is from. Those of a login are
-    /// answered here.
+    /// Handles SASL requests, and returns any other permitted request with its principal set.
     pub(crate) fn pass(
         &mut self,
         base: &Base,
@@ -171,66 +171,67 @@ impl Logins {
     }
 }
 
-/// One client's login.
+/// The authentication state of one connection.
 #[derive(Debug, Clone)]
 struct Login {
-    /// The listener that it came by.
+    /// The listener that accepted the connection.
     listener: StrBytes,
-    /// `None` once the client is logged in.
+    /// `None` once the client is authenticated.
     stage: Option<Stage>,
-    /// As whom it logged in last.
+    /// The most recently authenticated session.
     session: Option<Session>,
 }
 
-/// How far a login is.
+/// The progress of an authentication.
 #[derive(Debug, Clone)]
 enum Stage {
-    /// The client names a mechanism. Before that it may ask once for the versions of the APIs.
+    /// Waiting for SaslHandshake. The client may send one ApiVersions request first.
     Greeting { has_versions: bool },
-    /// The client sends tokens, bare ones after version 0 of SaslHandshake.
+    /// Exchanging tokens, which are raw after version 0 of SaslHandshake.
     Tokens { mechanism: Mechanism, exchange: Box<Exchange>, bare: bool },
-    /// The client logs in again, but not as it did before: its next token is refused.
+    /// The client is re-authenticating with a different mechanism, so its next token is rejected.
     OtherMechanism { bare: bool },
 }
 
-/// A client that is logged in.
+/// An authenticated session.
 #[derive(Debug, Clone)]
 struct Session {
     principal: Principal,
-    /// `None` if it showed a certificate.
+    /// `None` if the client authenticated with a certificate.
     mechanism: Option<Mechanism>,
-    /// Until when it need not log in again.
+    /// The time by which the client must re-authenticate.
     ends: Option<Timestamp>,
-    /// When it last began to.
+    /// The start of the most recent re-authentication.
     began_again: Option<Timestamp>,
 }
 
 impl Session {
-    /// Whether the client can log in again (`KafkaChannel.maybeBeginServerReauthentication`).
+    /// Whether the client may re-authenticate now
+    /// (`KafkaChannel.maybeBeginServerReauthentication`).
     fn can_begin_again(&self, now: Timestamp) -> bool {
         self.ends.is_some() && self.began_again.is_none_or(|last| now.since(last) >= BETWEEN_LOGINS)
     }
 }
 
-/// What a login needs to take one more step.
+/// The context for handling one SASL request.
 struct Step<'a, 'b> {
     base: &'a Base,
     keys: &'a SortedMap<StrBytes, StrBytes>,
     ctx: &'a mut Ctx<'b>,
     to: ReplyTo,
-    /// Where the client is.
+    /// The client's address.
     host: &'a StrBytes,
 }
 
 impl Step<'_, '_> {
-    /// Ends the connection of a client that cannot log in, after a while. No `cause` is given where
-    /// it was said before.
+    /// Fails the authentication and closes the connection after
+    /// `connection.failed.authentication.delay.ms`. `cause` is `None` if it was already reported.
     fn refuse(&mut self, response: Option<Response>, cause: Option<String>) {
         let delay = self.base.config.get(broker::CONNECTION_FAILED_AUTHENTICATION_DELAY_MS);
         self.end(response, Duration::from_millis(delay.unsigned_abs().into()), cause);
     }
 
-    /// Ends the connection of a client at once that sent what is no login.
+    /// Closes the connection immediately, without a response.
     fn turn_away(&mut self, cause: String) {
         self.end(None, Duration::ZERO, Some(cause));
     }
@@ -248,7 +249,7 @@ impl Step<'_, '_> {
 }
 
 impl Login {
-    /// The client names its mechanism.
+    /// Handles the SaslHandshake request, which selects the mechanism.
     fn choose(&mut self, step: &mut Step<'_, '_>, version: i16, request: &SaslHandshakeRequest) {
         let enabled = Mechanism::enabled(&step.base.config, &self.listener);
         let names = enabled.iter().map(|mechanism| StrBytes::from_static_str(mechanism.name())).collect();
@@ -268,10 +269,10 @@ impl Login {
         step.ctx.reply(step.to, ResponseKind::SaslHandshake(response));
     }
 
-    /// The client sends a token.
+    /// Handles a SASL token from the client.
     fn take(&mut self, step: &mut Step<'_, '_>, request: &SaslAuthenticateRequest) {
         let Some(Stage::Tokens { mechanism, exchange, bare }) = &mut self.stage else {
-            // Kafka says nothing to the client either.
+            // Kafka does not send a response either.
             return step.refuse(None, Some("it logs in again with another SASL mechanism".to_owned()));
         };
         let (mechanism, bare) = (*mechanism, *bare);
@@ -301,7 +302,7 @@ impl Login {
                     .with_session_lifetime_ms(lifetime);
                 step.ctx.reply(step.to, ResponseKind::SaslAuthenticate(response));
             }
-            // In Kafka this is an I/O error, after which nothing is waited for.
+            // In Kafka this is an I/O error, which closes the connection without a delay.
             Err(Refusal::Kept(cause)) if bare => step.turn_away(cause),
             Err(Refusal::Unheard(cause)) => step.turn_away(cause),
             Err(refusal) => {
@@ -318,7 +319,7 @@ impl Login {
         }
     }
 
-    /// Who logs in again must be who was logged in.
+    /// Checks that re-authentication does not change the principal.
     fn check_principal(&self, progress: Progress) -> Result<Progress, Refusal> {
         let (Progress::Done { known, .. }, Some(session)) = (&progress, &self.session) else {
             return Ok(progress);
@@ -333,7 +334,7 @@ impl Login {
         )))
     }
 
-    /// The error of a failed login. It does not tell which users exist.
+    /// Returns the generic authentication error, which does not reveal which users exist.
     fn vaguely(&self, mechanism: Mechanism) -> String {
         let again = if self.session.is_some() { "re-" } else { "" };
         let name = mechanism.name();
@@ -342,8 +343,8 @@ impl Login {
         )
     }
 
-    /// For how many milliseconds a client is known whose proof holds until then; `None` is for ever
-    /// (`SaslServerAuthenticator.ReauthInfo`).
+    /// Returns the session lifetime in milliseconds for a credential that expires at `until`, or
+    /// `None` for no limit (`SaslServerAuthenticator.ReauthInfo`).
     fn lifetime(&self, step: &Step<'_, '_>, mechanism: Mechanism, until: Option<WallTime>) -> Option<i64> {
         let layers = step.base.config.layers();
         let most = layers.get_for(&self.listener, mechanism.name(), broker::CONNECTIONS_MAX_REAUTH_MS);
@@ -351,7 +352,7 @@ impl Login {
         (most > 0).then_some(most).into_iter().chain(left).min()
     }
 
-    /// The client is known now.
+    /// Starts the session of a client that has authenticated.
     fn begin_session(
         &mut self,
         step: &mut Step<'_, '_>,

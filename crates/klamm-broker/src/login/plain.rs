@@ -1,11 +1,12 @@
-//! PLAIN: one token with name and password (RFC 4616, `PlainSaslServer`).
+//! The PLAIN mechanism: a single token with the username and password (RFC 4616,
+//! `PlainSaslServer`).
 
 use klamm_node::scram::is_same;
 use klamm_sorted::SortedMap;
 
 use super::exchange::{Known, Progress, Refusal};
 
-/// Looks up who has the name and password in a token.
+/// Authenticates the username and password in a token.
 pub(super) fn check(token: &[u8], users: &SortedMap<String, String>) -> Result<Progress, Refusal> {
     let refuse = |why: &str| Err(Refusal::Told(why.to_owned()));
     let text = String::from_utf8_lossy(token);
@@ -20,7 +21,7 @@ pub(super) fn check(token: &[u8], users: &SortedMap<String, String>) -> Result<P
     if password.is_empty() {
         return refuse("Authentication failed: password not specified");
     }
-    // An unknown user takes as long as a known one.
+    // Compare even if the user is unknown, so that timing does not reveal it.
     let expected = users.get(user).map_or("", String::as_str);
     if !is_same(password.as_bytes(), expected.as_bytes()) {
         return refuse("Authentication failed: Invalid username or password");

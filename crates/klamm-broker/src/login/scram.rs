@@ -1,5 +1,6 @@
-//! SCRAM: two messages that prove a password without showing it (RFC 5802, `ScramSaslServer`). The
-//! password is a user's, or that of a delegation token (`ScramServerCallbackHandler`).
+//! The SCRAM mechanism: two client messages prove knowledge of a password without sending it (RFC
+//! 5802, `ScramSaslServer`). The password belongs to a user or a delegation token
+//! (`ScramServerCallbackHandler`).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,22 +11,22 @@ use klamm_node::{Principal, Rng, WallTime, sasl};
 use super::exchange::{Known, Progress, Refusal};
 use crate::base::Base;
 
-/// One exchange.
+/// The state of a SCRAM exchange.
 #[derive(Debug, Clone)]
 pub(super) struct Exchange {
     mechanism: ScramMechanism,
-    /// Missing until the client has said who it is.
+    /// `None` until the client's first message has been received.
     challenge: Option<Challenge>,
 }
 
-/// What the client has to prove.
+/// The state needed to verify the client's proof.
 #[derive(Debug, Clone)]
 struct Challenge {
-    /// Who it is then.
+    /// The client's identity if the proof is valid.
     known: Known,
     credential: ScramCredential,
     nonce: String,
-    /// What both have said so far.
+    /// The messages exchanged so far, which form the start of the `AuthMessage`.
     said: String,
 }
 
@@ -34,7 +35,7 @@ impl Exchange {
         Self { mechanism, challenge: None }
     }
 
-    /// The client's next token.
+    /// Evaluates the client's next token.
     pub(super) fn take(&mut self, base: &Base, rng: &mut Rng, token: &[u8]) -> Result<Progress, Refusal> {
         let text =
             str::from_utf8(token).ok().filter(|text| text.bytes().all(|byte| (1..0x80).contains(&byte)));
@@ -44,7 +45,7 @@ impl Exchange {
         }
     }
 
-    /// The client says who it is.
+    /// Handles the client's first message and returns the server's challenge.
     fn challenge(&mut self, base: &Base, rng: &mut Rng, text: Option<&str>) -> Result<Progress, Refusal> {
         let malformed = || Refusal::Kept("Invalid SCRAM client first message format".to_owned());
         let First { acts_as, user, nonce, by_token, bare } =
@@ -66,15 +67,15 @@ impl Exchange {
         Ok(Progress::Goes { on: on.into_bytes() })
     }
 
-    /// A user, and what is kept of their password.
+    /// Looks up a user and their stored credential.
     fn user(&self, base: &Base, name: &str) -> Result<(Known, ScramCredential), Refusal> {
         let credential = base.image().scram.get(name, self.mechanism);
         let unknown = || Refusal::Kept("Authentication failed: Invalid user credentials".to_owned());
         Ok((Known::user(name), credential.cloned().ok_or_else(unknown)?))
     }
 
-    /// The owner of a delegation token, and what belongs to its password. One whose time is over is
-    /// known until it is removed; a login with it lasts no time.
+    /// Looks up the owner of a delegation token and derives its credential. An expired token is
+    /// accepted until it is removed, but its session has a lifetime of zero.
     fn token(&self, base: &Base, rng: &mut Rng, id: &str) -> Result<(Known, ScramCredential), Refusal> {
         let key = TokenKey::read(base.config.layers());
         let (token, key) = base.image().tokens.get(id).zip(key).ok_or_else(|| {
@@ -87,7 +88,7 @@ impl Exchange {
         Ok((known, self.mechanism.credential(&salted, salt.into(), ITERATIONS)))
     }
 
-    /// The client proves that it has the password.
+    /// Verifies the proof in the client's final message.
     fn verify(&self, challenge: Challenge, text: Option<&str>) -> Result<Progress, Refusal> {
         let refuse = |why: &str| Refusal::Kept(why.to_owned());
         let Challenge { known, credential, nonce, said } = challenge;
@@ -114,9 +115,9 @@ struct First<'a> {
     acts_as: &'a str,
     user: String,
     nonce: &'a str,
-    /// Whether the name is that of a delegation token.
+    /// Whether the username is a delegation token ID.
     by_token: bool,
-    /// All from the name on: what is signed.
+    /// The message from the username onwards (`client-first-message-bare`), which is signed.
     bare: &'a str,
 }
 
@@ -139,7 +140,7 @@ impl<'a> First<'a> {
     }
 }
 
-/// A client's last message: `c=CHANNEL,r=NONCE[,EXTENSIONS],p=PROOF`.
+/// A client's final message: `c=CHANNEL,r=NONCE[,EXTENSIONS],p=PROOF`.
 struct Last<'a> {
     channel: &'a str,
     nonce: &'a str,
@@ -158,7 +159,7 @@ impl<'a> Last<'a> {
     }
 }
 
-/// A name in which `,` is written `=2C` and `=` is written `=3D`.
+/// Returns the SASL name after `key`, checking that `,` is escaped as `=2C` and `=` as `=3D`.
 fn name_in<'a>(part: &'a str, key: &str) -> Option<&'a str> {
     let name = part.strip_prefix(key).filter(|name| !name.is_empty())?;
     let is_escaped = name.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
@@ -170,13 +171,13 @@ fn nonce_in(part: &str) -> Option<&str> {
         .filter(|nonce| !nonce.is_empty() && nonce.bytes().all(|byte| byte.is_ascii_graphic()))
 }
 
-/// The key and value of an extension.
+/// Parses an extension into its key and value.
 fn extension(part: &str) -> Option<(&str, &str)> {
     let is_word = |key: &str| !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphabetic());
     part.split_once('=').filter(|(key, value)| is_word(key) && !value.is_empty())
 }
 
-/// A name that somebody sent, for a log line.
+/// Truncates a client-supplied name for a log message.
 fn shortened(name: &str) -> String {
     name.chars().take(100).collect()
 }

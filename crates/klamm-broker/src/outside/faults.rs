@@ -1,4 +1,4 @@
-//! What faults do to a broker from outside.
+//! Hooks through which injected faults act on a broker.
 
 use klamm_node::pause::PausePoint;
 use klamm_node::{Ctx, TopicPartition};
@@ -14,17 +14,17 @@ use klamm_coordinator::share_coordinator::ShareCoordinatorTimer;
 use klamm_coordinator::transaction::TransactionTimer;
 
 impl Broker {
-    /// Whether it holds a replica of a partition.
+    /// Whether the broker hosts a replica of the partition.
     pub fn holds(&self, partition: &TopicPartition) -> bool {
         self.parts.replication.replicas.slot_by_name(partition).is_some()
     }
 
-    /// Whether it holds a replica of a partition of a compacted topic.
+    /// Whether the broker hosts a replica of the partition and its topic is compacted.
     pub fn is_compacted(&self, partition: &TopicPartition) -> bool {
         self.parts.replication.replicas.by_name(partition).is_some_and(|replica| replica.log.config().compact)
     }
 
-    /// Begins a new segment of a replica's log, unless its last one is empty.
+    /// Rolls a new segment in a replica's log, unless the active segment is empty.
     pub fn roll_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
         self.parts.replication.roll_log(&mut self.parts.base, ctx, partition);
         self.settle(ctx);
@@ -39,28 +39,28 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Compacts a replica's log, however little of it is dirty.
+    /// Compacts a replica's log, regardless of its dirty ratio.
     pub fn compact_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
         let Parts { base, replication, .. } = &mut self.parts;
         self.upkeep.compact_now(replication, base, ctx, partition);
         self.settle(ctx);
     }
 
-    /// Begins a rebalance of a group that this broker coordinates.
+    /// Triggers a rebalance of a group that this broker coordinates.
     pub fn force_rebalance(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes) {
         let (groups, host) = &mut self.parts.groups();
         groups.force_rebalance(host, ctx, group);
         self.settle(ctx);
     }
 
-    /// Finds the session of a member, by its id, of a group that this broker coordinates expired.
+    /// Expires the session of a member (by member ID) of a group that this broker coordinates.
     pub fn expire_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
         let (groups, host) = &mut self.parts.groups();
         groups.expire_member(host, ctx, group, member);
         self.settle(ctx);
     }
 
-    /// The partitions of a fetch session; none when there is no such session.
+    /// Returns the partitions of a fetch session, or an empty list if the session does not exist.
     pub fn fetch_session_partitions(&self, session: i32) -> Vec<TopicPartition> {
         let Some(session) = self.parts.replication.sessions.get(session) else { return Vec::new() };
         let partitions = session.iter().filter_map(|(_, cached)| {
@@ -74,7 +74,8 @@ impl Broker {
         partitions.collect()
     }
 
-    /// Has the broker tell when it comes by a named point, or hold there.
+    /// Arms a breakpoint, at which the broker either reports that it was reached or pauses the
+    /// operation.
     pub fn arm_breakpoint(
         &mut self,
         fault: u32,
@@ -85,7 +86,7 @@ impl Broker {
         self.parts.replication.pauses.arm(fault, at, partition, nth);
     }
 
-    /// Ends a breakpoint, and goes on with what it held.
+    /// Removes a breakpoint and resumes the operations paused at it.
     pub fn release_breakpoint(&mut self, ctx: &mut Ctx<'_>, fault: u32) {
         if let Some((at, held)) = self.parts.replication.pauses.disarm(fault) {
             for partition in held {
@@ -98,7 +99,7 @@ impl Broker {
         self.settle(ctx);
     }
 
-    /// Has a partition's coordinator read the log.
+    /// Resumes loading a coordinator partition.
     fn go_on_loading(&mut self, ctx: &Ctx<'_>, name: &TopicPartition) {
         let partition = name.partition;
         let load: CoordinatorTimer = match name.topic.as_str() {
@@ -109,14 +110,14 @@ impl Broker {
         self.parts.errands.timers.set(load, ctx.now);
     }
 
-    /// How many continuations a breakpoint holds.
+    /// Returns the number of operations paused at a breakpoint.
     pub fn held_by_breakpoint(&self, fault: u32) -> usize {
         self.parts.replication.pauses.held(fault)
     }
 }
 
-/// The partition of `__consumer_offsets`, if it has so many, that keeps a group
-/// (`GroupMetadataManager.partitionFor`).
+/// Returns the `__consumer_offsets` partition that stores a group, given that topic's partition
+/// count (`GroupMetadataManager.partitionFor`).
 pub fn partition_for_group(group: &str, partitions: i32) -> i32 {
     partition_for(group, partitions)
 }

@@ -1,8 +1,8 @@
-//! What a broker does while nobody asks anything of it, and how it takes a stretch of that at once
+//! A broker's background activity while the cluster is idle, and how to skip over a period of it
 //! (see [`klamm_node::idle`]).
 //!
-//! Every timer is either known here to find nothing to do before some moment, or counts as
-//! something that happens.
+//! Each timer is either known here to have no effect before some time, or is treated as real
+//! activity.
 
 use std::time::Duration;
 
@@ -27,22 +27,23 @@ use crate::storage::log_dirs::Dir;
 use crate::upkeep::cleaner::cleaner_backoff;
 use crate::upkeep::{self, Upkeep};
 
-/// A task that comes from time to time.
+/// A periodic task.
 struct Recurring {
     period: Duration,
-    /// When it might find something to do; `None` for never.
+    /// The earliest time at which the task may have work, or `None` for never.
     effective: Option<Timestamp>,
 }
 
 impl Recurring {
-    /// A task that finds nothing to do as long as nothing happens, or has something to do now.
+    /// Creates a task that has work now unless `is_idle`, in which case it has none until something
+    /// changes.
     fn unless(is_idle: bool, period: Duration) -> Self {
         Self { period, effective: (!is_idle).then_some(Timestamp::ZERO) }
     }
 }
 
 impl Broker {
-    /// The traffic of this broker that may be idle.
+    /// Returns this broker's fetches and heartbeats that are candidates for skipping.
     pub fn idle_traffic(&self) -> IdleTraffic {
         let Parts { base, replication, .. } = &self.parts;
         let mut traffic = IdleTraffic::default();
@@ -80,8 +81,8 @@ impl Broker {
         traffic
     }
 
-    /// The first moment at which something might happen here that is not idle; `peers` says which
-    /// of its traffic is.
+    /// Returns the earliest time at which this broker may do something other than idle activity.
+    /// `peers` identifies which of its traffic is idle.
     pub fn idle_until(&self, clock: IdleClock, peers: &IdlePeers) -> Timestamp {
         let Parts { base, replication, share, errands, .. } = &self.parts;
         let is_idle = |op: &FetchOp| matches!(op.asker.reply_to, ReplyTo::Node { node, call } if peers.parked.contains(&(node, call)));
@@ -117,7 +118,7 @@ impl Broker {
         .unwrap_or(Timestamp::MAX)
     }
 
-    /// The search for followers that fell behind; `None` for any other timer of replication.
+    /// Describes the ISR shrink check, or returns `None` for any other replication timer.
     fn isr_check(&self, timer: &Timer) -> Option<Recurring> {
         let Parts { base, replication, .. } = &self.parts;
         let me = base.config.settings.node;
@@ -127,7 +128,8 @@ impl Broker {
         })
     }
 
-    /// A task of upkeep that finds nothing to do for a while; `None` for any other timer of upkeep.
+    /// Describes a periodic log maintenance task, or returns `None` for any other log maintenance
+    /// timer.
     fn log_task(&self, timer: &upkeep::Timer, clock: IdleClock) -> Option<Recurring> {
         let Parts { base, replication, .. } = &self.parts;
         let (hot, replicas) = (&base.config.hot, &replication.replicas);
@@ -151,8 +153,8 @@ impl Broker {
         })
     }
 
-    /// A sweep of a coordinator that finds nothing to do for a while; `None` for any other timer of
-    /// a coordinator.
+    /// Describes a coordinator's periodic cleanup, or returns `None` for any other coordinator
+    /// timer.
     fn sweep(&self, timer: &CoordinatorTimer, clock: IdleClock) -> Option<Recurring> {
         let coordinators = &self.parts.coordinators;
         let from = |millis: Option<i64>| millis.map(|millis| clock.when(millis));
@@ -171,7 +173,7 @@ impl Broker {
         Some(Recurring { period, effective })
     }
 
-    /// Lets the idle tasks that are due before `until` have been done.
+    /// Advances the idle tasks that are due before `until`, as if they had run.
     pub fn skip_tasks(&mut self, clock: IdleClock, until: Timestamp) {
         let next = |at, task: Recurring| first_from(at, task.period, until);
         let due = self.parts.replication.timers.iter().take_while(|(_, at)| *at < until);
@@ -191,8 +193,8 @@ impl Broker {
         }
     }
 
-    /// Lets a fetch that waits here have been answered and asked again so many times; the last time
-    /// so that it waits until `until`.
+    /// Advances a delayed follower fetch as if it had completed and been resent `rounds` times,
+    /// most recently at `sent_at`, and now waits until `until`.
     pub fn skip_parked(
         &mut self,
         clock: IdleClock,
@@ -219,7 +221,8 @@ impl Broker {
         }
     }
 
-    /// Lets heartbeats have been sent and answered, so that the next is due at `at`.
+    /// Advances the heartbeats as if they had been sent and acknowledged, so that the next is due
+    /// at `at`.
     pub fn skip_heartbeats(&mut self, at: Timestamp) {
         let control = &mut self.parts.base.control;
         control.channel.timers.postpone(&control::Timer::Heartbeat, at);
@@ -227,7 +230,7 @@ impl Broker {
     }
 }
 
-/// Whether a fetch waits that will be answered with nothing, and leaves nothing changed behind.
+/// Whether a delayed fetch will complete with an empty response and no state change.
 fn is_idle_fetch(parts: &Parts, id: OpId, op: &FetchOp) -> bool {
     let Parts { base, replication, .. } = parts;
     let FetchScope::Session { id: session, epoch } = op.scope else { return false };
@@ -238,7 +241,7 @@ fn is_idle_fetch(parts: &Parts, id: OpId, op: &FetchOp) -> bool {
         })
 }
 
-/// Whether a fetch from a leader that brings nothing is followed by the same again.
+/// Whether an empty response from this leader is followed by an identical fetch.
 fn repeats_fetch(parts: &Parts, leader: NodeId) -> bool {
     !parts.base.quotas.replication.follower.is_set() && parts.replication.fetchers.only_waits(leader)
 }
@@ -256,8 +259,8 @@ fn idle_heartbeat(base: &Base) -> Option<IdleHeartbeat> {
     })
 }
 
-/// Whether nobody can fall out of an ISR while nothing is written: every member holds what its
-/// leader holds.
+/// Whether every ISR member has its leader's entire log, so that no ISR can shrink without new
+/// writes.
 fn all_in_sync_hold_everything(replicas: &Replicas, me: NodeId) -> bool {
     replicas.iter().all(|(_, partition)| {
         let Some(leading) = &partition.leading else { return true };
@@ -277,7 +280,7 @@ fn is_checkpointed(parts: &Parts) -> bool {
     })
 }
 
-/// When retention might find something to do, in milliseconds of the wall clock.
+/// Returns the earliest wall-clock time, in milliseconds, at which retention may have work.
 fn next_retention_ms(replicas: &Replicas) -> Option<i64> {
     let logs = replicas.iter().map(|(_, partition)| &partition.log);
     let next = logs.flat_map(|log| {
@@ -287,7 +290,7 @@ fn next_retention_ms(replicas: &Replicas) -> Option<i64> {
     next.min()
 }
 
-/// When the cleaners might find something to do, in milliseconds of the wall clock.
+/// Returns the earliest wall-clock time, in milliseconds, at which the log cleaner may have work.
 fn next_cleaning_ms(replicas: &Replicas, upkeep: &Upkeep, now_ms: i64) -> Option<i64> {
     if !upkeep.cleaning.is_empty() {
         return Some(now_ms);

@@ -1,4 +1,4 @@
-//! A broker's replicas as a checker outside the broker sees them. Nothing here changes anything.
+//! Read-only views of a broker's replicas, for invariant checkers.
 
 use bytes::Bytes;
 use klamm_log::producer_state::ActiveProducer;
@@ -12,41 +12,41 @@ use crate::broker::Broker;
 use crate::replication::partition::Partition;
 use crate::replication::partition::proposal::IsrState;
 
-/// Everything that one replica knows. Offsets are exclusive ends.
+/// The complete state of one replica. End offsets are exclusive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReplicaView {
-    /// The leader, -1 for none.
+    /// The leader's ID, or -1 if there is none.
     pub leader: NodeId,
-    /// The leader's epoch.
+    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The partition's epoch.
+    /// The partition epoch.
     pub partition_epoch: i32,
     /// The replicas, in assignment order.
     pub replicas: Vec<NodeId>,
-    /// The ISR that the controller last committed, as this broker knows it.
+    /// The last ISR committed by the controller, as known to this broker.
     pub isr: Vec<NodeId>,
-    /// Whether the leader recovers from an unclean election.
+    /// Whether the leader is recovering from an unclean election.
     pub leader_recovery_state: LeaderRecoveryState,
-    /// The leader's side, where this broker believes that it leads.
+    /// The leader-only state, if this broker considers itself the leader.
     pub leading: Option<LeaderView>,
-    /// First offset of the log.
+    /// The log start offset.
     pub log_start: i64,
-    /// Log end.
+    /// The log end offset.
     pub log_end: i64,
-    /// High watermark.
+    /// The high watermark.
     pub high_watermark: i64,
-    /// Last stable offset.
+    /// The last stable offset.
     pub last_stable: i64,
-    /// Where each leader epoch begins in the log.
+    /// The start offset of each leader epoch in the log.
     pub epochs: Vec<EpochEntry>,
-    /// `min.insync.replicas`, at most the number of replicas.
+    /// `min.insync.replicas`, capped at the number of replicas.
     pub effective_min_isr: usize,
-    /// Whether compaction may take records out of the log.
+    /// Whether compaction may remove records from the log.
     pub compacted: bool,
 }
 
 impl Default for ReplicaView {
-    /// A replica that knows nothing yet.
+    /// Returns the view of a replica with no leader and an empty log.
     fn default() -> Self {
         Self {
             leader: NO_LEADER,
@@ -67,31 +67,31 @@ impl Default for ReplicaView {
     }
 }
 
-/// What a leader knows beyond its log.
+/// The state that only a partition's leader has.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LeaderView {
-    /// The log end when the epoch began.
+    /// The log end offset at the start of the leader epoch.
     pub epoch_start: i64,
-    /// The committed ISR and whoever is about to join it.
+    /// The committed ISR, plus any replica that has been proposed to join it.
     pub maximal_isr: Vec<NodeId>,
-    /// Whether a proposal of another ISR is on its way.
+    /// Whether an ISR change is in flight.
     pub in_flight: bool,
-    /// The followers.
+    /// The leader's view of each follower.
     pub followers: Vec<FollowerView>,
 }
 
-/// What a leader knows of a follower.
+/// The leader's view of a follower.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FollowerView {
-    /// The follower.
+    /// The follower's broker ID.
     pub id: NodeId,
-    /// The offset that it last asked for; -1 for never.
+    /// The follower's last fetch offset, or -1 if it has not fetched.
     pub log_end: i64,
-    /// The broker epoch that it last asked with.
+    /// The broker epoch in the follower's last fetch.
     pub broker_epoch: Option<i64>,
 }
 
-/// One replica, to be looked at.
+/// A read-only handle to one replica.
 #[derive(Debug, Clone, Copy)]
 pub struct ReplicaInspection<'a> {
     partition: &'a Partition,
@@ -99,7 +99,8 @@ pub struct ReplicaInspection<'a> {
 }
 
 impl Broker {
-    /// Every replica of this broker, always in the same order while none comes or goes.
+    /// Returns all replicas of this broker. The order is stable until a replica is added or
+    /// removed.
     pub fn inspect(&self) -> impl Iterator<Item = ReplicaInspection<'_>> {
         let disk = &*self.parts.base.storage.disk;
         self.parts
@@ -109,15 +110,15 @@ impl Broker {
             .map(move |(_, partition)| ReplicaInspection { partition, disk })
     }
 
-    /// A number that is another one after each step in which something of a [`ReplicaView`] of this
-    /// broker's changed, or a replica came or went.
+    /// Returns a counter that changes in every step in which a [`ReplicaView`] of this broker
+    /// changed, or a replica was added or removed.
     pub const fn touches(&self) -> u64 {
         self.parts.replication.replicas.touches()
     }
 
-    /// The replicas of which something changed since [`Broker::touches`] was `since`, and perhaps
-    /// others, each with its place in the order of [`Broker::inspect`]. `None` when a replica came
-    /// or went.
+    /// Returns the replicas that changed since the modification count was `since`, and possibly
+    /// others, each with its index in [`Broker::inspect`]. Returns `None` if a replica was added or
+    /// removed.
     pub fn inspect_touched(
         &self,
         since: u64,
@@ -127,12 +128,13 @@ impl Broker {
         Some(touched.map(move |(place, partition)| (place, ReplicaInspection { partition, disk })))
     }
 
-    /// The offset of the next metadata record that this broker has not applied.
+    /// Returns the offset of the first metadata record that this broker has not applied.
     pub fn applied_metadata(&self) -> i64 {
         self.image().provenance.last_contained_offset + 1
     }
 
-    /// The headers of this broker's copy of the metadata log, from the batch that holds `from`.
+    /// Returns the batch headers of the local metadata log, starting with the batch that contains
+    /// `from`.
     pub fn metadata_headers(&self, from: i64) -> Vec<BatchHeader> {
         self.parts
             .base
@@ -143,34 +145,33 @@ impl Broker {
             .unwrap_or_default()
     }
 
-    /// The high watermark of this broker's copy of the metadata log.
+    /// Returns the high watermark of the local metadata log.
     pub const fn metadata_high_watermark(&self) -> i64 {
         self.parts.base.control.metadata.log().high_watermark()
     }
 
-    /// Whether a log directory failed: its replicas are not served any more.
+    /// Whether any log directory has failed, which takes its replicas offline.
     pub fn is_offline(&self) -> bool {
         self.parts.base.storage.dirs.any_offline()
     }
 }
 
 impl ReplicaInspection<'_> {
-    /// The replica.
     pub(super) const fn partition(&self) -> &Partition {
         self.partition
     }
 
-    /// The topic's id.
+    /// Returns the topic ID.
     pub const fn topic_id(&self) -> Uuid {
         self.partition.topic_id
     }
 
-    /// The partition.
+    /// Returns the topic name and partition index.
     pub const fn name(&self) -> &TopicPartition {
         &self.partition.name
     }
 
-    /// A number that changes whenever anything in [`ReplicaView`] does, up to hash collisions.
+    /// Returns a hash that changes whenever the replica's [`ReplicaView`] does, barring collisions.
     pub fn mark(&self) -> u64 {
         let partition = self.partition;
         let offsets = partition.log.offsets();
@@ -196,15 +197,15 @@ impl ReplicaInspection<'_> {
         mark
     }
 
-    /// Everything that the replica knows.
+    /// Returns the replica's complete state.
     pub fn view(&self) -> ReplicaView {
         let mut view = ReplicaView::default();
         self.read(&mut view);
         view
     }
 
-    /// Writes everything that the replica knows over what a view had. The view keeps its memory,
-    /// for those who look after every step.
+    /// Overwrites `view` with the replica's state. This reuses the view's allocations, for callers
+    /// that check after every step.
     pub fn read(&self, view: &mut ReplicaView) {
         let partition = self.partition;
         let offsets = partition.log.offsets();
@@ -242,20 +243,20 @@ impl ReplicaInspection<'_> {
         write_over(&mut seen.followers, followers);
     }
 
-    /// The headers of the log's batches, from the one that holds `from`. Empty when the disk cannot
-    /// be read.
+    /// Returns the log's batch headers, starting with the batch that contains `from`. Returns an
+    /// empty list if the disk cannot be read.
     pub fn headers(&self, from: i64) -> Vec<BatchHeader> {
         self.partition.log.headers(self.disk, from).unwrap_or_default()
     }
 
-    /// The log's batches from the one that holds `from`, as they lie there, a mebibyte of them at
-    /// most. Empty when the disk cannot be read.
+    /// Returns up to 1 MiB of raw batches, starting with the one that contains `from`. Returns an
+    /// empty list if the disk cannot be read.
     pub fn batches(&self, from: i64) -> Vec<Bytes> {
         let read = self.partition.log.read(self.disk, from, 1 << 20, FetchIsolation::LogEnd, true);
         read.map(|data| data.records).unwrap_or_default()
     }
 
-    /// The producers that the log knows.
+    /// Returns the log's active producers.
     pub fn producers(&self) -> Vec<ActiveProducer> {
         self.partition.log.active_producers()
     }

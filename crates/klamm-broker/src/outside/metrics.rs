@@ -1,5 +1,5 @@
-//! What a broker's metrics are made of: what it has counted since it started, and how its replicas
-//! stand. Nothing here changes anything.
+//! Read-only inputs for a broker's metrics: its counters since startup, and the state of its
+//! replicas.
 
 use klamm_coordinator::transaction::TransactionCounts;
 use klamm_sorted::SortedMap;
@@ -13,58 +13,58 @@ use crate::replication::partition::Slot;
 use crate::share::counts::DeadLetterCounts;
 use crate::telemetry::ClientMetrics;
 
-/// How one replica stands, by Kafka's definitions (`Partition`, `UnifiedLog`). Offsets are
-/// exclusive ends.
+/// The gauges of one replica, as Kafka defines them (`Partition`, `UnifiedLog`). End offsets are
+/// exclusive.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ReplicaState {
-    /// Whether this broker leads the partition. What is said of the ISR is so only there.
+    /// Whether this broker is the leader. The ISR fields are meaningful only on the leader.
     pub leads: bool,
-    /// Whether fewer replicas are in sync than there should be.
+    /// Whether the ISR is smaller than the replication factor.
     pub under_replicated: bool,
-    /// Whether fewer are in sync than `min.insync.replicas`.
+    /// Whether the ISR is smaller than `min.insync.replicas`.
     pub under_min_isr: bool,
-    /// Whether just as many are in sync.
+    /// Whether the ISR size equals `min.insync.replicas`.
     pub at_min_isr: bool,
-    /// Whether its replicas are being moved.
+    /// Whether a reassignment is in progress.
     pub reassigning: bool,
-    /// How many replicas are in sync.
+    /// The ISR size.
     pub in_sync: usize,
-    /// How many there should be, without those that a reassignment brings in.
+    /// The number of replicas, excluding those being added by a reassignment.
     pub replicas: usize,
-    /// Whether a transaction has been open for longer than it may.
+    /// Whether a transaction has been open for longer than allowed.
     pub late_transaction: bool,
-    /// How many producers the log knows.
+    /// The number of producers in the log's producer state.
     pub producers: usize,
-    /// First offset of the log.
+    /// The log start offset.
     pub log_start: i64,
-    /// Log end.
+    /// The log end offset.
     pub log_end: i64,
-    /// How far the last stable offset is behind the high watermark.
+    /// The distance from the last stable offset to the high watermark.
     pub last_stable_lag: i64,
-    /// Bytes of the log.
+    /// The log size in bytes.
     pub size: u64,
-    /// Segments of the log.
+    /// The number of log segments.
     pub segments: usize,
 }
 
-/// Requests of one kind that wait to be answered (`DelayedOperationPurgatory`).
+/// The size of one purgatory (`DelayedOperationPurgatory`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delayed {
-    /// Kafka's name for them: `Produce`, `Fetch`, `DeleteRecords` or `ShareFetch`.
+    /// Kafka's name for the purgatory: `Produce`, `Fetch`, `DeleteRecords` or `ShareFetch`.
     pub kind: &'static str,
-    /// How many wait.
+    /// The number of delayed operations.
     pub operations: usize,
-    /// For how many partitions in all.
+    /// The total number of partitions that the operations watch.
     pub watched: usize,
 }
 
 impl Broker {
-    /// What clients pushed that were heard of lately, by their instance ids.
+    /// Returns the metrics pushed by recently active clients, by client instance ID.
     pub fn client_metrics(&self, now_ms: i64) -> impl Iterator<Item = (String, &ClientMetrics)> {
         self.parts.telemetry.received(now_ms)
     }
 
-    /// The requests that wait for something to happen to partitions.
+    /// Returns the size of each purgatory.
     pub fn delayed(&self) -> [Delayed; 4] {
         let replication = &self.parts.replication;
         let (produces, fetches) = (&replication.produce_ops, &replication.fetch_ops);
@@ -78,27 +78,27 @@ impl Broker {
         ]
     }
 
-    /// How many committed records the replica that is farthest behind its leader lacks.
+    /// Returns the largest lag, in committed records, of any follower replica on this broker.
     pub fn max_lag(&self) -> i64 {
         self.parts.replication.fetchers.max_lag()
     }
 
-    /// What clients used of their quotas lately; at a moment on this broker's wall clock.
+    /// Returns the clients' recent quota usage. `now_ms` is this broker's wall-clock time.
     pub fn client_use(&self, now_ms: i64) -> Vec<ClientUse> {
         self.parts.base.quotas.clients.used(now_ms)
     }
 
-    /// What this broker has to do as a transaction coordinator.
+    /// Returns the transaction coordinator's gauges.
     pub fn transaction_counts(&self, now_ms: i64) -> TransactionCounts {
         self.parts.coordinators.transactions.counts(now_ms)
     }
 
-    /// What this broker wrote to the dead-letter queue of each share group.
+    /// Returns this broker's dead-letter queue metrics for each share group.
     pub const fn dead_letter_counts(&self) -> &SortedMap<StrBytes, DeadLetterCounts> {
         &self.parts.share.dead_letters.counts
     }
 
-    /// What happened to all of this broker's replicas since it started.
+    /// Returns the counters of all replicas, summed since the broker started.
     pub fn counts(&self) -> TopicCounts {
         let replicas = &self.parts.replication.replicas;
         let mut sum = replicas.gone.sum();
@@ -107,7 +107,7 @@ impl Broker {
         sum
     }
 
-    /// What happened to the replicas of each topic since the broker started.
+    /// Returns the counters of each topic's replicas, summed since the broker started.
     pub fn counts_by_topic(&self) -> SortedMap<StrBytes, TopicCounts> {
         let replicas = &self.parts.replication.replicas;
         let uncounted = self.uncounted_fetches();
@@ -122,7 +122,8 @@ impl Broker {
         topics
     }
 
-    /// The fetches of open sessions that the partitions will count when they leave the session.
+    /// Returns the fetches in open sessions that are not in the partitions' counters yet. They are
+    /// added when a partition leaves its session.
     fn uncounted_fetches(&self) -> SortedMap<Slot, u64> {
         let mut fetches = SortedMap::new();
         for session in self.parts.replication.sessions.iter() {
@@ -135,24 +136,24 @@ impl Broker {
         fetches
     }
 
-    /// How many replicas are in log directories that failed.
+    /// Returns the number of replicas in failed log directories.
     pub fn offline_replicas(&self) -> usize {
         self.parts.replication.replicas.offline.len()
     }
 
-    /// How many log directories failed.
+    /// Returns the number of failed log directories.
     pub fn offline_directories(&self) -> usize {
         self.parts.base.storage.dirs.iter().filter(|(_, _, online)| !online).count()
     }
 
-    /// How many metadata records this broker fetched a second, lately; at a moment on its wall
-    /// clock.
+    /// Returns the recent rate of fetched metadata records per second. `now_ms` is this broker's
+    /// wall-clock time.
     pub fn metadata_fetch_rate(&self, now_ms: i64) -> f64 {
         self.parts.base.control.metadata.fetched.rate(now_ms)
     }
 
-    /// The metadata log as this broker has it: the active controller and its epoch, log end and
-    /// high watermark (-1 where none is known).
+    /// Returns this broker's position in the metadata log: the active controller and its epoch, the
+    /// log end offset and the high watermark (-1 if unknown).
     pub fn metadata_position(&self) -> MetadataPosition {
         let control = &self.parts.base.control;
         MetadataPosition {
@@ -163,8 +164,7 @@ impl Broker {
         }
     }
 
-    /// `replica.lag.time.max.ms` and the like decide who is in sync; this is how a replica stands
-    /// by that, on this broker's wall clock.
+    /// Returns a replica's gauges. `now_ms` is this broker's wall-clock time.
     pub fn replica_state(&self, replica: &ReplicaInspection<'_>, now_ms: i64) -> ReplicaState {
         let partition = replica.partition();
         let offsets = partition.log.offsets();
@@ -192,15 +192,15 @@ impl Broker {
     }
 }
 
-/// How far a broker has the metadata log.
+/// A broker's position in the metadata log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MetadataPosition {
-    /// The controller that it believes to be active.
+    /// The presumed active controller.
     pub leader: i32,
-    /// That one's epoch.
+    /// The active controller's epoch.
     pub epoch: i32,
-    /// The end of its copy of the log.
+    /// The log end offset of the local copy.
     pub log_end: i64,
-    /// How much of it is known to be committed; -1 before anything is.
+    /// The highest known high watermark, or -1 if none is known yet.
     pub high_watermark: i64,
 }

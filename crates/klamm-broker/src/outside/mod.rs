@@ -1,7 +1,8 @@
-//! What somebody outside the cluster sees of a broker and does to it: a test, a checker, a
-//! simulator. Kafka has none of it.
+//! Inspection and fault hooks for tests, invariant checkers and the simulator. Kafka has no
+//! equivalent.
 //!
-//! It stands above everything else and may look everywhere. Nothing of the broker may name it.
+//! This is the highest layer. It may access everything in the broker, and no other module may
+//! depend on it.
 
 pub(crate) mod faults;
 mod idle;

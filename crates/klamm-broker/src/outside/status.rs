@@ -1,5 +1,5 @@
-//! What a broker tells of itself, and of what it holds and coordinates. Nothing here changes
-//! anything but the way it checks.
+//! Accessors for the state of a broker, its replicas and its coordinators. They are read-only,
+//! apart from the CRC verification switch.
 
 use std::collections::BTreeMap;
 
@@ -19,22 +19,22 @@ use crate::handlers::produce::codecs::codecs;
 use crate::parts::Parts;
 use crate::replication::partition::Partition;
 
-/// What a broker knows of one partition that it holds a replica of.
+/// A broker's view of a partition that it hosts a replica of.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionView {
-    /// The topic's id.
+    /// The topic ID.
     pub topic_id: Uuid,
-    /// The leader, -1 for none.
+    /// The leader's ID, or -1 if there is none.
     pub leader: NodeId,
-    /// The leader's epoch.
+    /// The leader epoch.
     pub leader_epoch: i32,
     /// The replicas, in assignment order.
     pub replicas: Vec<NodeId>,
     /// The in-sync replicas, as last committed by the controller.
     pub isr: Vec<NodeId>,
-    /// The first offset of the local log.
+    /// The local log start offset.
     pub log_start: i64,
-    /// The next offset of the local log.
+    /// The local log end offset.
     pub log_end: i64,
     /// The local high watermark.
     pub high_watermark: i64,
@@ -43,8 +43,9 @@ pub struct PartitionView {
 }
 
 impl Broker {
-    /// What the records of a Produce request have to be compressed with before they are stored;
-    /// `None` where they may stay as they came. Who does so in advance spares the append.
+    /// Returns the codecs that the records of a Produce request must be recompressed with before
+    /// they are stored, or `None` if they can be stored unchanged. Recompressing in advance moves
+    /// that work out of the append.
     pub fn codecs(
         &self,
         request: &ProduceRequest,
@@ -54,52 +55,52 @@ impl Broker {
         codecs(&self.parts, request, version, inspected)
     }
 
-    /// What was set for a listener while the cluster runs, by the keys' own names, and how often
-    /// this broker's configuration has changed.
+    /// Returns the number of configuration updates on this broker, and a listener's dynamic
+    /// configuration with the listener prefix removed from the keys.
     pub fn listener_config(&self, listener: &str) -> (u64, SortedMap<String, String>) {
         let config = &self.parts.base.config;
         (config.changes(), config.layers().dynamic_for(listener))
     }
 
-    /// What this broker knows of a partition that it holds.
+    /// Returns this broker's view of a partition that it hosts.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionView> {
         let name = TopicPartition::new(StrBytes::from_string(topic.to_owned()), partition);
         self.parts.replication.replicas.by_name(&name).map(view)
     }
 
-    /// Every partition that this broker holds, by name.
+    /// Returns all partitions that this broker hosts, by name.
     pub fn partitions(&self) -> BTreeMap<TopicPartition, PartitionView> {
         self.parts.replication.replicas.iter().map(|(_, p)| (p.name.clone(), view(p))).collect()
     }
 
-    /// Every group that this broker coordinates, by its id.
+    /// Returns all groups that this broker coordinates, by group ID.
     pub fn groups(&self) -> BTreeMap<StrBytes, GroupView> {
         self.parts.coordinators.groups.views(|topic| self.parts.base.metadata().topic_name(topic))
     }
 
-    /// A group whose records are in a partition of `__consumer_offsets`, committed or not; `None`
-    /// where this broker does not serve that partition.
+    /// Returns the state of a group in a `__consumer_offsets` partition, including uncommitted
+    /// changes. Returns `None` if this broker is not that partition's coordinator.
     pub fn inspect_group(&self, partition: i32, group: &StrBytes) -> Option<GroupInspection> {
         self.parts.coordinators.groups.inspect(partition, group)
     }
 
-    /// Every transactional id that this broker coordinates.
+    /// Returns all transactional IDs that this broker coordinates.
     pub fn transactions(&self) -> TransactionViews {
         self.parts.coordinators.transactions.views()
     }
 
-    /// The cluster as this broker knows it.
+    /// Returns this broker's current metadata image.
     pub const fn image(&self) -> &MetadataImage {
         self.parts.base.image()
     }
 
-    /// The broker's epoch; -1 before it registered.
+    /// Returns the broker epoch, or -1 before registration.
     pub const fn epoch(&self) -> i64 {
         self.parts.base.control.epoch()
     }
 
-    /// How many operations wait, of all kinds: back at zero when the load has stopped, but for long
-    /// polls.
+    /// Returns the number of pending operations of all kinds. Apart from long polls, it drops to
+    /// zero once the load stops.
     pub fn pending_operations(&self) -> usize {
         let Parts { replication, share, .. } = &self.parts;
         replication.waiting()
@@ -109,29 +110,29 @@ impl Broker {
             + self.requests.verification.len()
     }
 
-    /// How many fetch sessions are open.
+    /// Returns the number of open fetch sessions.
     pub fn fetch_sessions(&self) -> usize {
         self.parts.replication.sessions.len()
     }
 
-    /// How many share sessions are open.
+    /// Returns the number of open share sessions.
     pub fn share_sessions(&self) -> usize {
         self.parts.share.sessions()
     }
 
-    /// The disk.
+    /// Returns the broker's disk.
     pub fn disk(&self) -> &dyn Disk {
         &*self.parts.base.storage.disk
     }
 
-    /// The disk, for those who look after its flushes and faults.
+    /// Returns the broker's disk, for running flush jobs and injecting faults.
     pub fn disk_mut(&mut self) -> &mut dyn Disk {
         &mut *self.parts.base.storage.disk
     }
 
-    /// Has followers check the CRC of what their leaders send, or not. They do from the start where
-    /// the disk [is real](Disk::is_real); in a world whose disks and links keep every byte there is
-    /// nothing to find.
+    /// Sets whether followers verify the CRC of fetched batches. This is on by default if the disk
+    /// [is real](Disk::is_real). With simulated disks and links that cannot corrupt data, there is
+    /// nothing to detect.
     pub fn set_verify_crcs(&mut self, verify: bool) {
         self.parts.replication.replicas.set_verify_crcs(verify);
     }

@@ -1,5 +1,5 @@
-//! A replica's log as it lies on this broker's disk, record by record: for those who look at a
-//! cluster from outside it.
+//! Reads a replica's log from the broker's disk record by record, for inspection from outside the
+//! cluster.
 
 use bytes::Bytes;
 use klamm_log::{EpochEntry, FetchIsolation};
@@ -10,43 +10,43 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 
 use crate::broker::Broker;
 
-/// How many bytes one read of the log asks for.
+/// The maximum number of bytes per read.
 const CHUNK: usize = 1 << 20;
 
-/// A replica's log.
+/// The contents of a replica's log.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StoredLog {
-    /// Every record that can be read, in order of offsets. It ends where the log cannot be read.
+    /// All records in offset order, up to the first one that cannot be read.
     pub records: Vec<StoredRecord>,
-    /// The leader-epoch cache.
+    /// The entries of the leader epoch cache.
     pub epochs: Vec<EpochEntry>,
 }
 
 /// A record in a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredRecord {
-    /// Its offset.
+    /// The record's offset.
     pub offset: i64,
-    /// The leader epoch that its batch is stamped with.
+    /// The leader epoch of the record's batch.
     pub leader_epoch: i32,
-    /// The producer's id; -1 for none.
+    /// The producer ID, or -1 if there is none.
     pub producer_id: i64,
-    /// Whether it is a control record (a transaction's marker).
+    /// Whether this is a control record (a transaction marker).
     pub control: bool,
     /// The key, if there is one.
     pub key: Option<Bytes>,
-    /// The value; `None` is a tombstone.
+    /// The value, or `None` for a tombstone.
     pub value: Option<Bytes>,
 }
 
 impl Broker {
-    /// The whole log of a partition that this broker holds; `None` when it holds none such. It
-    /// reads and decodes every record: for a person or a check, not for the road of a request.
+    /// Returns a partition's entire log, or `None` if this broker does not host it. This reads and
+    /// decodes every record, so it is meant for debugging and checks, not for the request path.
     pub fn stored_log(&self, topic: &str, partition: i32) -> Option<StoredLog> {
         self.stored_log_from(topic, partition, i64::MIN)
     }
 
-    /// The same, with the records from an offset on.
+    /// Like `stored_log`, but returns only the records from offset `first` onwards.
     pub fn stored_log_from(&self, topic: &str, partition: i32, first: i64) -> Option<StoredLog> {
         let name = TopicPartition::new(StrBytes::from_string(topic.to_owned()), partition);
         let log = &self.parts.replication.replicas.by_name(&name)?.log;

@@ -1,6 +1,6 @@
-//! What decides over a partition at its leader, and over a group at its coordinator, for whoever
-//! asks why they are as they are. Every answer is that of the rule that the broker itself goes by.
-//! Nothing here changes anything.
+//! The inputs to a partition leader's and a group coordinator's decisions, for explaining their
+//! current state. All values are read-only, and come from the same rules that the broker itself
+//! applies.
 
 use std::time::Duration;
 
@@ -19,84 +19,85 @@ use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;
 use crate::replication::partition::{LeaderEnv, Partition};
 
-/// How many of its checks a leader is asked about: a follower that is behind leaves at the third,
-/// or a little later where a clock is skewed.
+/// The number of future ISR checks to consider. A lagging follower is removed at the third, or
+/// slightly later with clock skew.
 const CHECKS: u32 = 16;
 
-/// What a leader goes by. Offsets are exclusive ends, moments are of the broker's monotonic clock.
+/// The inputs to a leader's decisions. End offsets are exclusive, and times are on the broker's
+/// monotonic clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LeaderReasons {
-    /// First offset of the log.
+    /// The log start offset.
     pub log_start: i64,
-    /// Log end.
+    /// The log end offset.
     pub log_end: i64,
-    /// High watermark.
+    /// The high watermark.
     pub high_watermark: i64,
-    /// Last stable offset.
+    /// The last stable offset.
     pub last_stable_offset: i64,
     /// The ISR that the controller last committed.
     pub isr: Vec<NodeId>,
-    /// The ISR that the leader has asked the controller for, while it has no answer.
+    /// The ISR proposed to the controller, while the response is pending.
     pub proposed: Option<Vec<NodeId>>,
-    /// `min.insync.replicas`, at most the number of replicas.
+    /// `min.insync.replicas`, capped at the number of replicas.
     pub min_isr: usize,
-    /// Whether the high watermark stands still because the ISR is smaller than that.
+    /// Whether the high watermark is stalled because the ISR is smaller than `min_isr`.
     pub is_stopped: bool,
-    /// Whether it ever does.
+    /// Whether the high watermark stalls below `min_isr` in this Kafka release.
     pub stops_below_min_isr: bool,
-    /// What a produce with acks=all is refused with; `None` where it is taken.
+    /// The error that an acks=all produce would get, or `None` if it would be accepted.
     pub refuses: Option<ErrorCode>,
     /// `replica.lag.time.max.ms`
     pub max_lag: Duration,
-    /// The followers, in order of assignment.
+    /// The followers, in assignment order.
     pub followers: Vec<FollowerReasons>,
-    /// The log end that a follower needs to join the ISR.
+    /// The log end offset that a follower needs to join the ISR.
     pub needed_to_join: i64,
-    /// The producer whose open transaction holds the last stable offset back; `None` where there is
-    /// none such.
+    /// The ID of the producer whose open transaction holds back the last stable offset, if any.
     pub open_transaction: Option<i64>,
-    /// How many produces with acks=all wait for the high watermark, and when the first of them is
-    /// given up.
+    /// The number of acks=all produces waiting for the high watermark, and the earliest of their
+    /// timeouts.
     pub waiting: Option<(usize, Timestamp)>,
 }
 
-/// What a leader knows of a follower, and does about it.
+/// The leader's view of a follower, and the decisions that follow from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FollowerReasons {
-    /// The follower.
+    /// The follower's broker ID.
     pub id: NodeId,
-    /// The offset that it last asked for; -1 for never.
+    /// The follower's last fetch offset, or -1 if it has not fetched.
     pub log_end: i64,
-    /// Whether the high watermark does not pass what it has.
+    /// Whether the high watermark waits for this follower.
     pub counts: bool,
-    /// Whether it may join the ISR as far as its broker is concerned: not fenced, not shutting
-    /// down, and in the incarnation that the leader knows.
+    /// Whether the follower's broker is eligible for the ISR: not fenced, not shutting down, and
+    /// fetching with the broker epoch that the leader knows.
     pub is_eligible: bool,
-    /// For how long it has not had everything; `None` where it has, or where the leader cannot
-    /// know.
+    /// The time since the follower was last caught up, or `None` if it is caught up or the time is
+    /// unknown.
     pub behind_for: Option<Duration>,
-    /// When the leader will ask for an ISR without it, if it does not catch up.
+    /// The time at which the leader will propose removing the follower from the ISR, unless it
+    /// catches up.
     pub leaves_at: Option<Timestamp>,
 }
 
-/// What a group's coordinator goes by. Moments are of the broker's monotonic clock.
+/// The inputs to a group coordinator's decisions. Times are on the broker's monotonic clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupReasons {
-    /// The group.
+    /// The group's state.
     pub group: GroupInspection,
-    /// Until when it waits for members to join.
+    /// The deadline for members to send JoinGroup.
     pub joins_until: Option<Timestamp>,
-    /// Until when it waits for members to ask for their assignment.
+    /// The deadline for members to send SyncGroup.
     pub syncs_until: Option<Timestamp>,
-    /// The time by which each member must give up the partitions that go to others.
+    /// Each member's deadline for revoking the partitions that are being reassigned.
     pub revokes_until: SortedMap<StrBytes, Timestamp>,
-    /// When each member's session ends, if no more heartbeats come.
+    /// The time at which each member's session expires without further heartbeats.
     pub sessions_until: SortedMap<StrBytes, Timestamp>,
 }
 
 impl Broker {
-    /// What this broker goes by as a partition's leader; `None` where it does not lead it. `clock`
-    /// is the broker's.
+    /// Returns the inputs to this broker's decisions as a partition's leader, or `None` if it is
+    /// not the leader. `clock` is the broker's clock.
     pub fn leader_reasons(&self, name: &TopicPartition, clock: IdleClock) -> Option<LeaderReasons> {
         let replication = &self.parts.replication;
         let slot = replication.replicas.slot_by_name(name)?;
@@ -145,7 +146,8 @@ impl Broker {
         })
     }
 
-    /// The first check at which a member of the ISR is found to be behind, if nothing changes.
+    /// Returns the time of the first ISR check that would find this ISR member lagging, if nothing
+    /// changes.
     fn leaves_at(&self, partition: &Partition, replica: &Replica, clock: IdleClock) -> Option<Timestamp> {
         let Self { parts, .. } = self;
         let first = parts.replication.timers.deadline(&Timer::ShrinkIsrs)?;
@@ -157,8 +159,8 @@ impl Broker {
         checks.into_iter().find(|at| !replica.is_caught_up(log_end, clock.wall_at(*at), max_lag_ms))
     }
 
-    /// What this broker goes by as the coordinator of a group whose records are in a partition of
-    /// `__consumer_offsets`; `None` where it does not serve that partition.
+    /// Returns the inputs to this broker's decisions as the coordinator of a group in a
+    /// `__consumer_offsets` partition, or `None` if it is not that partition's coordinator.
     pub fn group_reasons(&self, partition: i32, id: &StrBytes) -> Option<GroupReasons> {
         let group = self.inspect_group(partition, id)?;
         let deadline = |timer| self.parts.errands.timers.deadline(&CoordinatorTimer::Group(timer));
@@ -186,8 +188,8 @@ fn env(base: &Base, clock: IdleClock) -> LeaderEnv<'_> {
     }
 }
 
-/// A leader that was just elected knows of no time at which a follower outside of the ISR had
-/// everything.
+/// Returns the time since the follower was last caught up. A newly elected leader does not know
+/// this for followers outside the ISR.
 fn behind_for(replica: &Replica, log_end: i64, env: LeaderEnv<'_>) -> Option<Duration> {
     let is_behind = replica.log_end_offset < log_end && replica.last_caught_up_time_ms > 0;
     let millis = env.now_ms.saturating_sub(replica.last_caught_up_time_ms);

@@ -1,12 +1,11 @@
-//! Quotas: how fast clients may produce and fetch (`ClientQuotaManager`, KIP-13), and replicas
-//! catch up.
+//! Client quotas (`ClientQuotaManager`, KIP-13) and replication quotas.
 //!
-//! A request is always done, and answered at once. When its client is over its quota then, the
-//! answer says for how long, and the broker begins none of the connection's next requests before
-//! that has passed (KIP-219).
+//! A request is always processed and responded to immediately. If the client is then over its
+//! quota, the response carries the throttle time, and the broker processes no further requests from
+//! that connection until it has elapsed (KIP-219).
 //!
-//! [`Quotas`] owns what was counted. The bounds come from the configuration and from the metadata,
-//! which it is handed.
+//! [`Quotas`] owns the usage measurements. The limits come from the configuration and the metadata,
+//! which are passed in.
 
 pub(crate) mod replication;
 
@@ -24,26 +23,22 @@ use klamm_wire::StrBytes;
 use self::replication::ReplicationQuotas;
 use crate::config::BrokerConfig;
 
-/// How long a client is known after its last request, in milliseconds
+/// The time after its last request at which a client's sensor expires, in milliseconds
 /// (`INACTIVE_SENSOR_EXPIRATION_TIME_SECONDS`).
 const KNOWN_MS: i64 = 3_600_000;
-/// How often those who are known no more are looked for and dropped, in milliseconds
-/// (`ExpireSensorTask`).
+/// The interval at which expired sensors are removed, in milliseconds (`ExpireSensorTask`).
 const PURGE_INTERVAL_MS: i64 = 30_000;
 
-/// Every quota of a broker, and how much of each is used.
+/// All of a broker's quotas and their usage.
 #[derive(Debug, Clone)]
 pub(crate) struct Quotas {
-    /// How fast replicas may catch up.
     pub(crate) replication: ReplicationQuotas,
-    /// How fast clients may produce and fetch.
     pub(crate) clients: ClientQuotas,
-    /// How fast connections may be opened.
+    /// Connection creation rate quotas.
     pub(crate) connections: ConnectionQuotas,
 }
 
 impl Quotas {
-    /// The quotas of a broker that starts with this configuration.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         Self {
             replication: ReplicationQuotas::new(config),
@@ -53,23 +48,20 @@ impl Quotas {
     }
 }
 
-/// What a request counts for, once it is done.
+/// The quota usage of a completed request.
 #[derive(Debug, Clone)]
 pub(crate) struct Charge {
-    /// Its client's user.
     pub(crate) user: StrBytes,
-    /// Its client's id.
     pub(crate) client_id: StrBytes,
-    /// Bytes.
     pub(crate) bytes: usize,
 }
 
-/// How fast each client is.
+/// The measured rates of each client.
 #[derive(Debug, Clone)]
 pub(crate) struct ClientQuotas {
     produce: ClientRates,
     fetch: ClientRates,
-    /// Percent of one thread's time (`ClientRequestQuotaManager`, KIP-124).
+    /// Request time, as a percentage of one thread (`ClientRequestQuotaManager`, KIP-124).
     time: ClientRates,
 }
 
@@ -87,8 +79,8 @@ impl ClientQuotas {
         Self { produce: rates(i64::MAX), fetch: rates(i64::MAX), time: rates(window_ms) }
     }
 
-    /// Counts a Produce that is done, and has its client wait where it is over its quota: for how
-    /// many milliseconds.
+    /// Records a completed Produce request and throttles the client if it is over its quota.
+    /// Returns the throttle time in milliseconds.
     pub(crate) fn charge_produce(
         &mut self,
         image: &ClientQuotasImage,
@@ -107,8 +99,9 @@ impl ClientQuotas {
         throttle(ctx, to, &charge.client_id, PRODUCER_BYTE_RATE, by)
     }
 
-    /// Counts an answer to a consumer's Fetch, and has the client wait where it is over its quota:
-    /// for how many milliseconds. The answer is not sent then, and not counted.
+    /// Records a consumer's fetch response and throttles the client if it is over its quota.
+    /// Returns the throttle time in milliseconds. A throttled response is not sent, so its bytes
+    /// are not counted.
     pub(crate) fn charge_fetch(
         &mut self,
         image: &ClientQuotasImage,
@@ -125,8 +118,7 @@ impl ClientQuotas {
         throttle(ctx, to, &charge.client_id, CONSUMER_BYTE_RATE, by)
     }
 
-    /// Counts the time that the broker took for a request, and returns for how long the client must
-    /// wait.
+    /// Records the time spent on a request and returns the throttle time.
     pub(crate) fn charge_time(
         &mut self,
         image: &ClientQuotasImage,
@@ -140,7 +132,7 @@ impl ClientQuotas {
         Duration::from_millis(by_ms.unsigned_abs())
     }
 
-    /// What clients have used lately of each quota, at a moment on the broker's wall clock.
+    /// Returns the clients' recent usage of each quota. `now_ms` is the broker's wall-clock time.
     pub(crate) fn used(&self, now_ms: i64) -> Vec<ClientUse> {
         let quotas = [("Produce", &self.produce), ("Fetch", &self.fetch), ("Request", &self.time)];
         let used = quotas.into_iter().flat_map(|(quota, rates)| {
@@ -155,8 +147,8 @@ impl ClientQuotas {
         used.collect()
     }
 
-    /// The most bytes that a client may fetch at once without being over its quota
-    /// (`maxValueInQuotaWindow`); more would be refused for ever.
+    /// Returns the largest single fetch, in bytes, that fits a client's quota
+    /// (`maxValueInQuotaWindow`). A larger one would be throttled forever.
     pub(crate) fn most_fetched_at_once(
         &self,
         image: &ClientQuotasImage,
@@ -172,41 +164,42 @@ impl ClientQuotas {
     }
 }
 
-/// Whether what clients produce is counted.
+/// Whether any produce quota is configured.
 pub(crate) fn counts_produced(image: &ClientQuotasImage) -> bool {
     image.limits(PRODUCER_BYTE_RATE).is_some()
 }
 
-/// Whether what clients fetch is counted.
+/// Whether any fetch quota is configured.
 pub(crate) fn counts_fetched(image: &ClientQuotasImage) -> bool {
     image.limits(CONSUMER_BYTE_RATE).is_some()
 }
 
-/// What those who are counted together have used of a quota.
+/// The quota usage of the clients that share one set of quota tags.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientUse {
-    /// Kafka's name of the quota: `Produce`, `Fetch` or `Request`.
+    /// Kafka's name for the quota: `Produce`, `Fetch` or `Request`.
     pub quota: &'static str,
-    /// Who they are.
+    /// The user and client ID that the usage is tracked under.
     pub tags: QuotaTags,
-    /// Bytes a second, or percent of one thread's time.
+    /// Bytes per second, or the percentage of one thread's time.
     pub rate: f64,
-    /// For how long they had to wait on average, in milliseconds; `None` where they did not lately.
+    /// The average throttle time in milliseconds, or `None` if the clients were not throttled
+    /// recently.
     pub throttle_ms: Option<f64>,
 }
 
-/// The rates of one quota, of those who are counted together.
+/// The measured rates for one quota type, by quota tags.
 #[derive(Debug, Clone)]
 struct ClientRates {
     samples: usize,
     window_ms: i64,
-    /// The longest that a client has to wait at a time.
+    /// The maximum throttle time.
     most_ms: i64,
     clients: SortedMap<QuotaTags, Client>,
     purged_ms: i64,
 }
 
-/// Those who are counted together.
+/// The sensors of the clients that share one set of quota tags.
 #[derive(Debug, Clone)]
 struct Client {
     rate: Rate,
@@ -236,7 +229,7 @@ impl ClientRates {
         client
     }
 
-    /// Counts what a client used; how long it must wait, in milliseconds.
+    /// Records a client's usage and returns its throttle time in milliseconds.
     fn count(
         &mut self,
         limits: &ClientLimits,
@@ -257,14 +250,14 @@ impl ClientRates {
         by
     }
 
-    /// Takes back what was counted.
+    /// Reverts previously recorded usage.
     fn take_back(&mut self, limits: &ClientLimits, charge: &Charge, now_ms: i64) {
         let tags = limits.tags(&charge.user, &charge.client_id);
         self.client(tags, now_ms).rate.record(-(charge.bytes as f64), now_ms);
     }
 }
 
-/// Has a client wait, and says so.
+/// Throttles a client, emits a trace event, and returns the throttle time in milliseconds.
 pub(crate) fn throttle(
     ctx: &mut Ctx<'_>,
     to: ReplyTo,

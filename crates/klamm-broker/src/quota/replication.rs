@@ -1,9 +1,9 @@
-//! Replication throttles: how fast chosen replicas may catch up (`ReplicationQuotaManager`,
-//! KIP-73).
+//! Replication throttles, which limit how fast selected replicas catch up
+//! (`ReplicationQuotaManager`, KIP-73).
 //!
-//! A broker has one quota as a leader and one as a follower. Both count everything that chosen
-//! replicas transfer, and hold back only those that are not in sync, so that a throttle never makes
-//! a follower leave the ISR.
+//! A broker has one quota as a leader and one as a follower. Both count all traffic of the selected
+//! replicas but throttle only those that are out of sync, so a throttle never causes a follower to
+//! leave the ISR.
 
 use klamm_log::LogConfig;
 use klamm_node::{NodeId, Samples};
@@ -11,17 +11,17 @@ use klamm_node::{NodeId, Samples};
 use crate::config::BrokerConfig;
 use klamm_node::config::broker;
 
-/// Which side of a partition's replication is throttled at this broker.
+/// The roles in which a partition's replication is throttled on this broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Throttled {
-    /// What it sends to followers, while it leads.
+    /// Whether sending to followers is throttled.
     pub(crate) as_leader: bool,
-    /// What it takes from its leader, while it follows.
+    /// Whether fetching from the leader is throttled.
     pub(crate) as_follower: bool,
 }
 
 impl Throttled {
-    /// What the topic's configuration says of one of its partitions at the broker `me`.
+    /// Reads the throttles of one partition on broker `me` from the topic configuration.
     pub(crate) fn of(config: &LogConfig, partition: i32, me: NodeId) -> Self {
         let named = |list: &[String]| list.iter().any(|replica| names(replica, partition, me));
         Self {
@@ -31,7 +31,7 @@ impl Throttled {
     }
 }
 
-/// Whether `*` or `partition:broker` names a replica.
+/// Whether `*` or `partition:broker` matches a replica.
 fn names(text: &str, partition: i32, broker: NodeId) -> bool {
     let text = text.trim();
     if text == "*" {
@@ -41,19 +41,18 @@ fn names(text: &str, partition: i32, broker: NodeId) -> bool {
     of.trim().parse() == Ok(partition) && at.trim().parse() == Ok(broker.0)
 }
 
-/// Both quotas of a broker.
+/// A broker's replication quotas.
 #[derive(Debug, Clone)]
 pub(crate) struct ReplicationQuotas {
-    /// What it sends.
+    /// The quota for sending to followers.
     pub(crate) leader: ReplicationQuota,
-    /// What it takes.
+    /// The quota for fetching from leaders.
     pub(crate) follower: ReplicationQuota,
-    /// What it moves between its own directories.
+    /// The quota for moving replicas between log directories.
     pub(crate) alter_log_dirs: ReplicationQuota,
 }
 
 impl ReplicationQuotas {
-    /// The quotas of a broker that starts with this configuration.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let samples = config.get(broker::REPLICATION_QUOTA_WINDOW_NUM).unsigned_abs() as usize;
         let window_ms = i64::from(config.get(broker::REPLICATION_QUOTA_WINDOW_SIZE_SECONDS)) * 1_000;
@@ -67,7 +66,7 @@ impl ReplicationQuotas {
         quotas
     }
 
-    /// Takes over what the configuration says now.
+    /// Updates the limits from the configuration.
     pub(crate) const fn follow(&mut self, config: &BrokerConfig) {
         self.leader.bound = config.hot.leader_replication_throttled_rate;
         self.follower.bound = config.hot.follower_replication_throttled_rate;
@@ -75,7 +74,7 @@ impl ReplicationQuotas {
     }
 }
 
-/// One quota, in bytes a second, and how much of it is used.
+/// One quota in bytes per second, and its usage.
 #[derive(Debug, Clone)]
 pub(crate) struct ReplicationQuota {
     bound: Option<i64>,
@@ -83,26 +82,25 @@ pub(crate) struct ReplicationQuota {
 }
 
 impl ReplicationQuota {
-    /// Whether there is one. While there is none, nothing is counted either.
+    /// Whether a limit is configured. Usage is not recorded without one.
     pub(crate) const fn is_set(&self) -> bool {
         self.bound.is_some()
     }
 
-    /// Whether nothing more is to be transferred for replicas that are out of sync. `now_ms` is the
-    /// wall clock's.
+    /// Whether transfers for out-of-sync replicas must pause. `now_ms` is the wall-clock time.
     pub(crate) fn is_exceeded(&mut self, now_ms: i64) -> bool {
         let Some(bound) = self.bound else { return false };
         self.rate.measure(now_ms) > bound as f64
     }
 
-    /// Counts a transfer; it is not refused any more.
+    /// Records a transfer, even if it exceeds the quota.
     pub(crate) fn record(&mut self, bytes: usize, now_ms: i64) {
         self.rate.record(bytes as f64, now_ms);
     }
 }
 
-/// What happened within the last samples, by the time since the oldest of them began, but at least
-/// one sample's (`SimpleRate`).
+/// A rate over the recent samples: their total divided by the time since the oldest one started,
+/// but at least one window (`SimpleRate`).
 #[derive(Debug, Clone)]
 struct SimpleRate {
     samples: Samples,
@@ -118,7 +116,7 @@ impl SimpleRate {
         self.samples.record(value, now_ms);
     }
 
-    /// Units a second.
+    /// Returns the rate per second.
     fn measure(&mut self, now_ms: i64) -> f64 {
         let (total, elapsed) = self.samples.measure(now_ms);
         total * 1_000.0 / elapsed.max(self.window_ms) as f64
@@ -150,7 +148,7 @@ mod tests {
         assert_eq!(rate.measure(12_000), 250.0);
         rate.record(700.0, 12_000);
         assert_eq!(rate.measure(12_000), 600.0);
-        // Three seconds after its last event a sample is forgotten.
+        // A sample expires three seconds after its last event.
         assert_eq!(rate.measure(13_000), 700.0);
         assert_eq!(rate.measure(14_000), 350.0);
         assert_eq!(rate.measure(15_000), 0.0);

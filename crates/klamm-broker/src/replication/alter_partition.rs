@@ -1,5 +1,5 @@
-//! Proposals of another ISR on their way to the controller: one request at a time, each partition's
-//! newest proposal (`AlterPartitionManager`).
+//! Sends ISR change proposals to the controller, one request at a time, with the latest proposal
+//! for each partition (`AlterPartitionManager`).
 
 use klamm_metadata::LeaderRecoveryState;
 use klamm_node::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
@@ -14,7 +14,7 @@ use super::partition::{LeaderEnv, Partition};
 use super::replicas::Replicas;
 use crate::base::Base;
 
-/// The proposals.
+/// The queued and in-flight ISR change proposals.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct AlterPartitionManager {
     pending: SortedMap<TopicIdPartition, IsrProposal>,
@@ -24,7 +24,7 @@ pub(crate) struct AlterPartitionManager {
 }
 
 impl AlterPartitionManager {
-    /// Queues a proposal; it leaves before the step ends unless another request is under way.
+    /// Queues a proposal. It is sent before the step ends, unless a request is in flight.
     pub(super) fn propose(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -40,12 +40,12 @@ impl AlterPartitionManager {
         self.pending.insert(key, proposal);
     }
 
-    /// Whether a proposal waits to be sent.
+    /// Whether any proposal is queued.
     pub(super) fn is_due(&self) -> bool {
         !self.pending.is_empty()
     }
 
-    /// Sends what is queued, unless a request is under way.
+    /// Sends the queued proposals, unless a request is in flight.
     pub(super) fn send(&mut self, base: &Base, ctx: &mut Ctx<'_>) -> Option<CallId> {
         let epoch = base.control.epoch();
         if self.in_flight || self.backing_off || self.pending.is_empty() || epoch < 0 {
@@ -69,7 +69,7 @@ impl AlterPartitionManager {
                 }
             }
         }
-        debug_assert!(self.sent.is_empty(), "ISRs are proposed while the last proposals have no answer");
+        debug_assert!(self.sent.is_empty(), "sending AlterPartition while earlier proposals are in flight");
         self.sent = std::mem::take(&mut self.pending);
         self.in_flight = true;
         let request = AlterPartitionRequest::default()
@@ -80,8 +80,8 @@ impl AlterPartitionManager {
         Some(base.control.channel.send(ctx, None, 3, request.into(), timeout))
     }
 
-    /// The controller answered. True when some of it is to be proposed again after a moment; follow
-    /// with [`AlterPartitionManager::retry`] then.
+    /// Handles the controller's response. Returns `true` if some proposals must be retried after a
+    /// backoff, in which case the caller must later call [`AlterPartitionManager::retry`].
     pub(super) fn on_answer(
         &mut self,
         replicas: &mut Replicas,
@@ -103,8 +103,8 @@ impl AlterPartitionManager {
         };
         match ErrorCode::from_code(answer.error_code) {
             Some(ErrorCode::None) => {}
-            // NOT_CONTROLLER, STALE_BROKER_EPOCH and whatever else concerns the whole request:
-            // again, with what is known then.
+            // A top-level error such as NOT_CONTROLLER or STALE_BROKER_EPOCH: retry later with the
+            // latest state.
             _ => return self.propose_again(sent),
         }
         let mut answers = SortedMap::new();
@@ -115,7 +115,7 @@ impl AlterPartitionManager {
             }
         }
         for (key, proposal) in sent {
-            // A partition that the answer leaves out is proposed again
+            // Retry a partition that is missing from the response
             // (`AlterPartitionManager.handleAlterPartitionResponse`).
             match answers.get(&key) {
                 Some(answer) => self.on_proposal_answered(replicas, base, ctx, key, proposal, answer),
@@ -164,18 +164,18 @@ impl AlterPartitionManager {
         true
     }
 
-    /// The back-off is over.
+    /// Ends the backoff.
     pub(super) const fn retry(&mut self) {
         self.backing_off = false;
     }
 
-    /// Drops a proposal, because the partition's state has changed since.
+    /// Discards a queued proposal, because the partition's state has changed.
     pub(super) fn cancel(&mut self, key: &TopicIdPartition) {
         self.pending.remove(key);
     }
 
-    /// Proposes ISRs without the followers that fell behind, for every partition that this broker
-    /// leads (`ReplicaManager.maybeShrinkIsr`).
+    /// Proposes removing lagging followers from the ISR of every partition that this broker leads
+    /// (`ReplicaManager.maybeShrinkIsr`).
     pub(super) fn shrink_isrs(&mut self, replicas: &mut Replicas, base: &Base, ctx: &mut Ctx<'_>) {
         for slot in replicas.slots() {
             let env = LeaderEnv::new(&base.config, &base.control, ctx);

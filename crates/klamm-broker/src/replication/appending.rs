@@ -1,4 +1,4 @@
-//! Appends to partitions that this broker leads, and those who wait until they are replicated
+//! Appends to partitions that this broker leads, and waits for replication
 //! (`ReplicaManager.appendRecords`).
 
 use std::time::Duration;
@@ -16,8 +16,8 @@ use super::purgatory::produce::{Appended, ProduceOp};
 use crate::base::Base;
 
 impl Replication {
-    /// Where a partition's replica is, or the error that Kafka answers without one
-    /// (`getPartitionOrException`).
+    /// Returns the slot of a partition's local replica, or the error that Kafka returns if there is
+    /// none (`getPartitionOrException`).
     pub(crate) fn local_partition(&self, base: &Base, name: &TopicPartition) -> Result<Slot, ErrorCode> {
         match self.replicas.slot_by_name(name) {
             Some(slot) => Ok(slot),
@@ -27,13 +27,12 @@ impl Replication {
         }
     }
 
-    /// A partition's replica, or the error that Kafka answers without one.
+    /// Returns a partition's local replica, or the error that Kafka returns if there is none.
     pub(crate) fn replica(&self, base: &Base, name: &TopicPartition) -> Result<&Partition, ErrorCode> {
         self.replicas.get(self.local_partition(base, name)?).ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
-    /// Counts an append that was refused before the log was looked at, and in a way that Kafka
-    /// expects.
+    /// Counts an append that was rejected with an expected error before it reached the log.
     pub(crate) fn count_refused(&mut self, slot: Option<Slot>) {
         self.replicas.counts_at(slot).produce_requests += 1;
     }
@@ -50,7 +49,10 @@ impl Replication {
     ) -> Result<LogAppendInfo, AppendError> {
         let env = LeaderEnv::new(&base.config, &base.control, ctx);
         let Some(partition) = self.replicas.get_mut(slot) else {
-            return Err(AppendError::new(ErrorCode::NotLeaderOrFollower, "The replica is gone."));
+            return Err(AppendError::new(
+                ErrorCode::NotLeaderOrFollower,
+                "The replica is no longer on this broker.",
+            ));
         };
         let dir = partition.dir;
         let bytes = batches.iter().map(|batch| batch.batch.size()).sum();
@@ -71,13 +73,13 @@ impl Replication {
         result
     }
 
-    /// Appends a coordinator's records to a partition that this broker leads, as acks=all without a
-    /// wait (Kafka's `CoordinatorPartitionWriter`). `batch` is one built batch whose base offset is
-    /// 0; the log stamps offset and leader epoch. The commit is told later as
+    /// Appends a coordinator's records to a partition that this broker leads, with acks=all checks
+    /// but without waiting (Kafka's `CoordinatorPartitionWriter`). `batch` has base offset 0; the
+    /// log assigns the offset and leader epoch. The commit is reported later as
     /// `CoordinatorEvent::HighWatermark`.
     ///
-    /// `NOT_LEADER_OR_FOLLOWER`, `NOT_ENOUGH_REPLICAS`, `MESSAGE_TOO_LARGE`,
-    /// `RECORD_LIST_TOO_LARGE`, `KAFKA_STORAGE_ERROR` …
+    /// Errors include `NOT_LEADER_OR_FOLLOWER`, `NOT_ENOUGH_REPLICAS`, `MESSAGE_TOO_LARGE`,
+    /// `RECORD_LIST_TOO_LARGE` and `KAFKA_STORAGE_ERROR`.
     pub(crate) fn append_internal(
         &mut self,
         base: &mut Base,
@@ -88,8 +90,8 @@ impl Replication {
         self.append_internal_as(base, ctx, partition, batch, AppendOrigin::Coordinator.into())
     }
 
-    /// As [`Replication::append_internal`], of a batch that belongs to a transaction: records with
-    /// the guard that lets them in, or a marker with its `transaction.version`.
+    /// Like [`ReplicaManager::append_internal`], for a transactional batch: records with their
+    /// verification guard, or a marker with its `transaction.version`.
     pub(crate) fn append_internal_as(
         &mut self,
         base: &mut Base,
@@ -99,7 +101,7 @@ impl Replication {
         how: AppendAs,
     ) -> Result<InternalAppend, ErrorCode> {
         let slot = self.local_partition(base, partition)?;
-        // This broker built the batch: what inspecting it would find is known.
+        // This broker built the batch, so it does not need to be inspected.
         let facts = BatchFacts {
             max_timestamp: batch.header.max_timestamp,
             min_timestamp: batch.header.base_timestamp,
@@ -110,8 +112,8 @@ impl Replication {
         Ok(InternalAppend { base_offset: info.first_offset, next_offset: info.last_offset + 1 })
     }
 
-    /// Lets appends with acks=all wait until the partitions' high watermarks have passed them, and
-    /// completes them then.
+    /// Delays an acks=all append until the high watermarks of its partitions have passed its
+    /// records, then completes it.
     pub(crate) fn await_replication(
         &mut self,
         base: &mut Base,
@@ -119,7 +121,7 @@ impl Replication {
         mut op: ProduceOp,
         timeout: Duration,
     ) {
-        // With a single replica the high watermark has moved already.
+        // With a single replica, the high watermark has already advanced.
         for slot in op.awaited.iter().map(|awaited| awaited.slot).collect::<Vec<_>>() {
             let Some(partition) = self.replicas.get(slot) else { continue };
             let enough = partition.effective_min_isr() <= partition.maximal_isr_len();
@@ -133,7 +135,7 @@ impl Replication {
         self.produce_ops.insert(op, keys, deadline, ctx.trace.effect());
     }
 
-    /// Answers, or adds to an answer.
+    /// Sends the Produce response, or records the outcome of transaction markers.
     pub(crate) fn complete_produce(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, op: ProduceOp) {
         match op.then {
             Appended::Produce { reply_to, mut response, charge } => {
@@ -151,8 +153,9 @@ impl Replication {
         }
     }
 
-    /// Begins to verify a transaction's first records in a partition; `None` when it is open there
-    /// already. With `bumps_epoch` the producer takes a new epoch with each transaction.
+    /// Starts verifying a transaction's first records in a partition. Returns `None` if the
+    /// transaction is already ongoing there. `bumps_epoch` is set if the producer epoch is bumped
+    /// for every transaction.
     pub(crate) fn start_verification(
         &mut self,
         base: &Base,
@@ -170,8 +173,8 @@ impl Replication {
         guard.map_err(|error| error.code)
     }
 
-    /// Moves the start of a log that this broker leads up to `offset`, but not beyond what is
-    /// committed.
+    /// Advances the log start offset of a partition that this broker leads to `offset`, capped at
+    /// the high watermark.
     pub(crate) fn delete_below(
         &mut self,
         base: &mut Base,

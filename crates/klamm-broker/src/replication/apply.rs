@@ -1,5 +1,5 @@
-//! What a metadata delta makes of this broker's replicas: leaders, followers, or none
-//! (`ReplicaManager.applyDelta`).
+//! Applies a metadata delta to this broker's replicas, making them leaders or followers or stopping
+//! them (`ReplicaManager.applyDelta`).
 
 use std::sync::Arc;
 
@@ -14,7 +14,8 @@ use super::partition::{LeaderEnv, Slot};
 use crate::base::Base;
 
 impl Replication {
-    /// Takes over topics and partitions: deletions, then leaders, then followers, as Kafka does.
+    /// Applies topic and partition changes in Kafka's order: deletions, then leaders, then
+    /// followers.
     pub(crate) fn apply_topics(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, delta: &MetadataDelta) {
         let me = base.config.settings.node;
         let mut deleted = Vec::new();
@@ -59,13 +60,13 @@ impl Replication {
         for (key, name, registration) in follows {
             self.follow(base, ctx, key, name, &registration);
         }
-        // Leaders that came or went decide whom a follower can ask.
+        // Broker registrations determine which leaders a follower can fetch from.
         if delta.brokers.keys().any(|id| *id != me) {
             self.refollow(base, &delta.brokers.keys().copied().collect::<Vec<_>>());
         }
     }
 
-    /// Leads a partition from now on. True when it did not before.
+    /// Makes this broker the partition's leader. Returns `true` if it was not the leader before.
     fn lead(
         &mut self,
         base: &mut Base,
@@ -135,7 +136,7 @@ impl Replication {
         }
     }
 
-    /// Fetches from a leader that lives; otherwise waits for metadata that names one.
+    /// Starts fetching from the leader if it is registered. Otherwise waits for further metadata.
     fn follow_leader(
         &mut self,
         base: &mut Base,
@@ -151,7 +152,7 @@ impl Replication {
         }
     }
 
-    /// Brokers registered: partitions that waited for one of them as leader can be followed now.
+    /// Starts fetching the partitions that were waiting for one of `brokers` to register.
     fn refollow(&mut self, base: &mut Base, brokers: &[NodeId]) {
         let waiting: Vec<_> = self
             .replicas
@@ -172,8 +173,8 @@ impl Replication {
         }
     }
 
-    /// The place of a partition's replica, which is created, or claimed from what was found on the
-    /// disk, if need be. There is none while the replica is in a directory that failed
+    /// Returns the slot of a partition's replica, creating the replica or claiming its log from the
+    /// disk if needed. Returns `None` if the replica is in a failed directory
     /// (`getOrCreatePartition`, `createLogInAssignedDirectoryId`).
     fn host(
         &mut self,
@@ -194,13 +195,13 @@ impl Replication {
         Some(slot)
     }
 
-    /// Compares where a replica is with where the metadata has it.
+    /// Compares a replica's actual log directory with the one in the metadata.
     fn check_assignment(&mut self, base: &mut Base, slot: Slot, registration: &PartitionRegistration) {
         let Some(partition) = self.replicas.get(slot) else { return };
         if let Some(future) = &partition.future
             && registration.directory(base.config.settings.node) == base.storage.dirs.id(future.dir)
         {
-            // The controller knows where it goes: it may go.
+            // The controller has recorded the target directory, so the move can complete.
             self.moves_due = true;
             return;
         }

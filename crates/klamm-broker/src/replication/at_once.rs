@@ -1,9 +1,9 @@
-//! Replication where nothing is between a leader and its followers: they hand each other what they
-//! have to say as values, and nobody answers or reads a message.
+//! The replication fast path, used when the link between a leader and a follower has no faults or
+//! latency. Fetches and responses are passed as values, without building or parsing messages.
 //!
-//! What is left behind is the same as after the messages, down to the last field. Whatever is not
-//! plain, [`Replication::take_news`] and [`Replication::let_wait`] leave to the handlers of
-//! messages.
+//! The resulting state must be identical to that of the general path, in every field.
+//! [`ReplicaManager::apply_fast_fetch_response`] and [`ReplicaManager::try_park_fast`] leave
+//! anything but the common case to the regular handlers.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -24,17 +24,18 @@ use super::replica_fetcher::Fetched;
 use super::subscriptions::subscribe;
 use crate::base::Base;
 
-/// What a leader tells its followers in a step without a message.
+/// The fetch responses that a leader passes to its followers in this step without a message.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct AtOnce {
-    /// Whether somebody takes it.
+    /// Whether the caller collects these responses.
     pub(crate) is_open: bool,
     pub(crate) news: VecDeque<News>,
 }
 
 impl Replication {
-    /// Takes what a leader tells this follower, which has plain use for it, and returns what is
-    /// asked next. `None` if something failed: the step has to be settled then.
+    /// Applies a fast-path response that `can_apply_fast` accepted, and returns the follower's next
+    /// fetch. Returns `None` on any failure, in which case the caller must drain the step's pending
+    /// actions.
     pub(crate) fn take_news(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, news: News) -> Option<NextFetch> {
         let Some(Call::FollowerFetch { leader }) = self.calls.remove(&news.call) else { return None };
         let fetcher = self.fetchers.by_leader.get_mut(&leader)?;
@@ -62,8 +63,9 @@ impl Replication {
         Some(next)
     }
 
-    /// Lets a follower's fetch wait in its session, as a request that says the same would. False
-    /// when the fetch is to be answered, or is of another kind; then nothing was done.
+    /// Parks a follower's fetch in its session, as the equivalent request would. Returns `false`
+    /// without changing anything if the fetch needs an immediate response or is not the common
+    /// case.
     pub(crate) fn let_wait(
         &mut self,
         base: &Base,
@@ -97,7 +99,7 @@ impl Replication {
         session.last_fetch_ms = ctx.wall.millis();
         let epoch = session.epoch;
 
-        // Everybody is looked at before anybody goes on waiting.
+        // Process every partition before subscribing to any of them again.
         let mut looked: SmallVec<[(u32, Slot, bool); 4]> = SmallVec::new();
         for index in session.take_places() {
             let Some(cached) = session.get(index) else { continue };
@@ -141,8 +143,8 @@ impl Replication {
         true
     }
 
-    /// Whether a follower goes on as always after this: nobody waits for what it has of these
-    /// partitions, and it knows of nothing else to ask its leader.
+    /// Whether the follower can apply this response on the fast path: no operations are waiting on
+    /// these partitions, and it has no other changes to send to the leader.
     pub(crate) fn has_plain_use_for(&self, base: &Base, news: &News) -> bool {
         let Some(Call::FollowerFetch { leader }) = self.calls.get(&news.call) else { return false };
         let Some(fetcher) = self.fetchers.by_leader.get(leader) else { return false };
@@ -170,12 +172,12 @@ impl Replication {
             })
     }
 
-    /// Whether something is left to do before the step ends.
+    /// Whether any action is pending in the current step.
     pub(crate) fn is_unsettled(&self) -> bool {
         self.replicas.has_changed() || self.alter_partition.is_due()
     }
 
-    /// Whether a session goes on with this fetch, and has nothing to tell that ends its wait.
+    /// Whether this fetch continues its session and has no data that would complete it immediately.
     fn has_nothing_for(&self, params: &FetchParams, next: &NextFetch) -> bool {
         let Some(session) = self.sessions.get(next.session_id) else { return false };
         if session.epoch != next.session_epoch || !session.uses_topic_ids {
@@ -190,7 +192,7 @@ impl Replication {
             let cached = session.place(&target).and_then(|index| session.get(index));
             cached.and_then(|cached| cached.slot).is_some_and(|slot| has_nothing(slot, fetch))
         });
-        // Those that are told anew are in the queue too, as they were before.
+        // The partitions in this request may also be in the queue, with their previous fetch state.
         let is_told = |cached: &PartitionRef| {
             next.told.iter().any(|told| {
                 cached.partition == told.key.partition && cached.topic == TopicRef::Id(told.key.topic_id)
@@ -203,7 +205,7 @@ impl Replication {
 }
 
 impl Partition {
-    /// Whether a follower's fetch would find no record here, and no difference between the logs.
+    /// Whether a follower's fetch would find neither records nor a diverging epoch.
     fn has_nothing_for(&self, params: &FetchParams, fetch: &PartitionFetch) -> bool {
         let offsets = self.log.offsets();
         fetch.fetch_offset == offsets.log_end_offset

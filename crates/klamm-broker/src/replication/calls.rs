@@ -1,41 +1,36 @@
-//! What replication waits for: moments, and the answers of other nodes.
+//! The replica manager's timers and in-flight requests.
 
 use klamm_node::{NodeId, TopicPartition};
 
-/// Why replication is woken at a time.
+/// The timers of the replica manager.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// Propose ISRs again after a failure.
+    /// Retry ISR change proposals after a failure.
     AlterPartitionRetry,
-    /// Look for followers that fell behind.
+    /// Check for lagging followers.
     ShrinkIsrs,
-    /// Copy more of the replicas that move to another log directory.
+    /// Copy the next chunk of the replicas that are moving to another log directory.
     MoveReplicas,
-    /// Remove files of deleted logs.
+    /// Remove the files of deleted logs.
     RemoveDeletedLogs,
-    /// A leader that could not be reached may be asked again.
+    /// The backoff from an unreachable leader has ended.
     FetcherBackoff(NodeId),
-    /// Partitions whose leader answered with an error may be fetched again.
+    /// The delay of partitions that got an error from this leader has ended.
     FollowDelay(NodeId),
 }
 
-/// What other nodes were asked for.
+/// The kind of an in-flight request to another node.
 #[derive(Debug, Clone)]
 pub(crate) enum Call {
     /// A fetch from a partition leader.
-    FollowerFetch {
-        /// The leader.
-        leader: NodeId,
-    },
-    /// An offset of the leader's log, after ours was out of its range.
+    FollowerFetch { leader: NodeId },
+    /// A ListOffsets request to the leader, after `OFFSET_OUT_OF_RANGE`.
     FollowerOffset {
-        /// The leader.
         leader: NodeId,
-        /// The partition.
         partition: TopicPartition,
-        /// Which offset.
+        /// The requested timestamp: -1 for the latest offset, -2 for the earliest.
         timestamp: i64,
     },
-    /// Proposals of ISRs.
+    /// ISR change proposals.
     AlterPartition,
 }

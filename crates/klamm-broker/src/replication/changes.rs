@@ -1,4 +1,4 @@
-//! Who is told when something happens to a partition: everybody who waits for it.
+//! Completes delayed operations and notifies listeners when a partition changes.
 
 use klamm_coordinator::host::CoordinatorEvent;
 use klamm_node::pause::PausePoint;
@@ -10,7 +10,7 @@ use super::partition::{Changes, Partition, Slot};
 use crate::base::Base;
 
 impl Replication {
-    /// Wakes everybody who waits for a partition to which something happened.
+    /// Checks all operations that are waiting on a partition that has changed.
     pub(crate) fn on_partition_changed(
         &mut self,
         base: &mut Base,
@@ -25,7 +25,7 @@ impl Replication {
         let moves = partition.future.is_some();
         debug_assert!(
             !leads || changes.has(Changes::ROLE) || high_watermark >= partition.seen_high_watermark,
-            "the high watermark of {} went back within its leader's epoch",
+            "the high watermark of {} decreased within a leader epoch",
             partition.name
         );
         if ctx.tracing() {
@@ -130,7 +130,7 @@ impl Replication {
         }
     }
 
-    /// Lets the fetches look again whose partition changed in a way that they can see.
+    /// Schedules a recheck of the delayed fetches for which the change is visible.
     fn wake_fetches(&mut self, slot: Slot, changes: Changes) {
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let (sessions, checks) = (&mut self.sessions, &mut self.fetch_checks);
@@ -148,7 +148,7 @@ impl Replication {
                 && let Some(op) = session.parked
             {
                 checks.insert(op);
-                // Subscribes again if it goes on waiting.
+                // The fetch subscribes again if it keeps waiting.
             } else if session.parked.is_some() {
                 return true;
             }
@@ -162,8 +162,8 @@ impl Replication {
         }
     }
 
-    /// Takes a partition's replica away from everybody who knows its place, then removes it. Who
-    /// waits for it is answered with `error`.
+    /// Clears every reference to a replica's slot, then removes the replica. Operations waiting on
+    /// it complete with `error`.
     pub(crate) fn evict_partition(
         &mut self,
         base: &mut Base,
@@ -216,7 +216,7 @@ impl Replication {
         evicted
     }
 
-    /// Whether those who wait for a partition's high watermark may not look now.
+    /// Whether a breakpoint pauses the operations waiting on the partition's high watermark.
     fn is_held_behind_high_watermark(&mut self, ctx: &mut Ctx<'_>, slot: Slot, moved: bool) -> bool {
         const AT: PausePoint = PausePoint::AfterHwAdvanceBeforePurgatory;
         let Some(partition) = self.replicas.get(slot) else { return false };
@@ -227,7 +227,8 @@ impl Replication {
         }
     }
 
-    /// Has everybody look again who waits for a partition's high watermark.
+    /// Rechecks the operations waiting on a partition's high watermark, after a breakpoint is
+    /// released.
     pub(crate) fn go_on_behind_high_watermark(&mut self, partition: &TopicPartition) {
         let Some(slot): Option<Slot> = self.replicas.slot_by_name(partition) else { return };
         if let Some(partition) = self.replicas.get_mut(slot) {
@@ -236,7 +237,7 @@ impl Replication {
         self.replicas.note(slot);
     }
 
-    /// A coordinator that is told that it is none any more has nothing to load.
+    /// Cancels a paused load when the coordinator resigns.
     pub(crate) fn give_up_loading(&mut self, event: &CoordinatorEvent) {
         if let CoordinatorEvent::Resigned { topic, partition } = event
             && !self.pauses.is_empty()

@@ -1,8 +1,7 @@
-//! What happened to replicas, counted where it happens (`BrokerTopicMetrics`, and the meters of
-//! `ReplicaManager`).
+//! Per-replica counters (`BrokerTopicMetrics`, and the meters of `ReplicaManager`).
 //!
-//! The numbers stand beside each replica: nothing is looked up to count. A topic's are the sum of
-//! its replicas'.
+//! The counters are stored in each replica, so updating them needs no lookup. A topic's counters
+//! are the sum of its replicas'.
 
 use std::ops::AddAssign;
 
@@ -13,39 +12,39 @@ use klamm_wire::{ErrorCode, Uuid};
 use super::partition::Partition;
 use super::partition::proposal::{IsrProposal, IsrState};
 
-/// How many topics that lost a replica are remembered, before those that are gone are dropped.
+/// The number of topics with removed replicas to track before those with no remaining replica are
+/// pruned.
 const REMEMBERED: usize = 64;
 
-/// How often things happened to a replica, to the replicas of a topic, or to all of a broker,
-/// since the broker started.
+/// The counters of a replica, a topic or a whole broker, since the broker started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TopicCounts {
     /// Records appended as leader.
     pub messages_in: u64,
-    /// Bytes of them, as they came.
+    /// Bytes appended as leader, as received.
     pub bytes_in: u64,
-    /// Bytes of records that consumers were sent.
+    /// Record bytes sent to consumers.
     pub bytes_out: u64,
-    /// Bytes of batches that were too large.
+    /// Bytes of batches rejected as too large.
     pub bytes_rejected: u64,
-    /// Appends that were asked for, of clients and coordinators.
+    /// Append attempts by clients and coordinators.
     pub produce_requests: u64,
-    /// Those of them that failed in a way that Kafka does not expect.
+    /// Appends that failed with an error that Kafka treats as unexpected.
     pub failed_produce_requests: u64,
-    /// Fetches that asked for records, of consumers and followers.
+    /// Fetches by consumers and followers.
     pub fetch_requests: u64,
-    /// Those of them that failed in a way that Kafka does not expect.
+    /// Fetches that failed with an error that Kafka treats as unexpected.
     pub failed_fetch_requests: u64,
-    /// Bytes that were appended as follower.
+    /// Bytes appended as follower.
     pub replication_bytes_in: u64,
-    /// Bytes that followers were sent.
+    /// Bytes sent to followers.
     pub replication_bytes_out: u64,
-    /// Followers that joined an ISR.
+    /// ISR expansions.
     pub isr_expands: u64,
-    /// ISRs that lost members.
+    /// ISR shrinks.
     pub isr_shrinks: u64,
-    /// Proposals of an ISR that the controller refused.
+    /// ISR change proposals that the controller rejected.
     pub failed_isr_updates: u64,
 }
 
@@ -68,7 +67,7 @@ impl AddAssign for TopicCounts {
 }
 
 impl TopicCounts {
-    /// An append that was asked for, with so many bytes. The number of records, or why not.
+    /// Records an append attempt of `bytes` bytes. `outcome` is the number of records or the error.
     pub(crate) fn note_append(&mut self, bytes: usize, outcome: Result<i64, ErrorCode>) {
         let bytes = bytes as u64;
         self.produce_requests += 1;
@@ -86,7 +85,7 @@ impl TopicCounts {
         }
     }
 
-    /// The controller has committed an ISR while another was proposed, or none.
+    /// Records an ISR expansion or shrink if the committed ISR matches the pending proposal.
     pub(crate) fn note_isr(&mut self, proposed: &IsrState, isr: &[NodeId]) {
         let is_same = |sent: &IsrProposal| sent.isr.iter().map(|(id, _)| id).eq(isr);
         match proposed {
@@ -96,7 +95,7 @@ impl TopicCounts {
         }
     }
 
-    /// A read that was refused.
+    /// Records a failed read.
     pub(crate) fn note_failed_fetch(&mut self, error: ErrorCode) {
         let expected = matches!(
             error,
@@ -112,15 +111,14 @@ impl TopicCounts {
         self.failed_fetch_requests += u64::from(!expected);
     }
 
-    /// Records that were sent.
+    /// Records the bytes sent in a fetch response.
     pub(crate) const fn note_sent(&mut self, bytes: usize, to_follower: bool) {
         let count = if to_follower { &mut self.replication_bytes_out } else { &mut self.bytes_out };
         *count += bytes as u64;
     }
 }
 
-/// Whether an append fails in a way that Kafka's `ReplicaManager.appendToLocalLog` does not know by
-/// name.
+/// Whether Kafka's `ReplicaManager.appendToLocalLog` treats this error as unexpected.
 pub(crate) const fn is_unexpected_of_append(code: ErrorCode) -> bool {
     !matches!(
         code,
@@ -134,17 +132,19 @@ pub(crate) const fn is_unexpected_of_append(code: ErrorCode) -> bool {
     )
 }
 
-/// What was counted and belongs to no replica that is here.
+/// Counters that belong to no current replica.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct GoneCounts {
-    /// Of replicas that went away, by topic.
+    /// The counters of removed replicas, by topic.
     by_topic: SortedMap<Uuid, TopicCounts>,
-    /// Of topics that this broker has nothing of any more, and requests for what it never had.
+    /// The counters of topics with no remaining replica, and of requests for partitions that were
+    /// never hosted.
     pub(crate) rest: TopicCounts,
 }
 
 impl GoneCounts {
-    /// A replica went away. `is_here` tells the topics that still have one on this broker.
+    /// Retains the counters of a removed replica. `hosted_topics` returns the sorted IDs of the
+    /// topics that still have a replica here.
     pub(crate) fn keep(&mut self, partition: &Partition, is_here: impl FnOnce() -> Vec<Uuid>) {
         *self.by_topic.entry(partition.topic_id).or_default() += partition.counts;
         if self.by_topic.len() > REMEMBERED {
@@ -160,12 +160,12 @@ impl GoneCounts {
         }
     }
 
-    /// What replicas of a topic counted before they went away.
+    /// Returns the counters of a topic's removed replicas.
     pub(crate) fn of(&self, topic: Uuid) -> TopicCounts {
         self.by_topic.get(&topic).copied().unwrap_or_default()
     }
 
-    /// All of it.
+    /// Returns the sum of all counters.
     pub(crate) fn sum(&self) -> TopicCounts {
         let mut sum = self.rest;
         self.by_topic.values().for_each(|counts| sum += *counts);

@@ -1,5 +1,5 @@
-//! What becomes of a log directory that fails: its replicas go offline, the others serve on, and
-//! the controller is told (`ReplicaManager.handleLogDirFailure`, KIP-112, KIP-858).
+//! Log directory failure handling: the directory's replicas go offline, the others stay online, and
+//! the controller is notified (`ReplicaManager.handleLogDirFailure`, KIP-112, KIP-858).
 
 use klamm_log::LogError;
 use klamm_node::Ctx;
@@ -10,8 +10,8 @@ use crate::base::Base;
 use crate::storage::log_dirs::{Dir, trace_offline};
 
 impl Replication {
-    /// After a failed read or write the directory is not trusted any more: nothing is read from it
-    /// or written to it until the broker starts again.
+    /// Takes a directory offline after a failed read or write. It is not accessed again until the
+    /// broker restarts.
     pub(crate) fn on_directory_failure(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, dir: Dir, error: &str) {
         let Some(path) = base.storage.dirs.fail(dir) else { return };
         trace_offline(ctx, &path, error);
@@ -36,7 +36,7 @@ impl Replication {
         }
     }
 
-    /// A replica's log could not be read or written: its directory fails.
+    /// Takes the directory of a log offline after the log failed to read or write.
     pub(crate) fn on_log_failure(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, dir: Dir, error: &LogError) {
         self.on_directory_failure(base, ctx, dir, &error.to_string());
     }

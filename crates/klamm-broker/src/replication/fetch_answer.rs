@@ -1,5 +1,4 @@
-//! What the answer to a fetch says: who leads now, and how long the answer is, which counts against
-//! quotas.
+//! Builds fetch responses: leader hints, and the response size that counts against quotas.
 
 use klamm_node::Ctx;
 use klamm_wire::fetch_response::FetchSize;
@@ -15,7 +14,7 @@ use crate::control::metadata::Metadata;
 use crate::quota::Charge;
 use crate::quota::replication::ReplicationQuota;
 
-/// Adds one partition's answer to a response, grouped with its topic's when it follows them.
+/// Adds one partition's result to a response, in the last topic entry if it is for the same topic.
 pub(super) fn push(
     response: &mut FetchResponse,
     metadata: &Metadata,
@@ -25,13 +24,13 @@ pub(super) fn push(
 ) {
     let api_version = asker.api_version;
     if api_version <= 5 && answer.error_code == ErrorCode::KafkaStorageError {
-        // Clients of that age know no KAFKA_STORAGE_ERROR, and would not look for a new leader.
+        // These clients do not know KAFKA_STORAGE_ERROR, and would not look for a new leader.
         answer.error_code = ErrorCode::NotLeaderOrFollower;
     }
     if api_version >= 16
         && matches!(answer.error_code, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
     {
-        // Followers know where their leaders are.
+        // Followers already know their leaders' endpoints.
         hint_leader(response, metadata, item, &mut answer, !asker.params.is_from_follower());
     }
     let (topic, topic_id) = match &item.target.topic {
@@ -44,7 +43,7 @@ pub(super) fn push(
     }
 }
 
-/// Tells who leads, and where (KIP-951).
+/// Adds the current leader and its endpoint to the response (KIP-951).
 fn hint_leader(
     response: &mut FetchResponse,
     metadata: &Metadata,
@@ -70,7 +69,7 @@ fn hint_leader(
     }
 }
 
-/// How long the answer to a consumer would be that says this of these partitions.
+/// Returns the encoded size of a consumer's fetch response with these partition results.
 pub(super) fn answer_size<'a>(
     metadata: &Metadata,
     api_version: i16,
@@ -101,8 +100,8 @@ pub(super) fn answer_size<'a>(
     size.finish(&hints.node_endpoints)
 }
 
-/// The answer to a consumer that is above its quota: no records, and how long it must wait
-/// (`FetchContext.getThrottledResponse`).
+/// Records a consumer's fetch against its quota. If it is over the quota, returns an empty response
+/// with the throttle time (`FetchContext.getThrottledResponse`).
 pub(super) fn over_quota(
     base: &mut Base,
     ctx: &mut Ctx<'_>,
@@ -117,7 +116,7 @@ pub(super) fn over_quota(
     (throttle_time_ms > 0).then(|| FetchResponse { throttle_time_ms, session_id, ..FetchResponse::default() })
 }
 
-/// Counts what an answer to a follower holds of throttled partitions
+/// Records the size of the throttled partitions in a response to a follower
 /// (`KafkaApis.sizeOfThrottledPartitions`).
 pub(super) fn count_throttled(
     replicas: &Replicas,

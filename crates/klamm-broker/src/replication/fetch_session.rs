@@ -1,10 +1,10 @@
-//! Incremental fetch sessions (KIP-227): what a fetcher asked for, and which of it may have
-//! changed.
+//! Incremental fetch sessions (KIP-227): the partitions that a fetcher requested, and which of them
+//! may have changed.
 //!
-//! Kafka goes through every partition of a session at every fetch. Here a session keeps a list of
-//! the partitions that may have something to say (new data, a moved high watermark, an error, a
-//! changed request) and only these are looked at, so that a fetch over thousands of quiet
-//! partitions costs nothing. What is answered is the same, and in the same order.
+//! Kafka iterates over every partition of a session on each fetch. Here a session keeps a queue of
+//! dirty partitions (new data, a changed high watermark, an error, a changed request) and reads
+//! only those, so a fetch over thousands of idle partitions is cheap. The response has the same
+//! contents and order.
 
 mod cache;
 
@@ -21,12 +21,12 @@ use crate::replication::purgatory::fetch::FetchItem;
 
 /// No session (`FetchMetadata.INVALID_SESSION_ID`).
 pub(crate) const INVALID_SESSION_ID: i32 = 0;
-/// The epoch of a first, full fetch.
+/// The epoch of the initial full fetch.
 pub(crate) const INITIAL_EPOCH: i32 = 0;
-/// The epoch of a fetch without a session, or one that ends it.
+/// The epoch of a sessionless fetch, or of one that closes the session.
 pub(crate) const FINAL_EPOCH: i32 = -1;
 
-/// The epoch after `epoch`.
+/// Returns the epoch that follows `epoch`.
 pub(crate) const fn next_epoch(epoch: i32) -> i32 {
     if epoch < 0 {
         FINAL_EPOCH
@@ -40,31 +40,30 @@ pub(crate) const fn next_epoch(epoch: i32) -> i32 {
 /// One partition of a session (`CachedPartition`).
 #[derive(Debug, Clone)]
 pub(crate) struct CachedPartition {
-    /// The partition.
     pub(crate) target: PartitionRef,
-    /// What the fetcher last asked of it.
+    /// The fetcher's most recent request for this partition.
     pub(crate) fetch: PartitionFetch,
-    /// The high watermark that it was last told.
+    /// The high watermark last sent to the fetcher.
     pub(crate) high_watermark: i64,
-    /// The log start that it was last told.
+    /// The log start offset last sent to the fetcher.
     pub(crate) log_start_offset: i64,
-    /// Where the replica is, when this broker has one.
+    /// The slot of the local replica, if there is one.
     pub(crate) slot: Option<Slot>,
-    /// Whether the replica tells the session of its next change.
+    /// Whether the replica will notify the session of its next change.
     pub(crate) subscribed: bool,
-    /// As [`FetchItem::topic_name`].
+    /// See [`FetchItem::topic_name`].
     topic_name: Option<StrBytes>,
-    /// As [`FetchItem::unknown`].
+    /// See [`FetchItem::unknown`].
     unknown: bool,
-    /// Its place in the session's order: the smallest is read first.
+    /// The partition's position in the session's read order, lowest first.
     turn: u64,
     queued: bool,
-    /// The session's fetch up to which its partition has counted them.
+    /// The session's fetch count when the partition's metrics were last updated.
     counted: u64,
 }
 
 impl CachedPartition {
-    /// What is to be read of it.
+    /// Returns the fetch item for this partition.
     pub(crate) fn item(&self) -> FetchItem {
         FetchItem {
             target: self.target.clone(),
@@ -75,8 +74,7 @@ impl CachedPartition {
         }
     }
 
-    /// Remembers what a fetch found behind the partition's name. True when its replica is another
-    /// one than before.
+    /// Caches how a fetch resolved the partition. Returns `true` if the replica's slot changed.
     pub(crate) fn note_found(&mut self, item: &FetchItem) -> bool {
         self.unknown = item.unknown;
         if self.topic_name.is_none() {
@@ -85,7 +83,7 @@ impl CachedPartition {
         std::mem::replace(&mut self.slot, item.slot) != item.slot
     }
 
-    /// Whether an answer says anything that the fetcher has not been told
+    /// Whether the result contains anything that the fetcher has not received yet
     /// (`CachedPartition.maybeUpdateResponseData`).
     pub(crate) fn must_answer(&self, answer: &FetchPartition) -> bool {
         !answer.records.is_empty()
@@ -96,7 +94,7 @@ impl CachedPartition {
             || answer.diverging_epoch.is_some()
     }
 
-    /// Whether an answer is to be given; then it counts as told.
+    /// Returns whether the result must be included in the response, and if so records it as sent.
     pub(crate) fn tell(&mut self, answer: &FetchPartition) -> bool {
         let is_new = self.must_answer(answer);
         if is_new {
@@ -105,8 +103,8 @@ impl CachedPartition {
         is_new
     }
 
-    /// Remembers what an answer tells. After an error or a diverging epoch it is told again,
-    /// because the fetcher uses nothing else of such an answer.
+    /// Records the offsets sent in a result. After an error or a diverging epoch they are sent
+    /// again, because the fetcher ignores the rest of such a result.
     pub(crate) const fn note_answer(&mut self, answer: &FetchPartition) {
         self.log_start_offset = answer.log_start_offset;
         let told = matches!(answer.error_code, ErrorCode::None) && answer.diverging_epoch.is_none();
@@ -117,61 +115,59 @@ impl CachedPartition {
 /// A fetcher's session (`FetchSession`).
 #[derive(Debug, Clone)]
 pub(crate) struct FetchSession {
-    /// Its id.
     pub(crate) id: i32,
-    /// The part of the cache that it takes a slot of.
+    /// The cache shard that the session belongs to.
     shard: usize,
-    /// Whether a follower owns it.
+    /// Whether the session belongs to a follower.
     pub(crate) privileged: bool,
-    /// Whether it names topics by id.
+    /// Whether the session identifies topics by ID.
     pub(crate) uses_topic_ids: bool,
-    /// The epoch that its next fetch must have.
+    /// The epoch that the next fetch must have.
     pub(crate) epoch: i32,
-    /// The fetch that waits in it.
+    /// The session's delayed fetch, if any.
     pub(crate) parked: Option<OpId>,
-    /// Which records its fetcher may see, as it last said.
+    /// The isolation level of the most recent fetch.
     isolation: Option<FetchIsolation>,
-    /// The wall clock at its last fetch, in milliseconds.
+    /// The wall-clock time of the most recent fetch, in milliseconds.
     pub(crate) last_fetch_ms: i64,
-    /// How often it was fetched from since it began. Every fetch asks for every partition, and the
-    /// partitions count them when they leave the session: see [`FetchSession::uncounted`].
+    /// The number of fetches in this session. Each counts as a fetch of every partition, but is
+    /// added to a partition's metrics only when the partition leaves the session; see
+    /// [`FetchSession::uncounted`].
     pub(crate) fetches: u64,
     partitions: Vec<Option<CachedPartition>>,
     free: Vec<u32>,
     index: FxHashMap<PartitionRef, u32>,
-    /// The places of those that may have something to say, in no order.
+    /// The indexes of the dirty partitions, in no particular order.
     queue: Vec<u32>,
     next_turn: u64,
     created_ms: i64,
     last_used_ms: i64,
     cached_size: usize,
-    /// How it was last filed among those that may be evicted: with what size, and whether it was
-    /// old enough for everybody.
+    /// The session's last entry in the eviction sets: its size, and whether it was old enough to be
+    /// evicted by any session.
     filed: Option<(usize, bool)>,
 }
 
 impl FetchSession {
-    /// How many partitions it holds.
+    /// Returns the number of partitions.
     pub(crate) fn len(&self) -> usize {
         self.index.len()
     }
 
-    /// A partition by its place.
     pub(crate) fn get(&self, index: u32) -> Option<&CachedPartition> {
         self.partitions.get(index as usize)?.as_ref()
     }
 
-    /// A partition by its place.
     pub(crate) fn get_mut(&mut self, index: u32) -> Option<&mut CachedPartition> {
         self.partitions.get_mut(index as usize)?.as_mut()
     }
 
-    /// Where a partition is.
+    /// Returns the index of a partition in the session.
     pub(crate) fn place(&self, target: &PartitionRef) -> Option<u32> {
         self.index.get(target).copied()
     }
 
-    /// Notes that a partition may have something to say.
+    /// Marks a partition as dirty.
     pub(crate) fn touch(&mut self, index: u32) {
         if let Some(Some(partition)) = self.partitions.get_mut(index as usize)
             && !partition.queued
@@ -181,35 +177,34 @@ impl FetchSession {
         }
     }
 
-    /// Has every partition looked at.
+    /// Marks all partitions as dirty.
     pub(crate) fn touch_all(&mut self) {
         for index in 0..self.partitions.len() as u32 {
             self.touch(index);
         }
     }
 
-    /// Notes which records its fetcher may see. When that is not as before, every partition may
-    /// have something to say.
+    /// Sets the fetcher's isolation level. A change marks all partitions as dirty.
     pub(crate) fn read_with(&mut self, isolation: FetchIsolation) {
         if self.isolation.replace(isolation).is_some_and(|before| before != isolation) {
             self.touch_all();
         }
     }
 
-    /// Every partition that may have something to say, with its place, in no order.
+    /// Returns the dirty partitions with their indexes, in no particular order.
     pub(crate) fn queued(&self) -> impl Iterator<Item = (u32, &CachedPartition)> {
         let partitions = self.queue.iter().filter_map(|index| Some((*index, self.get(*index)?)));
         partitions.filter(|(_, partition)| partition.queued)
     }
 
-    /// Takes every partition that may have something to say, in the session's order. The caller
-    /// touches again those that still do.
+    /// Takes the dirty partitions, in the session's read order. The caller must mark those that
+    /// remain dirty again.
     pub(crate) fn take_queue(&mut self) -> Vec<(u32, FetchItem)> {
         let places = self.take_places().into_iter();
         places.filter_map(|index| Some((index, self.get(index)?.item()))).collect()
     }
 
-    /// As [`FetchSession::take_queue`]: only their places.
+    /// Like [`FetchSession::take_dirty`], but returns only the indexes.
     pub(crate) fn take_places(&mut self) -> SmallVec<[u32; 4]> {
         let mut taken = std::mem::take(&mut self.queue);
         taken.sort_unstable_by_key(|index| self.get(*index).map(|partition| partition.turn));
@@ -217,12 +212,12 @@ impl FetchSession {
             self.get_mut(*index).is_some_and(|partition| std::mem::take(&mut partition.queued))
         });
         let places = taken.drain(..).collect();
-        // Its memory is for the next ones.
+        // Reuse the allocation.
         self.queue = taken;
         places
     }
 
-    /// Lets every other partition have its turn before this one, which gave records.
+    /// Moves a partition that returned records to the end of the read order.
     pub(crate) fn move_to_end(&mut self, index: u32) {
         let turn = self.next_turn;
         if let Some(partition) = self.get_mut(index) {
@@ -231,8 +226,8 @@ impl FetchSession {
         }
     }
 
-    /// Adds a partition at the end, or updates what is asked of it where it is, and touches it. Its
-    /// place.
+    /// Adds a partition at the end or updates its request in place, and marks it as dirty. Returns
+    /// its index.
     pub(crate) fn upsert(&mut self, target: PartitionRef, fetch: PartitionFetch) -> u32 {
         if let Some(index) = self.index.get(&target).copied() {
             if let Some(partition) = self.get_mut(index) {
@@ -270,18 +265,19 @@ impl FetchSession {
         index
     }
 
-    /// How many fetches asked for a partition that it has not counted.
+    /// Returns the number of fetches not yet added to a partition's metrics.
     pub(crate) const fn uncounted(&self, partition: &CachedPartition) -> u64 {
         self.fetches - partition.counted
     }
 
-    /// Lets a partition count the fetches that asked for it.
+    /// Returns the number of fetches not yet added to a partition's metrics, and marks them as
+    /// counted.
     pub(crate) fn count(&mut self, index: u32) -> u64 {
         let fetches = self.fetches;
         self.get_mut(index).map_or(0, |cached| fetches - std::mem::replace(&mut cached.counted, fetches))
     }
 
-    /// Removes a partition; its place and where its replica was.
+    /// Removes a partition. Returns its index and its replica's slot.
     pub(crate) fn forget(&mut self, target: &PartitionRef) -> Option<(u32, Option<Slot>)> {
         let index = self.index.remove(target)?;
         let partition = self.partitions.get_mut(index as usize)?.take()?;
@@ -292,7 +288,7 @@ impl FetchSession {
         Some((index, partition.slot))
     }
 
-    /// Every partition with its place.
+    /// Returns all partitions with their indexes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (u32, &CachedPartition)> {
         self.partitions.iter().enumerate().filter_map(|(i, p)| p.as_ref().map(|p| (i as u32, p)))
     }

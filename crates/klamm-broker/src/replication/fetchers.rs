@@ -1,5 +1,5 @@
-//! What a follower keeps of each leader: the partitions that it follows there, and the session that
-//! it fetches them in (`AbstractFetcherManager`, `FetchSessionHandler`).
+//! A follower's state for each leader: the partitions that it fetches, and their fetch session
+//! (`AbstractFetcherManager`, `FetchSessionHandler`).
 
 use klamm_node::{Era, Eras, NodeId, Timestamp, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -9,51 +9,51 @@ use rustc_hash::FxHashMap;
 use super::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH, INVALID_SESSION_ID, next_epoch};
 use super::partition::Slot;
 
-/// One partition that is followed.
+/// The fetch state of one followed partition.
 #[derive(Debug, Clone)]
 pub(super) struct Following {
     pub(super) key: TopicIdPartition,
     pub(super) leader_epoch: i32,
-    /// Whether the leader's session holds it.
+    /// Whether the partition is in the leader's session.
     pub(super) in_session: bool,
-    /// Not fetched before then: the leader answered with an error.
+    /// The end of the delay after an error from the leader.
     pub(super) delayed_until: Option<Timestamp>,
-    /// Position and epoch of the fetch that is under way or was last sent.
+    /// The fetch offset and leader epoch of the in-flight or most recent fetch.
     pub(super) asked: Option<(i64, i32)>,
-    /// Offsets are being asked for after OFFSET_OUT_OF_RANGE.
+    /// Whether a ListOffsets request is in flight after `OFFSET_OUT_OF_RANGE`.
     pub(super) resetting: bool,
-    /// The leader has found no difference of epochs, or the one answer that [`Era::Kip101Only`]
-    /// listens to was taken.
+    /// Whether the leader found no diverging epoch, or the single truncation that
+    /// [`Era::Kip101Only`] allows has been done.
     pub(super) reconciled: bool,
-    /// Left out of fetches while the quota for what followers take in is exceeded.
+    /// Whether the partition is excluded from fetches because the follower replication quota is
+    /// exceeded.
     pub(super) held_back: bool,
-    /// How far the leader's high watermark was ahead of us when it last answered.
+    /// The lag behind the leader's high watermark, as of the last response.
     pub(super) lag: Option<i64>,
 }
 
 impl Following {
-    /// Whether a fetch tells the epoch of our last record, so that the leader can see where the
-    /// logs part.
+    /// Whether a fetch includes the last fetched epoch, which lets the leader detect divergence.
     pub(super) const fn tells_epoch(&self, eras: Eras) -> bool {
         let once = eras.on(Era::Kip101Only) || eras.on(Era::NoFetchFencing);
         !(eras.on(Era::TruncateToHw) || once && self.reconciled)
     }
 }
 
-/// The fetcher of one leader.
+/// The fetcher for one leader.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Fetcher {
     pub(super) session_id: i32,
     pub(super) session_epoch: i32,
     pub(super) partitions: SortedMap<Slot, Following>,
-    /// Partitions that the next fetch must name.
+    /// Partitions that the next fetch must include.
     pub(super) to_tell: SortedSet<Slot>,
-    /// Partitions that the leader's session must let go.
+    /// Partitions to remove from the leader's session.
     pub(super) to_forget: SortedSet<TopicIdPartition>,
     pub(super) in_flight: bool,
-    /// Whether a partition is held back.
+    /// Whether any partition is throttled.
     pub(super) holding: bool,
-    /// Everything waits until then: the leader could not be reached.
+    /// The end of the backoff after the leader was unreachable.
     pub(super) backoff_until: Option<Timestamp>,
 }
 
@@ -70,7 +70,7 @@ impl Fetcher {
         }
     }
 
-    /// Takes a partition that was held back into the next fetches again.
+    /// Includes a previously throttled partition in fetches again.
     pub(super) fn take_in(&mut self, slot: Slot) {
         if let Some(following) = self.partitions.get(&slot)
             && following.delayed_until.is_none()
@@ -81,7 +81,7 @@ impl Fetcher {
         }
     }
 
-    /// Leaves a partition out of the next fetches.
+    /// Excludes a partition from subsequent fetches.
     pub(super) fn drop_from_session(&mut self, slot: Slot) {
         self.to_tell.remove(&slot);
         if let Some(following) = self.partitions.get_mut(&slot)
@@ -103,8 +103,8 @@ impl Fetcher {
         }
     }
 
-    /// Keeps up with the leader's session (`FetchSessionHandler.handleResponse`). False when the
-    /// answer says nothing of partitions.
+    /// Updates the session state from a response (`FetchSessionHandler.handleResponse`). Returns
+    /// `false` if the response has a top-level error.
     pub(super) fn follow_session(&mut self, response: &FetchResponse) -> bool {
         if response.error_code != ErrorCode::None {
             let id = match response.error_code {
@@ -117,7 +117,7 @@ impl Fetcher {
         if self.session_epoch == INITIAL_EPOCH {
             self.session_id = response.session_id;
             if response.session_id == INVALID_SESSION_ID {
-                // The leader has no room for a session: the next fetch is a full one too.
+                // The leader has no room for a session, so the next fetch is also a full fetch.
                 self.restart_session(INVALID_SESSION_ID);
             } else {
                 self.session_epoch = next_epoch(INITIAL_EPOCH);
@@ -133,17 +133,17 @@ impl Fetcher {
     }
 }
 
-/// Every fetcher of a broker (`ReplicaFetcherManager`).
+/// All replica fetchers of a broker (`ReplicaFetcherManager`).
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Fetchers {
     pub(super) by_leader: SortedMap<NodeId, Fetcher>,
     pub(super) leaders: FxHashMap<Slot, NodeId>,
-    /// Fetchers that may have something to send.
+    /// Fetchers that may have a request to send.
     pub(super) ready: SortedSet<NodeId>,
 }
 
 impl Fetchers {
-    /// Follows a partition's leader from now on, in this epoch.
+    /// Starts fetching a partition from `leader` in `leader_epoch`.
     pub(crate) fn follow(&mut self, slot: Slot, key: TopicIdPartition, leader: NodeId, leader_epoch: i32) {
         if let Some(old) = self.leaders.insert(slot, leader).filter(|old| *old != leader) {
             self.leave(old, slot);
@@ -166,7 +166,7 @@ impl Fetchers {
         self.ready.insert(leader);
     }
 
-    /// Follows nobody in a partition.
+    /// Stops fetching a partition.
     pub(crate) fn remove(&mut self, slot: Slot) {
         if let Some(leader) = self.leaders.remove(&slot) {
             self.leave(leader, slot);
@@ -180,7 +180,7 @@ impl Fetchers {
         }
     }
 
-    /// Whether a leader's answer that brings nothing is followed by the same fetch again.
+    /// Whether an empty response from this leader would be followed by an identical fetch.
     pub(crate) fn only_waits(&self, leader: NodeId) -> bool {
         !self.ready.contains(&leader)
             && self.by_leader.get(&leader).is_some_and(|fetcher| {
@@ -195,14 +195,14 @@ impl Fetchers {
             })
     }
 
-    /// How many committed records the replica that is farthest behind lacks, as its leader last
-    /// said (`MaxLag`).
+    /// Returns the largest lag of any follower replica, in committed records, as of its leader's
+    /// last response (`MaxLag`).
     pub(crate) fn max_lag(&self) -> i64 {
         let followed = self.by_leader.values().flat_map(|fetcher| fetcher.partitions.values());
         followed.filter_map(|following| following.lag).max().unwrap_or(0).max(0)
     }
 
-    /// Whether a partition's leader is followed.
+    /// Whether the partition is assigned to a fetcher.
     pub(crate) fn is_following(&self, slot: Slot) -> bool {
         self.leaders.contains_key(&slot)
     }

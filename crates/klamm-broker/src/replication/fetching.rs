@@ -1,4 +1,4 @@
-//! Fetches: when a request is answered, and when it waits (`ReplicaManager.fetchMessages`,
+//! Decides whether a fetch completes immediately or is delayed (`ReplicaManager.fetchMessages`,
 //! `DelayedFetch`, `FetchContext`).
 
 use std::time::Duration;
@@ -20,16 +20,16 @@ use crate::base::Base;
 use crate::control::metadata::Metadata;
 use crate::quota::counts_fetched;
 
-/// A partition of a session that was looked at.
+/// The result of reading one partition of a session.
 struct Looked {
-    /// Its place in the session.
+    /// The partition's index in the session.
     index: u32,
     item: FetchItem,
     read: PartitionRead,
 }
 
 impl Replication {
-    /// Answers a fetch now, or parks it until `max_wait_ms` has passed.
+    /// Responds to a fetch immediately, or parks it for up to `max_wait_ms`.
     pub(crate) fn start_fetch(
         &mut self,
         base: &mut Base,
@@ -67,9 +67,9 @@ impl Replication {
         }
     }
 
-    /// Answers the waiting fetches of followers that have just got a partition of ours to follow: a
-    /// follower has one fetch under way, and would name its new partitions only in the next. Kafka
-    /// lets them wait for `replica.fetch.wait.max.ms`.
+    /// Completes the delayed fetches of followers that were just assigned a partition led by this
+    /// broker. A follower has one fetch in flight, and would add the new partition only in the
+    /// next. Kafka leaves them waiting for `replica.fetch.wait.max.ms`.
     pub(super) fn release_followers(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, followers: &[NodeId]) {
         for follower in followers {
             if let Some(id) = self.parked_followers.get(follower).copied() {
@@ -78,14 +78,15 @@ impl Replication {
         }
     }
 
-    /// Looks again at a parked fetch. With `is_last` its time is up: it is answered.
+    /// Rechecks a parked fetch. If `is_last` is set, the fetch has timed out and completes
+    /// regardless.
     pub(super) fn check_fetch(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: OpId, mut is_last: bool) {
         if !is_last && self.tell_news(base, ctx, id) {
             return;
         }
         let Some(mut op) = self.fetch_ops.lend(id) else { return };
-        // With fewer bytes to wait for, whatever happened is enough, and looking first would be
-        // looking twice.
+        // With `min_bytes` of at most 1 any data is enough, so a separate readiness check would
+        // duplicate the read.
         if !is_last && op.asker.params.min_bytes > 1 {
             if !self.is_fetch_ready(base, &op) {
                 self.wait_on(&op);
@@ -102,7 +103,7 @@ impl Replication {
         }
     }
 
-    /// Forgets a parked fetch: it is answered, or its client is gone.
+    /// Removes a parked fetch that has completed or whose connection has closed.
     pub(super) fn drop_fetch(&mut self, id: OpId, op: &FetchOp) {
         self.fetch_ops.take(id);
         if let FetchScope::Session { id: session, .. } = op.scope
@@ -119,7 +120,7 @@ impl Replication {
         }
     }
 
-    /// The answer to a fetch; `None` when it goes on waiting.
+    /// Returns the response to a fetch, or `None` if it must keep waiting.
     fn try_fetch(
         &mut self,
         base: &mut Base,
@@ -144,7 +145,7 @@ impl Replication {
         response
     }
 
-    /// Looks at the partitions that a request names.
+    /// Reads the partitions of a full fetch.
     fn try_full(
         &mut self,
         base: &mut Base,
@@ -214,7 +215,7 @@ impl Replication {
         Some(created.id)
     }
 
-    /// Looks at what of a session's partitions may have something to say.
+    /// Reads the dirty partitions of a session.
     fn try_session(
         &mut self,
         base: &mut Base,
@@ -224,7 +225,8 @@ impl Replication {
         occasion: Occasion,
     ) -> Option<FetchResponse> {
         let Some(session) = self.sessions.get_mut(id).filter(|session| session.epoch == epoch) else {
-            // The fetcher went on, or the session was evicted, while this fetch waited.
+            // The fetcher sent a newer fetch, or the session was evicted, while this fetch was
+            // waiting.
             return Some(FetchResponse {
                 error_code: ErrorCode::InvalidFetchSessionEpoch,
                 session_id: id,
@@ -233,8 +235,8 @@ impl Replication {
         };
         session.read_with(asker.params.isolation);
         if (asker.rack.is_some() || asker.reads.is_some()) && occasion.is_first {
-            // A replica that the consumer could be sent to may have caught up since, or ACLs may
-            // have changed, which is no change of the partition.
+            // A preferred read replica may have caught up, or ACLs may have changed. Neither marks
+            // the partition as dirty.
             session.touch_all();
         }
         let (partitions, queue) = (session.len(), session.take_queue());
@@ -262,7 +264,7 @@ impl Replication {
             });
             let bytes = answer_size(&base.control.metadata, asker.api_version, told);
             if let Some(throttled) = over_quota(base, ctx, asker, bytes, id) {
-                // What was read was not told: all of it is looked at again.
+                // The results were not sent, so all of these partitions stay dirty.
                 looked.iter().for_each(|looked| session.touch(looked.index));
                 return Some(throttled);
             }
@@ -270,9 +272,9 @@ impl Replication {
         Some(tell(session, replicas, &base.control.metadata, asker, looked))
     }
 
-    /// Whether a fetch has waited long enough: as many bytes are there as it wants, or one of its
-    /// partitions has something to say at once (`DelayedFetch.tryComplete`). Bytes are counted from
-    /// positions; nothing is read.
+    /// Whether a delayed fetch can complete: `min_bytes` are available, or one of its partitions
+    /// requires an immediate response (`DelayedFetch.tryComplete`). Bytes are computed from log
+    /// positions, without reading.
     fn is_fetch_ready(&self, base: &Base, op: &FetchOp) -> bool {
         let params = &op.asker.params;
         let wanted = u64::from(params.min_bytes.max(0).unsigned_abs());
@@ -296,12 +298,13 @@ impl Replication {
         waits.is_none() || bytes >= wanted
     }
 
-    /// The bytes that one partition could give; `None` when it has something to say at once.
+    /// Returns the bytes available in one partition, or `None` if it requires an immediate
+    /// response.
     fn available(&self, base: &Base, params: &FetchParams, item: &FetchItem) -> Option<u64> {
         let FetchItem { target, fetch, .. } = item;
         let found = item.slot.and_then(|slot| self.replicas.get(slot)).filter(|p| target.names(p));
         let Some(partition) = found else {
-            // What the cluster never had does not end the wait of others.
+            // A partition that never existed does not complete the fetch early.
             return item.unknown.then_some(0);
         };
         partition.check_fetch(params, fetch).ok()?;
@@ -312,11 +315,11 @@ impl Replication {
             }
         }
         let available = partition.log.available(&*base.storage.disk, fetch.fetch_offset, params.isolation);
-        // A failing disk is for the read to find.
+        // Disk errors are handled by the subsequent read.
         Some(available.ok()??.min(u64::from(fetch.max_bytes.max(0).unsigned_abs())))
     }
 
-    /// Has the session of a fetch that goes on waiting told of the next changes.
+    /// Subscribes the session of a fetch that keeps waiting to its partitions' next changes.
     fn wait_on(&mut self, op: &FetchOp) {
         let FetchScope::Session { id, .. } = op.scope else { return };
         let Some(session) = self.sessions.get_mut(id) else { return };
@@ -327,12 +330,12 @@ impl Replication {
         }
     }
 
-    /// A session lets a partition go that it has asked for in so many `fetches`.
+    /// Unsubscribes a session from a partition, and adds `fetches` to the partition's metrics.
     pub(crate) fn unsubscribe(&mut self, slot: Slot, session_id: i32, index: u32, fetches: u64) {
         unsubscribe(&mut self.replicas, slot, session_id, index, fetches);
     }
 
-    /// A session ended.
+    /// Unsubscribes a closed session from all of its partitions.
     pub(crate) fn unsubscribe_all(&mut self, session: &FetchSession) {
         for (index, cached) in session.iter() {
             if let Some(slot) = cached.slot {
@@ -345,12 +348,12 @@ impl Replication {
     }
 }
 
-/// Whether the bytes that this fetch brings count against its client's quota.
+/// Whether this fetch counts against a client quota.
 fn is_counted(base: &Base, asker: &Asker) -> bool {
     !asker.params.is_from_follower() && counts_fetched(&base.image().client_quotas)
 }
 
-/// The answer to a fetch in a session: what of these partitions its fetcher has not been told.
+/// Builds an incremental fetch response from the partitions that changed since the last one.
 fn tell(
     session: &mut FetchSession,
     replicas: &mut Replicas,
@@ -379,8 +382,7 @@ fn tell(
     response
 }
 
-/// A fetch in a session goes on waiting: it is told when something happens to one of these
-/// partitions.
+/// Subscribes a session whose fetch keeps waiting to changes in these partitions.
 fn keep_waiting(
     session: &mut FetchSession,
     replicas: &mut Replicas,

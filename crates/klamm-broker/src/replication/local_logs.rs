@@ -1,5 +1,5 @@
-//! Where the logs of replicas come from and go to: made in a directory, claimed from what was found
-//! on the disk, deleted, or set aside (`ReplicaManager.getOrCreatePartition`, `stopPartitions`).
+//! The lifecycle of replica logs: created in a directory, claimed from the disk, deleted, or
+//! renamed as stray (`ReplicaManager.getOrCreatePartition`, `stopPartitions`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +17,8 @@ use crate::base::Base;
 use crate::storage::log_dirs::Dir;
 
 impl Replication {
-    /// Makes a partition's replica, or claims its log from what was found on the disk. There is
-    /// none while its directory is offline.
+    /// Creates a partition's replica, claiming its log from the disk if one was found. Returns
+    /// `None` if its directory is offline.
     pub(super) fn make_replica(
         &mut self,
         base: &mut Base,
@@ -29,8 +29,8 @@ impl Replication {
     ) -> Option<Slot> {
         let eras = base.config.settings.eras;
         let name = TopicPartition { topic: topic.clone(), partition: key.partition };
-        // The same name under another id: the topic was deleted and created again while nobody told
-        // us.
+        // Same name but a different ID: the topic was deleted and recreated without this broker
+        // seeing the deletion.
         if let Some(old) = self.replicas.slot_by_name(&name) {
             self.drop_replica(base, ctx, old);
         }
@@ -53,7 +53,7 @@ impl Replication {
         let dirs = match base.storage.dirs.by_id(assigned) {
             Some(dir) => vec![dir],
             None if assigned != DIRECTORY_UNASSIGNED && base.storage.dirs.any_offline() => {
-                // The log may be there already, in the directory that is offline.
+                // The log may already exist in the offline directory.
                 self.replicas.offline.insert(name, Some(key.topic_id));
                 return None;
             }
@@ -89,7 +89,7 @@ impl Replication {
         self.replicas.log_config(topic, || config.log_config(configs, topic))
     }
 
-    /// Has a replica's log follow the configuration of its topic.
+    /// Updates a replica's log with its topic's current configuration.
     pub(crate) fn refresh_log_config(&mut self, base: &mut Base, slot: Slot) {
         let Some(topic) = self.replicas.get(slot).map(|partition| partition.name.topic.clone()) else {
             return;
@@ -105,7 +105,7 @@ impl Replication {
         }
     }
 
-    /// Deletes a log; its files go later.
+    /// Deletes a log. Its files are removed later.
     pub(crate) fn delete_log(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, dir: Dir, log: Log) {
         let Some(manager) = base.storage.dirs.manager_mut(dir) else { return };
         match manager.delete_log(&mut *base.storage.disk, log, ctx.wall.millis()) {
@@ -114,7 +114,7 @@ impl Replication {
         }
     }
 
-    /// Removes the files of logs that were deleted long enough ago.
+    /// Removes the files of deleted logs whose deletion delay has elapsed.
     pub(super) fn remove_deleted_logs(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) {
         let now = ctx.wall.millis();
         let delay = base.config.get(broker::LOG_SEGMENT_DELETE_DELAY_MS);
@@ -131,7 +131,7 @@ impl Replication {
         }
     }
 
-    /// This broker holds the partition no more.
+    /// Stops and deletes a replica that is no longer assigned to this broker.
     pub(super) fn stop_replica(
         &mut self,
         base: &mut Base,
@@ -160,9 +160,9 @@ impl Replication {
         self.delete_log(base, ctx, partition.dir, partition.log);
     }
 
-    /// The broker has read all metadata, and sets aside the logs that it does not know. Their
-    /// partitions may have been deleted while the broker was down; or the metadata is older than
-    /// the logs, and deleting them would lose them for good.
+    /// Renames the logs that are not in the metadata as strays, once the broker has caught up.
+    /// Their partitions may have been deleted while the broker was down, but the metadata may also
+    /// be older than the logs, in which case deleting them would lose data.
     pub(crate) fn set_strays_aside(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) {
         let strays = std::mem::take(&mut base.storage.unclaimed);
         let futures = std::mem::take(&mut base.storage.unclaimed_futures);
@@ -171,7 +171,7 @@ impl Replication {
         }
     }
 
-    /// Renames the directory of a log that the metadata does not know, and leaves it to a person
+    /// Renames the directory of a stray log, leaving it for an operator to handle
     /// (`LogManager.isStrayReplica`).
     fn set_aside(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, name: &TopicPartition, dir: Dir, log: Log) {
         let Some(manager) = base.storage.dirs.manager_mut(dir) else { return };
@@ -183,7 +183,7 @@ impl Replication {
         }
     }
 
-    /// Begins a new segment of a replica's log, unless its last one is empty.
+    /// Rolls a new segment in a replica's log, unless the active segment is empty.
     pub(crate) fn roll_log(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, name: &TopicPartition) {
         let Some(slot) = self.replicas.slot_by_name(name) else { return };
         let Some(partition) = self.replicas.get_mut(slot) else { return };

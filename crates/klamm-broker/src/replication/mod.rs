@@ -1,10 +1,10 @@
-//! The partitions that this broker has a replica of: who leads them, who follows, and who waits for
-//! them (`ReplicaManager`).
+//! The replicas hosted on this broker: leader and follower roles, and delayed operations
+//! (`ReplicaManager`).
 //!
-//! [`Replication`] owns the replicas, the fetches to and from other brokers, the proposals of ISRs,
-//! and everybody who waits for something to happen to a partition. It stands on the [`Base`]. It
-//! knows neither requests nor coordinators: a handler hands it what is to be done, and what
-//! coordinators and share groups must hear of a partition it queues.
+//! [`ReplicaManager`] owns the replicas, the fetches to and from other brokers, the ISR change
+//! proposals and the purgatories. It builds on [`BrokerServices`] and depends on neither the
+//! handlers nor the coordinators: handlers call into it, and it queues partition events for the
+//! coordinators and share groups.
 
 mod alter_partition;
 mod appending;
@@ -56,56 +56,54 @@ use self::replicas::Replicas;
 use crate::base::Base;
 use crate::config::BrokerConfig;
 
-/// How long a fetch session is safe from eviction, in milliseconds
+/// The time for which a fetch session is protected from eviction, in milliseconds
 /// (`FetchSession.MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const FETCH_SESSION_EVICTION_MS: i64 = 120_000;
 
-/// The replicas of a broker, and those who wait for them.
+/// A broker's replicas and the operations waiting on them.
 #[derive(Debug, Clone)]
 pub(crate) struct Replication {
-    /// The replicas.
     pub(crate) replicas: Replicas,
-    /// The breakpoints that are armed in the broker.
+    /// The breakpoints that are armed on this broker.
     pub(crate) pauses: Pauses,
-    /// The leaders that it follows.
+    /// One replica fetcher per leader that this broker follows.
     pub(crate) fetchers: Fetchers,
-    /// Its proposals of ISRs.
     alter_partition: AlterPartitionManager,
-    /// The sessions of those who fetch from it.
+    /// The fetch sessions of consumers and followers.
     pub(crate) sessions: FetchSessionCache,
-    /// Produces that wait, by partition and the offset that they wait for.
+    /// Delayed produces, keyed by partition and required offset.
     pub(crate) produce_ops: Purgatory<(Slot, i64), ProduceOp>,
-    /// Fetches that wait, by partition (those of a session are found through it).
+    /// Delayed fetches, keyed by partition. Fetches in a session are found through the session
+    /// instead.
     pub(crate) fetch_ops: Purgatory<Slot, FetchOp>,
-    /// DeleteRecords that wait, by partition.
+    /// Delayed DeleteRecords requests, keyed by partition.
     pub(crate) delete_ops: Purgatory<Slot, DeleteRecordsOp>,
-    /// WriteTxnMarkers that wait for their last marker.
+    /// WriteTxnMarkers requests that are waiting for their markers to be committed.
     pub(crate) markers: MarkerRequests,
-    /// Fetches to look at again before the step ends.
+    /// Delayed fetches to recheck before the step ends.
     fetch_checks: SortedSet<OpId>,
-    /// The fetch that waits on a connection.
+    /// The delayed fetch of each client connection.
     parked_fetches: FxHashMap<ConnectionId, OpId>,
-    /// The fetch that waits for a follower.
+    /// The delayed fetch of each follower.
     pub(crate) parked_followers: FxHashMap<NodeId, OpId>,
-    /// Whether the metadata named the directory that a replica moves to.
+    /// Whether the metadata has confirmed the target directory of a replica move.
     moves_due: bool,
-    /// What coordinators have not been told yet.
+    /// Events not yet delivered to the coordinators.
     pub(crate) coordinator_events: VecDeque<CoordinatorEvent>,
-    /// Whether somebody reads logs for share groups, and wants to be told what happens to them.
+    /// Whether share partitions read from the logs and need change notifications.
     pub(crate) is_watched: bool,
-    /// The partitions that something happened to which those must know; whether this broker leads
-    /// them no more.
+    /// The changed partitions to report to the share partitions, each with whether this broker has
+    /// lost its leadership.
     pub(crate) watched_changes: SortedSet<((Uuid, i32), bool)>,
-    /// When to be woken.
     pub(crate) timers: TimerTable<Timer>,
-    /// What other nodes were asked and have not answered.
+    /// In-flight requests to other nodes.
     pub(crate) calls: FxHashMap<CallId, Call>,
-    /// What it tells its followers without a message.
+    /// Fetch responses that are passed to followers without a message.
     pub(crate) at_once: AtOnce,
 }
 
 impl Replication {
-    /// A broker without replicas: metadata will name them.
+    /// Creates a manager without replicas. They are added as metadata is applied.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let slots = config.get(broker::MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS);
         Self {
@@ -131,7 +129,7 @@ impl Replication {
         }
     }
 
-    /// Another node answered, or could not be reached.
+    /// Handles the response from another node, or the failure of the request.
     pub(crate) fn on_answer(
         &mut self,
         base: &mut Base,
@@ -153,7 +151,7 @@ impl Replication {
         }
     }
 
-    /// Does what a deadline was set for.
+    /// Handles an expired timer.
     pub(crate) fn on_timer(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, timer: Timer) {
         match timer {
             Timer::AlterPartitionRetry => self.alter_partition.retry(),
@@ -168,12 +166,12 @@ impl Replication {
         }
     }
 
-    /// Looks for followers that fell behind, half `replica.lag.time.max.ms` from now.
+    /// Schedules the next check for lagging followers, after half of `replica.lag.time.max.ms`.
     pub(crate) fn schedule_isr_check(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
         self.timers.set(Timer::ShrinkIsrs, ctx.now + isr_check_interval(config));
     }
 
-    /// One thing that is left to do before the step ends; false when there is nothing.
+    /// Runs one pending action of the current step. Returns `false` if there is none.
     pub(crate) fn settle_one(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
         if let Some((slot, changes)) = self.replicas.next_changed() {
             self.on_partition_changed(base, ctx, slot, changes);
@@ -190,7 +188,7 @@ impl Replication {
         self.send_fetches(base, ctx)
     }
 
-    /// The earliest end of a wait.
+    /// Returns the earliest deadline of any delayed operation.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let waits = [
             self.produce_ops.next_deadline(),
@@ -200,7 +198,7 @@ impl Replication {
         waits.iter().flatten().min().copied()
     }
 
-    /// Ends the wait of every operation whose time is up.
+    /// Completes all delayed operations that have timed out.
     pub(crate) fn expire_operations(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.produce_ops.first_due(ctx.now) {
             ctx.follow(cause);
@@ -222,7 +220,7 @@ impl Replication {
         }
     }
 
-    /// A client went away: what it waits for needs no answer.
+    /// Discards the delayed fetch of a closed connection.
     pub(crate) fn drop_connection(&mut self, connection: ConnectionId) {
         if let Some(id) = self.parked_fetches.remove(&connection)
             && let Some(op) = self.fetch_ops.lend(id)
@@ -231,13 +229,13 @@ impl Replication {
         }
     }
 
-    /// How many requests wait for something to happen to a partition.
+    /// Returns the number of delayed operations.
     pub(crate) fn waiting(&self) -> usize {
         self.produce_ops.len() + self.fetch_ops.len() + self.delete_ops.len() + self.markers.len()
     }
 }
 
-/// How often followers that fell behind are looked for.
+/// Returns the interval between checks for lagging followers.
 pub(crate) fn isr_check_interval(config: &BrokerConfig) -> Duration {
     let half = u64::try_from(config.hot.replica_lag_time_max_ms / 2).unwrap_or(1).max(1);
     Duration::from_millis(half)

@@ -1,9 +1,8 @@
-//! Moving a replica from one log directory to another (`ReplicaAlterLogDirsThread`, KIP-113,
-//! KIP-858).
+//! Moves a replica between log directories (`ReplicaAlterLogDirsThread`, KIP-113, KIP-858).
 //!
-//! The replica's records are copied into a future log in the other directory, a piece at a time.
-//! When that has all that the replica has, the controller is told of the directory; once it knows,
-//! and the future log still has everything, it takes the replica's place.
+//! The replica's records are copied in chunks into a future log in the target directory. When the
+//! future log has caught up, the broker reports the new directory to the controller. Once the
+//! metadata confirms it and the future log is still caught up, it replaces the current log.
 
 use std::time::Duration;
 
@@ -18,13 +17,13 @@ use super::partition::{Changes, Slot};
 use crate::base::Base;
 use crate::storage::log_dirs::Dir;
 
-/// Between two pieces of a copy.
+/// The delay between two chunks of a copy.
 const PAUSE: Duration = Duration::from_millis(1);
-/// Until a copy is tried again that the quota held back.
+/// The delay before retrying a throttled copy.
 const THROTTLED: Duration = Duration::from_millis(100);
 
 impl Replication {
-    /// Begins to move a replica to another directory, or changes where it goes
+    /// Starts moving a replica to another directory, or changes the target of a move
     /// (`ReplicaManager.alterReplicaLogDirs`).
     pub(crate) fn alter_log_dir(
         &mut self,
@@ -43,7 +42,7 @@ impl Replication {
         if from == to || going == Some(to) {
             return Ok(());
         }
-        // Where a directory is offline, the future log may be there already.
+        // The future log may already exist in an offline directory.
         if base.storage.dirs.any_offline() {
             return Err(ErrorCode::KafkaStorageError);
         }
@@ -66,7 +65,8 @@ impl Replication {
         self.begin_copy(base, ctx, slot, to, log)
     }
 
-    /// Has a future log filled. Compaction would work on a log that is about to go.
+    /// Starts filling a future log. Aborts any compaction, since the current log is about to be
+    /// replaced.
     pub(crate) fn begin_copy(
         &mut self,
         base: &mut Base,
@@ -87,9 +87,9 @@ impl Replication {
         Ok(())
     }
 
-    /// Goes on with a move that a restart interrupted. A future log that the controller knows as
-    /// the replica's takes its place (`LogManager.recoverAbandonedFutureLogs`), once it has
-    /// everything.
+    /// Resumes a move that a restart interrupted. If the metadata already has the future log's
+    /// directory, that log replaces the current one once it has caught up
+    /// (`LogManager.recoverAbandonedFutureLogs`).
     pub(crate) fn resume_move(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, slot: Slot) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (from, topic_id) = (partition.dir, partition.topic_id);
@@ -99,12 +99,12 @@ impl Replication {
             return self.delete_log(base, ctx, dir, loaded.log);
         }
         loaded.log.update_config(config);
-        // A directory that fails now was traced, and ends the move.
+        // A directory failure here has already been traced, and ends the move.
         let _ = self.begin_copy(base, ctx, slot, dir, loaded.log);
     }
 
-    /// Gives a move up. The controller, if it was told of the new directory, is told of the old
-    /// one.
+    /// Cancels a move. If the new directory was reported to the controller, the old one is reported
+    /// again.
     pub(crate) fn drop_future(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, slot: Slot, delete: bool) {
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let Some(mut future) = partition.future.take() else { return };
@@ -124,7 +124,7 @@ impl Replication {
         }
     }
 
-    /// Copies a piece of each replica that moves, and ends the moves that are complete.
+    /// Copies one chunk of each moving replica, and finishes the moves that are complete.
     pub(crate) fn move_replicas(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) {
         let moving: Vec<Slot> = self.replicas.moving().collect();
         let mut again: Option<Duration> = None;
@@ -144,7 +144,7 @@ impl Replication {
                 }
             };
             if self.copy_start(slot) != copy_start {
-                // Whoever deletes records waits for the copy too.
+                // DeleteRecords also waits for the future log.
                 if let Some(partition) = self.replicas.get_mut(slot) {
                     partition.changes.add(Changes::LOG_START);
                 }
@@ -157,21 +157,20 @@ impl Replication {
         }
     }
 
-    /// Where the log begins that a replica is being copied to.
+    /// Returns the log start offset of a replica's future log.
     fn copy_start(&self, slot: Slot) -> Option<i64> {
         Some(self.replicas.get(slot)?.future.as_ref()?.log.log_start_offset())
     }
 
-    /// A replica's log changed, or the metadata of its partition did: its future log has something
-    /// to do.
+    /// Schedules work on the future logs, after a replica's log or metadata has changed.
     pub(crate) fn note_move(&mut self, ctx: &Ctx<'_>) {
         if self.timers.deadline(&Timer::MoveReplicas).is_none() {
             self.timers.set(Timer::MoveReplicas, ctx.now);
         }
     }
 
-    /// Goes on with one move; true when there is more to copy. The directory that failed,
-    /// otherwise.
+    /// Advances one move. Returns `true` if there is more to copy, or the failed directory on
+    /// error.
     fn move_piece(
         &mut self,
         base: &mut Base,
@@ -192,7 +191,7 @@ impl Replication {
             let read = match read {
                 Ok(read) => read,
                 Err(ReadError::Log(error)) => return Err((from, error)),
-                // The log begins later by now: the next piece begins there.
+                // The log start offset has advanced, so the next chunk starts there.
                 Err(_) => return Ok(true),
             };
             let appended = copy.append_as_follower(disk, &read.records, partition.leader_epoch, now);
@@ -224,17 +223,17 @@ impl Replication {
                 future.promotion = Promotion::Queued;
             }
         }
-        // What comes next wakes it: another record, or the metadata that names the new directory.
+        // The move resumes on the next append, or when the metadata confirms the new directory.
         Ok(false)
     }
 
-    /// Puts the future log in the replica's place (`LogManager.replaceCurrentWithFutureLog`).
+    /// Replaces the current log with the future log (`LogManager.replaceCurrentWithFutureLog`).
     fn promote(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, slot: Slot) -> Result<(), (Dir, LogError)> {
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(()) };
         let Some(future) = partition.future.take() else { return Ok(()) };
         let FutureReplica { dir: to, mut log, .. } = *future;
         let name = partition.name.clone();
-        // Epochs that have no record yet are in no batch.
+        // Epochs without records do not appear in any batch, so copy them explicitly.
         for entry in partition.log.leader_epochs().entries().to_vec() {
             log.assign_epoch_start_offset(&mut *base.storage.disk, entry.epoch, entry.start_offset)
                 .map_err(|error| (to, error))?;
@@ -258,7 +257,7 @@ impl Replication {
     }
 }
 
-/// Brings a copy into line with a log that was cut at either end since.
+/// Truncates the future log to match a source log that has been truncated at either end.
 fn follow(source: &Log, copy: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
     let start = source.log_start_offset();
     if copy.log_end_offset() < start {
@@ -282,7 +281,7 @@ fn follow(source: &Log, copy: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> Res
     }
     if copy.log_start_offset() < start {
         copy.update_high_watermark(source.high_watermark().min(copy.log_end_offset()));
-        // What is beyond the copy's end is for later.
+        // If the start offset is beyond the copy's end, the rest is applied later.
         let moved = copy.maybe_increment_log_start_offset(disk, start.min(copy.high_watermark()));
         if let Err(ReadError::Log(error)) = moved {
             return Err(error);

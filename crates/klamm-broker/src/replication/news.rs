@@ -1,5 +1,5 @@
-//! What a follower is mostly told: that records were appended, in partitions where nothing else is
-//! going on. It is the answer that `fetching.rs` would give, on a shorter way.
+//! Fast path for the common follower fetch: new records, no errors, no divergence, no throttling.
+//! It must produce the same response as the general path in `fetch_messages.rs`.
 
 use klamm_log::{Disk, FetchIsolation};
 use klamm_node::{CallId, Ctx, NodeId, ReplyTo, TopicIdPartition};
@@ -18,28 +18,28 @@ use super::subscriptions::subscribe;
 use crate::base::Base;
 use crate::control::lifecycle::LifecycleState;
 
-/// What a leader tells a follower.
+/// A fetch response to a follower, in the fast path's compact form.
 #[derive(Debug, Clone)]
 pub struct News {
-    /// Who is told.
+    /// The follower that receives the response.
     pub follower: NodeId,
-    /// The call that it is the answer to.
+    /// The call that this responds to.
     pub call: CallId,
     pub(crate) session_id: i32,
     pub(crate) partitions: SmallVec<[PartitionNews; 1]>,
 }
 
-/// What a leader tells of one partition.
+/// One partition of a fast-path response.
 #[derive(Debug, Clone)]
 pub(crate) struct PartitionNews {
     pub(crate) key: TopicIdPartition,
-    /// Where it is here, and in the session.
+    /// The replica's slot, and the partition's index in the session.
     place: (Slot, u32),
     pub(crate) read: ReadInfo,
 }
 
 impl News {
-    /// The message that says the same.
+    /// Converts this into the equivalent fetch response.
     #[must_use]
     pub fn into_response(self) -> FetchResponse {
         let mut response = FetchResponse { session_id: self.session_id, ..FetchResponse::default() };
@@ -64,8 +64,8 @@ impl News {
 }
 
 impl Replication {
-    /// Answers a follower's fetch that waits, if there are new records for it and nothing else is
-    /// to be said. False otherwise; then nothing was done.
+    /// Completes a follower's delayed fetch if it has new records and nothing else to report.
+    /// Otherwise returns `false` without changing anything.
     pub(super) fn tell_news(&mut self, base: &Base, ctx: &mut Ctx<'_>, id: OpId) -> bool {
         let Some(op) = self.fetch_ops.get_mut(id) else { return false };
         let FetchScope::Session { id: session_id, epoch } = op.scope else { return false };
@@ -92,7 +92,7 @@ impl Replication {
         let news = News { follower, call, session_id, partitions };
         if self.at_once.is_open && matches!(base.control.lifecycle.state, LifecycleState::Running) {
             self.at_once.news.push_back(news);
-            // It keeps the place among the effects.
+            // This placeholder preserves the response's position among the effects.
             ctx.reply(ReplyTo::Node { node: follower, call }, FetchResponse::default());
         } else {
             ctx.reply(ReplyTo::Node { node: follower, call }, news.into_response());
@@ -101,8 +101,8 @@ impl Replication {
     }
 }
 
-/// Reads the partitions at these places of a follower's session. `None` if there is no record, or
-/// something other than records to tell.
+/// Reads the partitions at these indexes of a follower's session. Returns `None` if there are no
+/// records, or if anything other than records must be reported.
 fn read_news(
     session: &FetchSession,
     replicas: &Replicas,
@@ -131,7 +131,8 @@ fn read_news(
     (!is_first).then_some(news)
 }
 
-/// Notes in a follower's session what it is told of a partition. False when it knows it.
+/// Records a partition's result in the follower's session. Returns `false` if the result contains
+/// nothing new.
 fn note_told(
     session: &mut FetchSession,
     replicas: &mut Replicas,

@@ -1,5 +1,5 @@
-//! What a follower asks its leader next. Mostly it is a request; where nothing is between the two
-//! it is handed over as it is (`broker/at_once.rs`).
+//! A follower's next fetch. It is normally converted to a request, but the fast path passes it as a
+//! value (`broker/fast_path.rs`).
 
 use klamm_node::{CallId, Effect, NodeId, TopicIdPartition};
 use klamm_wire::Uuid;
@@ -9,14 +9,15 @@ use smallvec::SmallVec;
 
 use super::partition::fetch::PartitionFetch;
 
-/// The version that followers fetch with: broker epochs (KIP-903), node endpoints, directory ids.
+/// The Fetch version that followers use. It has broker epochs (KIP-903), node endpoints and
+/// directory IDs.
 pub const FETCH_VERSION: i16 = 17;
 
-/// A partition whose position or epoch the leader has not been told.
+/// A partition whose fetch offset or epoch has changed since it was last sent to the leader.
 #[derive(Debug, Clone)]
 pub(crate) struct Told {
     pub(crate) key: TopicIdPartition,
-    /// The log directory that the replica is in.
+    /// The ID of the replica's log directory.
     pub(crate) dir: Uuid,
     pub(crate) fetch: PartitionFetch,
 }
@@ -24,11 +25,11 @@ pub(crate) struct Told {
 /// A follower's fetch.
 #[derive(Debug, Clone)]
 pub struct NextFetch {
-    /// Whom it asks.
+    /// The leader to fetch from.
     pub leader: NodeId,
-    /// The follower's name for the call.
+    /// The follower's ID for the call.
     pub call: CallId,
-    /// Milliseconds after which the call has failed.
+    /// The request timeout in milliseconds.
     pub timeout_ms: u32,
     pub(crate) follower: NodeId,
     /// The follower's broker epoch.
@@ -39,12 +40,12 @@ pub struct NextFetch {
     pub(crate) session_id: i32,
     pub(crate) session_epoch: i32,
     pub(crate) told: SmallVec<[Told; 2]>,
-    /// What the leader's session must let go.
+    /// Partitions to remove from the leader's session.
     pub(crate) forgotten: Vec<TopicIdPartition>,
 }
 
 impl NextFetch {
-    /// What sends it as a message.
+    /// Converts this into the effect that sends it as a request.
     #[must_use]
     pub fn into_effect(self) -> Effect {
         Effect::Send {
@@ -57,7 +58,7 @@ impl NextFetch {
         }
     }
 
-    /// The request that says the same.
+    /// Converts this into the equivalent fetch request.
     pub(crate) fn into_request(self) -> FetchRequest {
         let mut topics: Vec<FetchTopic> = Vec::new();
         for Told { key, dir, fetch } in self.told {
@@ -86,7 +87,7 @@ impl NextFetch {
                 ),
             }
         }
-        // Field by field: each `with_` moves the whole request.
+        // Set the fields directly, because each `with_` call moves the whole request.
         let mut request = FetchRequest::default();
         request.replica_state.replica_id = BrokerId(self.follower.0);
         request.replica_state.replica_epoch = self.epoch;

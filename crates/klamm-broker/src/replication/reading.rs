@@ -1,5 +1,4 @@
-//! What a fetch reads of a partition, and what keeps it from reading
-//! (`ReplicaManager.readFromLog`).
+//! Reads a partition for a fetch, and applies the checks and limits (`ReplicaManager.readFromLog`).
 
 use bytes::{Bytes, BytesMut};
 use klamm_coordinator::host::LogPiece;
@@ -19,28 +18,29 @@ use super::purgatory::fetch::{Asker, FetchItem, Reads};
 use super::replicas::Replicas;
 use crate::base::Base;
 
-/// What reading one partition came to.
+/// The result of reading one partition.
 pub(super) struct PartitionRead {
-    /// What is told of it.
+    /// The partition's entry in the response.
     pub(super) answer: FetchPartition,
-    /// Not to be waited for: an error of a partition that this broker should have, or diverging
-    /// logs.
+    /// Whether the fetch must complete immediately: an error on a partition that this broker should
+    /// have, or a diverging epoch.
     urgent: bool,
-    /// The cluster had no such partition when the fetch came; that alone does not end the wait of
-    /// others.
+    /// Whether the partition did not exist when the fetch arrived. That alone does not complete the
+    /// fetch.
     pub(super) unknown: bool,
-    /// Whether a later fetch of the same would have something to read.
+    /// Whether repeating the fetch would have something to read.
     more: bool,
 }
 
 impl PartitionRead {
-    /// An error that is told at once.
+    /// Creates an error result that completes the fetch immediately.
     const fn refused(partition: i32, error: ErrorCode) -> Self {
         let answer = FetchPartition::error(partition, error);
         Self { answer, urgent: true, unknown: false, more: true }
     }
 
-    /// What Kafka answers before it reads, from a template with an empty list.
+    /// Creates an error result of the kind that Kafka builds before reading, with an empty list of
+    /// aborted transactions.
     fn unknown(partition: i32, error: ErrorCode) -> Self {
         let answer = FetchPartition {
             aborted_transactions: Some(Vec::new()),
@@ -49,9 +49,9 @@ impl PartitionRead {
         Self { answer, urgent: false, unknown: true, more: true }
     }
 
-    /// When the partition has its turn in the answer: what was read comes first. A follower is then
-    /// told of unknown partitions in its own order, a consumer of those first whose topic id is
-    /// unknown (`KafkaApis.handleFetchRequest`).
+    /// Returns the partition's sort key in the response. Partitions that were read come first.
+    /// Unknown partitions follow in request order for a follower, and with unknown topic IDs first
+    /// for a consumer (`KafkaApis.handleFetchRequest`).
     pub(super) const fn turn(&self, params: &FetchParams) -> u8 {
         match self.answer.error_code {
             _ if !self.unknown => 0,
@@ -61,7 +61,7 @@ impl PartitionRead {
         }
     }
 
-    /// Whether the next fetch must look at the partition again even if nothing happens to it.
+    /// Whether the next fetch must read the partition again even if it does not change.
     pub(super) fn is_pending(&self, replicas: &Replicas, params: &FetchParams, item: &FetchItem) -> bool {
         let is_settled =
             |slot| replicas.get(slot).is_some_and(|partition| partition.follower_is_settled(params.replica));
@@ -72,23 +72,23 @@ impl PartitionRead {
     }
 }
 
-/// When a fetch is looked at.
+/// The context of one attempt to complete a fetch.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Occasion {
-    /// It has just come: a follower tells its position by it, and unknown partitions are found out.
+    /// Whether the fetch has just arrived. The first attempt updates the follower's state and
+    /// identifies unknown partitions.
     pub(super) is_first: bool,
-    /// It is answered with whatever there is.
+    /// Whether the fetch must complete with whatever is available.
     pub(super) is_last: bool,
 }
 
-/// One look at the partitions of a fetch: what is left of its limits, and what was found so far.
+/// One pass over the partitions of a fetch: the remaining limits, and the totals so far.
 pub(super) struct Look<'a> {
     asker: &'a Asker,
-    /// The session that it is in.
     session_id: i32,
     occasion: Occasion,
     max_bytes: usize,
-    /// Whether the next batch may be larger than what is left: none has been read yet.
+    /// Whether the next batch may exceed the remaining limit, because nothing has been read yet.
     min_one_batch: bool,
     read: usize,
     urgent: bool,
@@ -109,7 +109,7 @@ impl<'a> Look<'a> {
         }
     }
 
-    /// Whether there is no reason to wait any longer for more of these `partitions`.
+    /// Whether the fetch can complete, given its total number of `partitions`.
     pub(super) fn is_enough(&self, partitions: usize) -> bool {
         self.occasion.is_last
             || self.urgent
@@ -119,7 +119,8 @@ impl<'a> Look<'a> {
 }
 
 impl Replication {
-    /// Reads one partition, and takes note of the fetch if it has just come from a follower.
+    /// Reads one partition. On the first attempt of a follower's fetch, also updates the follower's
+    /// state.
     pub(super) fn read_item(
         &mut self,
         base: &mut Base,
@@ -141,7 +142,7 @@ impl Replication {
         item: &mut FetchItem,
     ) -> PartitionRead {
         let index = item.target.partition;
-        // The place may have been given to another partition since.
+        // The slot may have been reused for another partition.
         let found = item.slot.filter(|slot| self.replicas.get(*slot).is_some_and(|p| item.target.names(p)));
         let slot = match look.asker.reads.as_ref() {
             Some(reads) if !may_read(base, reads, item) => Err((ErrorCode::TopicAuthorizationFailed, true)),
@@ -151,7 +152,7 @@ impl Replication {
             Ok(slot) => slot,
             Err((error, unknown)) => {
                 item.slot = None;
-                // What goes away while the fetch waits ends the wait.
+                // A partition that disappears while the fetch is waiting completes the fetch.
                 item.unknown = unknown && (look.occasion.is_first || item.unknown);
                 return match item.unknown {
                     true => PartitionRead::unknown(index, error),
@@ -188,9 +189,9 @@ impl Replication {
         }
     }
 
-    /// Which other replica a consumer in `rack` is better off with, when this broker leads
-    /// (`RackAwareReplicaSelector`): of those in sync that hold the offset and are in its rack, the
-    /// one that is furthest; none when the leader is in that rack itself.
+    /// Selects a preferred read replica for a consumer in `rack`, if this broker is the leader
+    /// (`RackAwareReplicaSelector`): the most caught-up in-sync replica in that rack that has the
+    /// offset. Returns `None` if the leader itself is in that rack.
     fn preferred_read_replica(
         &self,
         base: &Base,
@@ -213,7 +214,7 @@ impl Replication {
                 && is_in_rack(replica.id)
         });
         let behind = |replica: &Replica| match replica.log_end_offset >= log_end {
-            // Its session goes on fetching, which is noted only once the log grows.
+            // The follower's session keeps fetching, but that is recorded only when the log grows.
             true => 0,
             false => now - replica.last_caught_up_time_ms,
         };
@@ -241,7 +242,7 @@ impl Replication {
                 return Err(error.code());
             }
         };
-        // Only those that are not in sync are held back, so as not to drive anybody out of the ISR.
+        // Throttle only out-of-sync replicas, so that throttling never shrinks the ISR.
         if params.is_from_follower()
             && partition.throttled.as_leader
             && !partition.isr.contains(&params.replica)
@@ -262,7 +263,7 @@ impl Replication {
             look.max_bytes = look.max_bytes.saturating_sub(info.data.size);
             look.read += info.data.size;
         }
-        // Kafka tells of none in place of a batch that is too long for the answer.
+        // Kafka omits the aborted transactions if the batch is too large for the response.
         let tells_aborted = params.isolation == FetchIsolation::TxnCommitted && !info.data.is_too_long;
         let aborted = tells_aborted.then(|| {
             let aborted = info.data.aborted_transactions.iter();
@@ -288,11 +289,11 @@ impl Replication {
         Ok((answer, info.more))
     }
 
-    /// Where a fetched partition's replica is; the error otherwise, and whether the cluster has no
-    /// such partition.
+    /// Resolves a fetched partition to its local slot. On failure, returns the error and whether
+    /// the partition is unknown to the cluster.
     ///
-    /// A topic that was asked for by id is known by its name from then on, as in Kafka: when it is
-    /// deleted, and when another one has its name, the errors are about that name.
+    /// As in Kafka, a topic requested by ID is tracked by name once resolved. If it is deleted or
+    /// recreated, the errors refer to that name.
     fn resolve(&self, base: &Base, item: &mut FetchItem) -> Result<Slot, (ErrorCode, bool)> {
         let partition = item.target.partition;
         let id = match &item.target.topic {
@@ -321,9 +322,9 @@ impl Replication {
         Ok(slot)
     }
 
-    /// Reads a partition that this broker leads, up to its log end (not only its high watermark),
-    /// from `offset` on. At least one batch is returned when there is one. Load with
-    /// `offset = log_start(...)` until `batches` is empty.
+    /// Reads a partition that this broker leads from `offset` up to its log end offset, ignoring
+    /// the high watermark. Returns at least one batch if there is one. To load a whole log, start
+    /// at `log_start(...)` and repeat until `batches` is empty.
     pub(crate) fn read_log(
         &mut self,
         base: &mut Base,
@@ -358,8 +359,8 @@ impl Replication {
     }
 }
 
-/// Whether a fetcher may read a partition, which it may not know to be there. Of a topic that is
-/// not there it hears just that.
+/// Whether the fetcher may read a partition. An unknown topic ID passes, so that it is reported as
+/// unknown.
 fn may_read(base: &Base, reads: &Reads, item: &mut FetchItem) -> bool {
     let Reads::Allowed(rights) = reads else { return false };
     if let TopicRef::Id(id) = item.target.topic
@@ -370,7 +371,7 @@ fn may_read(base: &Base, reads: &Reads, item: &mut FetchItem) -> bool {
     item.name().is_none_or(|name| rights.allows(AclOperation::Read, ResourceType::Topic, name))
 }
 
-/// The answer that sends a consumer to another replica: nothing is read.
+/// Builds the result that redirects a consumer to a preferred read replica, without records.
 fn elsewhere(partition: &Partition, index: i32, replica: NodeId) -> FetchPartition {
     let offsets = partition.log.offsets();
     FetchPartition {
@@ -382,7 +383,7 @@ fn elsewhere(partition: &Partition, index: i32, replica: NodeId) -> FetchPartiti
     }
 }
 
-/// Slices of a log as one.
+/// Concatenates log slices into one buffer.
 pub(crate) fn join(slices: &[Bytes]) -> Bytes {
     if let [only] = slices {
         return only.clone();

@@ -1,9 +1,9 @@
-//! A follower's side: one fetcher for each leader, with one incremental session and one fetch under
-//! way (`ReplicaFetcherThread`, `AbstractFetcherThread`, `FetchSessionHandler`).
+//! The follower side of replication: one fetcher per leader, each with one incremental session and
+//! one in-flight fetch (`ReplicaFetcherThread`, `AbstractFetcherThread`, `FetchSessionHandler`).
 //!
-//! A fetcher's position in a partition is that replica's log end. A fetch names only the partitions
-//! whose position or epoch the leader has not been told; the answer holds only those that changed
-//! there.
+//! A partition's fetch offset is the replica's log end offset. A fetch includes only the partitions
+//! whose offset or epoch changed since they were last sent, and the response only those that
+//! changed on the leader.
 
 use bytes::Bytes;
 use klamm_log::AppendError;
@@ -22,10 +22,10 @@ use super::partition::fetch::PartitionFetch;
 use super::partition::{Changes, Slot};
 use crate::base::Base;
 
-/// The version that followers list offsets with.
+/// The ListOffsets version that followers use.
 const LIST_OFFSETS_VERSION: i16 = 9;
 
-/// What a leader's answer has of one partition.
+/// One partition's data in a leader's fetch response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fetched<'a> {
     pub(super) records: &'a [Bytes],
@@ -40,10 +40,10 @@ impl Fetched<'_> {
 }
 
 impl Replication {
-    /// Sends every fetch that is due. True when one was sent.
+    /// Sends all fetches that are ready. Returns `true` if any was sent.
     pub(crate) fn send_fetches(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
         if base.control.epoch() < 0 {
-            // A follower fetches under its broker epoch (KIP-903): it must be registered first.
+            // Fetches carry the follower's broker epoch (KIP-903), so it must be registered first.
             return false;
         }
         let mut sent = false;
@@ -60,7 +60,7 @@ impl Replication {
         true
     }
 
-    /// What is to be asked of a leader now; `None` for nothing.
+    /// Builds the next fetch to a leader, or returns `None` if there is nothing to send.
     pub(super) fn next_fetch(
         &mut self,
         base: &mut Base,
@@ -85,7 +85,7 @@ impl Replication {
             if fetcher.session_id == INVALID_SESSION_ID {
                 return None;
             }
-            // Nothing is left to fetch: the leader's session may go.
+            // No partitions remain, so close the leader's session.
             fetcher.session_epoch = FINAL_EPOCH;
         }
         let eras = base.config.settings.eras;
@@ -135,8 +135,8 @@ impl Replication {
         })
     }
 
-    /// Leaves throttled partitions that are behind out of the next fetch while the quota is
-    /// exceeded, and takes the others in again (`RemoteLeaderEndPoint.shouldFollowerThrottle`).
+    /// Excludes throttled out-of-sync partitions from the next fetch while the quota is exceeded,
+    /// and includes the others again (`RemoteLeaderEndPoint.shouldFollowerThrottle`).
     fn hold_back(&mut self, base: &mut Base, ctx: &Ctx<'_>, leader: NodeId) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         let exceeded = base.quotas.replication.follower.is_exceeded(ctx.wall.millis());
@@ -166,7 +166,7 @@ impl Replication {
         }
     }
 
-    /// A leader answered a fetch, or could not be reached.
+    /// Handles a leader's fetch response, or the failure of the request.
     pub(crate) fn on_follower_fetch(
         &mut self,
         base: &mut Base,
@@ -179,12 +179,12 @@ impl Replication {
         let ending = fetcher.session_epoch == FINAL_EPOCH;
         let Ok(Response::Fetch(response)) = result else {
             if fetcher.partitions.is_empty() {
-                // Nothing is left to follow there, and nobody there to say goodbye to.
+                // No partitions remain, and the leader is unreachable, so skip closing the session.
                 self.fetchers.by_leader.remove(&leader);
                 return;
             }
-            // The session may or may not have seen this fetch: begin a new one, which also closes
-            // the old.
+            // The leader may or may not have seen this fetch. Start a new session, which also
+            // closes the old one.
             let id = fetcher.session_id;
             fetcher.restart_session(id);
             let until = ctx.now + base.config.hot.replica_fetch_backoff;
@@ -220,8 +220,7 @@ impl Replication {
         let Some(following) = fetcher.partitions.get_mut(&slot) else { return };
         let Some(partition) = self.replicas.get(slot) else { return };
         let position = (partition.log.log_end_offset(), following.leader_epoch);
-        // The partition was given to this fetcher anew, or truncated, while the fetch was under
-        // way.
+        // The partition was reassigned to this fetcher or truncated while the fetch was in flight.
         if following.asked != Some(position) || following.delayed_until.is_some() || following.resetting {
             return;
         }
@@ -245,7 +244,7 @@ impl Replication {
                 fetcher.drop_from_session(slot);
                 self.ask_offset(base, ctx, leader, slot, -1);
             }
-            // Ours is the older epoch: metadata will tell.
+            // The local leader epoch is stale. Wait for new metadata.
             error @ ErrorCode::FencedLeaderEpoch => {
                 if ctx.tracing() {
                     let partition = partition.name.clone();
@@ -263,8 +262,8 @@ impl Replication {
         }
     }
 
-    /// Notes how far a partition is after an answer, with the leader's high watermark and whether
-    /// the logs are known not to differ. The next fetch tells of a new position.
+    /// Updates a partition's fetch state after a response, given the leader's high watermark and
+    /// whether the logs are known not to diverge. A changed offset is sent in the next fetch.
     pub(super) fn note_fetched(
         &mut self,
         base: &mut Base,
@@ -292,12 +291,12 @@ impl Replication {
         ctx.trace(TraceKind::FetchNotAppended { partition, leader, cause });
         match (&error.storage, error.code) {
             (Some(storage), _) => self.on_log_failure(base, ctx, dir, storage),
-            // The next answer may be a better one.
+            // A retry may return valid data.
             (None, ErrorCode::CorruptMessage | ErrorCode::InvalidRecord) => {
                 self.delay_partition(base, ctx, leader, slot);
             }
-            // It would be no other: the partition is not followed until its leader changes
-            // (`AbstractFetcherThread.markPartitionFailed`).
+            // A retry would fail the same way, so stop fetching the partition until its leader
+            // changes (`AbstractFetcherThread.markPartitionFailed`).
             (None, _) => self.fetchers.remove(slot),
         }
     }
@@ -311,8 +310,8 @@ impl Replication {
         }
     }
 
-    /// Appends what the leader sent, and follows its high watermark and log start. True when the
-    /// leader must be told of a new position.
+    /// Appends the fetched records, and updates the high watermark and log start offset from the
+    /// leader's. Returns `true` if the next fetch must send new offsets.
     pub(super) fn append_fetched(
         &mut self,
         base: &mut Base,
@@ -333,12 +332,13 @@ impl Replication {
             partition.counts.replication_bytes_in += told.len() as u64;
         }
         if partition.throttled.as_follower && base.quotas.replication.follower.is_set() {
-            // In sync or not, it counts.
+            // The bytes count whether or not the replica is in sync.
             base.quotas.replication.follower.record(told.len(), ctx.wall.millis());
         }
         partition.follow_high_watermark(told.high_watermark);
         if told.log_start_offset > partition.log.log_start_offset() {
-            // Bounded by our own high watermark, which may still lag: the next fetch tries again.
+            // This is capped at the local high watermark, which may still lag. The next fetch tries
+            // again.
             let _ = partition
                 .log
                 .maybe_increment_log_start_offset(&mut *base.storage.disk, told.log_start_offset);
@@ -351,8 +351,9 @@ impl Replication {
         Ok(before != after)
     }
 
-    /// Drops what the leader does not have (`AbstractFetcherThread.truncateOnFetchResponse`).
-    /// Always asks again.
+    /// Truncates the records that the leader does not have
+    /// (`AbstractFetcherThread.truncateOnFetchResponse`). The partition is always included in the
+    /// next fetch.
     fn truncate_to_epoch(
         &mut self,
         base: &mut Base,
@@ -364,7 +365,8 @@ impl Replication {
         let Some(partition) = self.replicas.get(slot) else { return Ok(false) };
         let log_end = partition.log.log_end_offset();
         let target = if leader_epoch < 0 {
-            // The leader knows nothing of our epochs: only what is committed is safe to keep.
+            // The leader knows none of the local epochs, so only committed records are safe to
+            // keep.
             partition.log.high_watermark()
         } else {
             match partition.log.end_offset_for_epoch(leader_epoch) {
@@ -378,7 +380,7 @@ impl Replication {
         Ok(true)
     }
 
-    /// What began a follower's role before KIP-101.
+    /// Truncates to the high watermark, as a new follower did before KIP-101.
     pub(crate) fn truncate_to_high_watermark(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, slot: Slot) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (dir, target) = (partition.dir, partition.log.high_watermark());
@@ -400,8 +402,8 @@ impl Replication {
     ) -> Result<(), AppendError> {
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(()) };
         let from = partition.log.log_end_offset();
-        // Even when no record goes: an epoch in which we led without a record must be forgotten, or
-        // the leader finds us diverging for ever.
+        // Truncate even if no records are removed: an epoch in which this replica led without
+        // appending must be dropped, or the leader reports divergence forever.
         if partition.log.truncate_to(&mut *base.storage.disk, target, ctx.wall.millis())? {
             self.note_truncation(ctx, slot, from, cause);
         }
@@ -442,7 +444,7 @@ impl Replication {
         self.calls.insert(id, Call::FollowerOffset { leader, partition: name, timestamp });
     }
 
-    /// The leader said where its log ends or starts, after our position was out of its range
+    /// Handles the leader's log end or start offset, requested after `OFFSET_OUT_OF_RANGE`
     /// (`fetchOffsetAndTruncate`).
     pub(crate) fn on_follower_offset(
         &mut self,
@@ -501,7 +503,7 @@ impl Replication {
         }
     }
 
-    /// A leader may be asked again.
+    /// Resumes fetching from a leader after a backoff.
     pub(crate) fn end_fetcher_backoff(&mut self, leader: NodeId) {
         if let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) {
             fetcher.backoff_until = None;
@@ -509,7 +511,7 @@ impl Replication {
         }
     }
 
-    /// Partitions whose delay is over are fetched again.
+    /// Resumes fetching the partitions whose delay has ended.
     pub(crate) fn end_follow_delays(&mut self, ctx: &Ctx<'_>, leader: NodeId) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         for (slot, following) in &mut fetcher.partitions {

@@ -1,4 +1,4 @@
-//! Every partition with a replica on this broker, by name and by id
+//! The partitions that have a replica on this broker, indexed by name and by ID
 //! (`ReplicaManager.allPartitions`).
 
 use std::collections::VecDeque;
@@ -16,75 +16,70 @@ use super::touches::Touches;
 use crate::storage::Storage;
 use crate::storage::log_dirs::Dir;
 
-/// The partitions of a broker.
+/// A broker's local replicas.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Replicas {
-    /// Replicas in directories that failed, with their topics' ids where they are known
-    /// (`HostedPartition.Offline`).
+    /// Replicas in failed directories, with their topic IDs if known (`HostedPartition.Offline`).
     pub(crate) offline: SortedMap<TopicPartition, Option<Uuid>>,
-    /// Whether a high watermark moved since the last checkpoint.
+    /// Whether any high watermark has changed since the last checkpoint.
     pub(crate) checkpoint_due: bool,
-    /// Whether followers check the CRC of what their leaders send.
+    /// Whether followers verify the CRC of fetched batches.
     verify_crcs: bool,
-    /// What the logs share in settings, where it is not what they were opened with.
+    /// The settings shared by all logs, if they have changed since the logs were opened.
     log_limits: Option<LogLimits>,
-    /// Behind pointers: a thousand new ones shall not have those that are there moved.
+    /// Boxed, so that adding thousands of partitions does not move the existing ones.
     slots: Vec<Option<Box<Partition>>>,
     touches: Touches,
     free: Vec<Slot>,
     by_id: FxHashMap<TopicIdPartition, Slot>,
     by_name: FxHashMap<TopicPartition, Slot>,
     configs: SortedMap<StrBytes, Arc<LogConfig>>,
-    /// What was counted of replicas that are not here any more.
+    /// The counters of removed replicas.
     pub(crate) gone: GoneCounts,
     changed: VecDeque<Slot>,
 }
 
 impl Replicas {
-    /// The place of a partition by its topic's id.
     pub(crate) fn slot_by_id(&self, topic_id: Uuid, partition: i32) -> Option<Slot> {
         self.by_id.get(&TopicIdPartition { topic_id, partition }).copied()
     }
 
-    /// The place of a partition by its name.
     pub(crate) fn slot_by_name(&self, name: &TopicPartition) -> Option<Slot> {
         self.by_name.get(name).copied()
     }
 
-    /// A partition.
     pub(crate) fn get(&self, slot: Slot) -> Option<&Partition> {
         self.slots.get(slot.0 as usize)?.as_deref()
     }
 
-    /// A partition. Call [`Replicas::note`] after a change.
+    /// Returns a partition for modification. Call [`Replicas::enqueue_if_changed`] after changing
+    /// it.
     pub(crate) fn get_mut(&mut self, slot: Slot) -> Option<&mut Partition> {
         self.touches.touch(slot);
         self.slots.get_mut(slot.0 as usize)?.as_deref_mut()
     }
 
-    /// Where what happens to a partition is counted.
+    /// Returns a partition's counters, or the catch-all counters if there is no such replica.
     pub(crate) fn counts_at(&mut self, slot: Option<Slot>) -> &mut TopicCounts {
         let partition = slot.and_then(|slot| self.slots.get_mut(slot.0 as usize)?.as_deref_mut());
         partition.map_or(&mut self.gone.rest, |partition| &mut partition.counts)
     }
 
-    /// A partition by its name.
     pub(crate) fn by_name(&self, name: &TopicPartition) -> Option<&Partition> {
         self.get(self.slot_by_name(name)?)
     }
 
-    /// Every partition with its place.
+    /// Returns all partitions with their slots.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Slot, &Partition)> {
         self.slots.iter().enumerate().filter_map(|(i, p)| p.as_deref().map(|p| (Slot(i as u32), p)))
     }
 
-    /// Every partition.
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
         self.touches.touch_all();
         self.slots.iter_mut().filter_map(Option::as_deref_mut)
     }
 
-    /// Writes `cleaner-offset-checkpoint` of a directory, if that has changed.
+    /// Writes a directory's `cleaner-offset-checkpoint` if it has changed.
     pub(crate) fn checkpoint_cleaner(&self, storage: &mut Storage, dir: Dir) -> Result<(), LogError> {
         let mut logs = self.iter().filter(|(_, p)| p.dir == dir).map(|(_, partition)| &partition.log);
         match storage.dirs.manager_mut(dir) {
@@ -93,20 +88,20 @@ impl Replicas {
         }
     }
 
-    /// The places of the replicas that move to another directory.
+    /// Returns the slots of the replicas that are moving to another directory.
     pub(crate) fn moving(&self) -> impl Iterator<Item = Slot> {
         self.iter().filter(|(_, partition)| partition.future.is_some()).map(|(slot, _)| slot)
     }
 
-    /// A number that is another one after each change of a replica, but for what is counted. It may
-    /// also be another one when nothing changed.
+    /// Returns a counter that changes whenever a replica does, apart from its metrics. It may also
+    /// change when nothing else did.
     pub(crate) const fn touches(&self) -> u64 {
         self.touches.count()
     }
 
-    /// The partitions that changed since [`Replicas::touches`] was `since`, and perhaps others.
-    /// Each comes with its place in the order of [`Replicas::iter`]. `None` when a replica came or
-    /// went: others may have new places then.
+    /// Returns the partitions that changed since [`Replicas::modification_count`] was `since`, and
+    /// possibly others, each with its index in [`Replicas::iter`]. Returns `None` if a replica was
+    /// added or removed, since indexes may have shifted.
     pub(crate) fn touched_since(&self, since: u64) -> Option<impl Iterator<Item = (usize, &Partition)>> {
         let there = self.slots.iter().zip(self.touches.since(since)?);
         let there = there.filter_map(|(partition, touched)| Some((partition.as_deref()?, *touched)));
@@ -114,12 +109,12 @@ impl Replicas {
         Some(touched.map(|(place, (partition, _))| (place, partition)))
     }
 
-    /// Every place that holds a partition.
+    /// Returns all occupied slots.
     pub(crate) fn slots(&self) -> Vec<Slot> {
         self.iter().map(|(slot, _)| slot).collect()
     }
 
-    /// Has followers check the CRC of what their leaders send, or not.
+    /// Sets whether followers verify the CRC of fetched batches.
     pub(crate) fn set_verify_crcs(&mut self, verify: bool) {
         self.touches.touch_all();
         self.verify_crcs = verify;
@@ -128,7 +123,7 @@ impl Replicas {
         }
     }
 
-    /// Takes what the logs share in settings, for those that there are and those to come.
+    /// Applies the shared log settings to all current and future logs.
     pub(crate) fn set_log_limits(&mut self, limits: LogLimits) {
         self.touches.touch_all();
         self.log_limits = Some(limits);
@@ -137,14 +132,14 @@ impl Replicas {
         }
     }
 
-    /// Makes room for so many new partitions at once.
+    /// Reserves capacity for this many additional partitions.
     pub(crate) fn reserve(&mut self, partitions: usize) {
         self.slots.reserve(partitions.saturating_sub(self.free.len()));
         self.by_id.reserve(partitions);
         self.by_name.reserve(partitions);
     }
 
-    /// Takes a partition in.
+    /// Adds a partition and returns its slot.
     pub(crate) fn insert(&mut self, mut partition: Partition) -> Slot {
         partition.log.set_verify_crcs(self.verify_crcs);
         if let Some(limits) = self.log_limits {
@@ -162,14 +157,14 @@ impl Replicas {
         slot
     }
 
-    /// Takes a partition out. Its place is free at once: whoever remembers the place must be told
-    /// before.
+    /// Removes a partition. Its slot can be reused immediately, so all references to it must be
+    /// cleared first.
     pub(crate) fn remove(&mut self, slot: Slot) -> Option<Partition> {
         self.touches.rearrange(self.slots.len());
         let partition = *self.slots.get_mut(slot.0 as usize)?.take()?;
         debug_assert!(
             partition.subscribers.is_empty(),
-            "a fetch session remembers the place of {}, which goes away",
+            "removing {} while a fetch session is still subscribed to it",
             partition.name
         );
         let id = TopicIdPartition { topic_id: partition.topic_id, partition: partition.name.partition };
@@ -185,7 +180,7 @@ impl Replicas {
         Some(partition)
     }
 
-    /// The configuration of a topic's logs, shared by its partitions.
+    /// Returns a topic's log configuration, which is cached and shared by its partitions.
     pub(crate) fn log_config(
         &mut self,
         topic: &StrBytes,
@@ -197,7 +192,7 @@ impl Replicas {
         self.configs.entry(topic.clone()).or_insert_with(read).clone()
     }
 
-    /// Forgets the configuration of a topic's logs, or of all: it is read again when asked for.
+    /// Invalidates the cached log configuration of one topic, or of all topics.
     pub(crate) fn forget_config(&mut self, topic: Option<&StrBytes>) {
         match topic {
             Some(topic) => {
@@ -207,7 +202,7 @@ impl Replicas {
         }
     }
 
-    /// Queues a partition for those who wait for it, if anything happened to it.
+    /// Queues a partition for change processing if it has unprocessed changes.
     pub(crate) fn note(&mut self, slot: Slot) {
         if let Some(Some(partition)) = self.slots.get_mut(slot.0 as usize)
             && !partition.changes.is_empty()
@@ -218,12 +213,12 @@ impl Replicas {
         }
     }
 
-    /// Whether something may have happened to a partition.
+    /// Whether any partition is queued for change processing.
     pub(crate) fn has_changed(&self) -> bool {
         !self.changed.is_empty()
     }
 
-    /// The next partition to which something happened, and what.
+    /// Takes the next changed partition and its changes.
     pub(crate) fn next_changed(&mut self) -> Option<(Slot, Changes)> {
         while let Some(slot) = self.changed.pop_front() {
             if let Some(Some(partition)) = self.slots.get_mut(slot.0 as usize) {

@@ -1,7 +1,7 @@
-//! Which fetch sessions are told when something happens to a partition.
+//! Subscriptions of fetch sessions to partition changes.
 //!
-//! A session asks a partition to be told once, of the next change. So a session that its fetcher
-//! forgot costs nothing from then on.
+//! A subscription fires once, on the partition's next change. An abandoned session therefore has no
+//! further cost.
 
 use super::fetch_session::{FetchSession, INVALID_SESSION_ID};
 use super::partition::Slot;
@@ -9,8 +9,8 @@ use super::partition::fetch::FetchParams;
 use super::purgatory::fetch::FetchItem;
 use super::replicas::Replicas;
 
-/// Remembers in a session where one of its partitions was found. A replica that is new to the
-/// session tells it of changes, and a follower's replica state knows the session.
+/// Records in a session which replica one of its partitions resolved to. If the replica is new to
+/// the session, subscribes to it and links the follower's replica state to the session.
 pub(super) fn note_found(
     session: &mut FetchSession,
     replicas: &mut Replicas,
@@ -29,10 +29,10 @@ pub(super) fn note_found(
     }
 }
 
-/// Has a session told of a partition's next change.
+/// Subscribes a session to a partition's next change.
 pub(super) fn subscribe(session: &mut FetchSession, replicas: &mut Replicas, index: u32, slot: Option<Slot>) {
     let Some(partition) = slot.and_then(|slot| replicas.get_mut(slot)) else {
-        // It went away after it was looked at, which the fetcher has yet to hear.
+        // The replica was removed after it was read, which the next response must report.
         return session.touch(index);
     };
     let id = session.id;
@@ -42,7 +42,7 @@ pub(super) fn subscribe(session: &mut FetchSession, replicas: &mut Replicas, ind
     }
 }
 
-/// A session lets a partition go that it has asked for in so many `fetches`.
+/// Unsubscribes a session from a partition, and adds `fetches` to the partition's metrics.
 pub(super) fn unsubscribe(replicas: &mut Replicas, slot: Slot, session_id: i32, index: u32, fetches: u64) {
     let Some(partition) = replicas.get_mut(slot) else { return };
     partition.counts.fetch_requests += fetches;

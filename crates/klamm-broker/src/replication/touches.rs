@@ -1,21 +1,23 @@
-//! Which partitions somebody could have changed, for those who look at a broker after every step.
+//! Tracks which partitions may have been modified, for checkers that inspect a broker after every
+//! step.
 
 use std::fmt;
 
 use super::partition::Slot;
 
-/// Counts how often somebody could have changed a partition, and notes when which was.
+/// A modification counter, and its value at each partition's last modification.
 #[derive(Clone, Default)]
 pub(super) struct Touches {
     count: u64,
-    /// The count when the partition in each slot was last touched.
+    /// The counter value at the last modification of each slot.
     slots: Vec<u64>,
-    /// The count when a partition last came or went.
+    /// The counter value when a partition was last added or removed.
     moved: u64,
 }
 
 impl fmt::Debug for Touches {
-    /// How often is not told: brokers that are alike may have been changed on different ways.
+    /// Omits the counts, because brokers in the same state may have reached it through different
+    /// modifications.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Touches")
     }
@@ -26,7 +28,7 @@ impl Touches {
         self.count
     }
 
-    /// Notes that a partition may change.
+    /// Records that a partition may change.
     pub(super) fn touch(&mut self, slot: Slot) {
         self.count += 1;
         if let Some(touched) = self.slots.get_mut(slot.0 as usize) {
@@ -34,21 +36,21 @@ impl Touches {
         }
     }
 
-    /// Notes that every partition may change.
+    /// Records that all partitions may change.
     pub(super) fn touch_all(&mut self) {
         self.count += 1;
         self.slots.fill(self.count);
     }
 
-    /// Notes that a partition comes or goes, where there are so many slots.
+    /// Records that a partition is added or removed. `slots` is the size of the table.
     pub(super) fn rearrange(&mut self, slots: usize) {
         self.count += 1;
         self.moved = self.count;
         self.slots.resize(slots, 0);
     }
 
-    /// The count when each slot was last touched; `None` when a partition came or went since the
-    /// count was `since`.
+    /// Returns the counter value at each slot's last modification, or `None` if a partition was
+    /// added or removed after `since`.
     pub(super) fn since(&self, since: u64) -> Option<&[u64]> {
         (self.moved <= since).then_some(&self.slots)
     }

@@ -1,6 +1,5 @@
-//! What members say of the records that they have, and what happens when they say nothing:
-//! acknowledging, keeping, releasing, losing them (`SharePartition.acknowledge`,
-//! `releaseAcquiredRecords`, `releaseAcquisitionLockOnTimeout`).
+//! Acknowledgement, renewal, release and lock expiry of acquired records
+//! (`SharePartition.acknowledge`, `releaseAcquiredRecords`, `releaseAcquisitionLockOnTimeout`).
 
 use klamm_node::Timestamp;
 use klamm_wire::ErrorCode;
@@ -10,31 +9,31 @@ use super::partition::{Limits, Refusal, SharePartition};
 use super::record_state::{InFlight, RecordState};
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
-/// What a member says of some records (`ShareAcknowledgementBatch`).
+/// A member's acknowledgement of a range of records (`ShareAcknowledgementBatch`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Acknowledgement {
-    /// The first record.
+    /// The first offset.
     pub(crate) first: i64,
-    /// The last record.
+    /// The last offset.
     pub(crate) last: i64,
-    /// What it says: one type for all, or one for each. 0 is a gap, 1 accepts, 2 releases, 3
-    /// rejects, [`RENEW`] keeps.
+    /// One type for the whole range, or one per record: 0 is gap, 1 accept, 2 release, 3 reject,
+    /// and [`RENEW`] renew.
     pub(crate) types: Vec<i8>,
 }
 
-/// The type that says that nobody can do anything with a record.
+/// The acknowledgement type that rejects a record as unprocessable.
 const REJECT: i8 = 3;
 
-/// The type that has its member keep a record for as long again as when it got it
-/// (`AcknowledgeType.RENEW`, KIP-1222).
+/// The acknowledgement type that restarts a record's acquisition lock (`AcknowledgeType.RENEW`,
+/// KIP-1222).
 pub(crate) const RENEW: i8 = 4;
 
-/// What acknowledgements do, while they are gone through.
+/// The accumulated effects of a list of acknowledgements.
 #[derive(Debug, Default)]
 struct Effects {
-    /// What has to be written down.
+    /// The state changes to persist.
     changes: Vec<StateBatch>,
-    /// Records whose locks were renewed; neighbours are one.
+    /// The offset ranges whose locks were renewed. Adjacent ranges are merged.
     renewed: Vec<Span>,
 }
 
@@ -73,10 +72,10 @@ const fn invalid_request(message: &'static str) -> Refusal {
 }
 
 impl SharePartition {
-    /// Takes note of what a member says: the records whose locks were renewed, which counts at
-    /// once, and what has to be written down before it counts. Where something is refused nothing
-    /// changes, but what was renewed before that stays so, as in Kafka. Follow with
-    /// [`SharePartition::end_changes`].
+    /// Applies a member's acknowledgements. Returns the renewed ranges, which take effect
+    /// immediately, and the state changes, which take effect once persisted. On error the changes
+    /// are rolled back but earlier renewals remain, as in Kafka. The caller must then call
+    /// [`SharePartition::complete_transitions`].
     pub(crate) fn acknowledge(
         &mut self,
         member: &str,
@@ -186,7 +185,7 @@ impl SharePartition {
         Ok(())
     }
 
-    /// The batches that hold acknowledged records, by their first offsets
+    /// Returns the first offsets of the batches that contain the acknowledged records
     /// (`fetchSubMapForAcknowledgementBatch`).
     fn batches_of(&self, said: &Acknowledgement) -> Result<Vec<i64>, Refusal> {
         let floor = |offset: i64| self.batches.range(..=offset).next_back().map(|(first, _)| *first);
@@ -207,9 +206,9 @@ impl SharePartition {
         Ok(found.map(|(first, _)| *first).collect())
     }
 
-    /// Takes all records from a member: they are available again, or archived when they were
-    /// delivered often enough. What has to be written down; follow with
-    /// [`SharePartition::end_changes`].
+    /// Releases all of a member's records. They become available, or are archived if they reached
+    /// the delivery limit. Returns the changes to persist; the caller must then call
+    /// [`SharePartition::complete_transitions`].
     pub(crate) fn release(&mut self, member: &str, limits: Limits) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         let start = self.start_offset;
@@ -231,8 +230,8 @@ impl SharePartition {
         changes
     }
 
-    /// Takes records from members whose time is over. What has to be written down; it counts
-    /// already.
+    /// Releases the records whose acquisition lock has expired. Returns the changes to persist,
+    /// which are already in effect.
     pub(crate) fn expire(&mut self, limits: Limits, now: Timestamp) -> Vec<StateBatch> {
         let mut changes = Vec::new();
         if self.first_lock.is_none_or(|lock| lock > now) {
@@ -259,7 +258,8 @@ impl SharePartition {
             }
         }
         self.find_first_lock();
-        // A change that is being written keeps its lock, and comes to an end by itself.
+        // A record with a transition being persisted keeps its lock, and is resolved when the write
+        // completes.
         self.first_lock = self.first_lock.filter(|lock| *lock > now).or_else(|| self.first_lock_after(now));
         changes
     }
@@ -269,7 +269,8 @@ impl SharePartition {
         runs.filter_map(|(.., state)| state.lock).filter(|lock| *lock > now).min()
     }
 
-    /// Ends changes that were to be written down. True when the start moved.
+    /// Commits or rolls back the transitions after their write. Returns `true` if the start offset
+    /// advanced.
     pub(crate) fn end_changes(&mut self, changes: &[StateBatch], written: bool, now: Timestamp) -> bool {
         for change in changes {
             let from = self.batches.range(..=change.first).next_back().map_or(change.first, |(at, _)| *at);
@@ -289,13 +290,14 @@ impl SharePartition {
         written && self.drop_terminal()
     }
 
-    /// What was written of records that members lost is settled. True when the start moved.
+    /// Called when the changes from lock expiry have been persisted. Returns `true` if the start
+    /// offset advanced.
     pub(crate) fn expiry_written(&mut self) -> bool {
         self.drop_terminal()
     }
 }
 
-/// What an acknowledgement makes of a record; [`RENEW`] leaves it what it is.
+/// Returns the record state for an acknowledgement type. [`RENEW`] does not change the state.
 const fn state_for(ack_type: i8) -> Option<RecordState> {
     Some(match ack_type {
         0 | REJECT => RecordState::Archived,
@@ -305,7 +307,7 @@ const fn state_for(ack_type: i8) -> Option<RecordState> {
     })
 }
 
-/// Notes a change; neighbours that agree are one.
+/// Adds a state change, merging it with an adjacent equal one.
 fn note(changes: &mut Vec<StateBatch>, first: i64, last: i64, state: &InFlight) {
     let next = StateBatch { first, last, state: state.state.id(), count: state.deliveries };
     match changes.last_mut() {

@@ -1,4 +1,4 @@
-//! Giving records to a member (`SharePartition.acquire`).
+//! Acquires records for a member (`SharePartition.acquire`).
 
 use std::collections::VecDeque;
 
@@ -9,40 +9,39 @@ use super::batch::Batch;
 use super::partition::{Limits, SharePartition};
 use super::record_state::{InFlight, RecordState};
 
-/// From how many deliveries on records are given out a few at a time, at least.
+/// The lowest delivery count at which delivery throttling can start.
 const MIN_THROTTLE_DELIVERIES: i16 = 2;
 
-/// Offsets in a row, both ends included.
+/// An inclusive range of offsets.
 pub(crate) type Span = (i64, i64);
 
-/// A member's fetch of what was read from the log.
+/// A member's request to acquire records that were read from the log.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Acquisition<'a> {
-    /// Who fetches.
     pub(crate) member: &'a StrBytes,
-    /// How many records one acquired batch shall have, about.
+    /// The approximate number of records per acquired batch.
     pub(crate) batch_size: i32,
-    /// How many records it wants, about: batches of the log are not divided for it, unless
-    /// [`Acquisition::strict`].
+    /// The approximate maximum number of records. Log batches are not split unless
+    /// [`Acquisition::strict`] is set.
     pub(crate) max_records: i32,
-    /// Whether it gets no record more than that (`ShareAcquireMode.RECORD_LIMIT`, KIP-1206).
+    /// Whether `max_records` is a hard limit (`ShareAcquireMode.RECORD_LIMIT`, KIP-1206).
     pub(crate) strict: bool,
-    /// Where the log was read.
+    /// The offset at which the log was read.
     pub(crate) fetch_offset: i64,
-    /// The batches of the log that were read.
+    /// The log batches that were read.
     pub(crate) log: &'a [Span],
-    /// Those of them that belong to aborted transactions, if they are not wanted.
+    /// The batches that belong to aborted transactions and must be filtered out.
     pub(crate) aborted: &'a [Span],
 }
 
-/// Records that a member has now.
+/// A range of records acquired by a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Acquired {
-    /// The first one's offset.
+    /// The first offset.
     pub(crate) first: i64,
-    /// The last one's offset.
+    /// The last offset.
     pub(crate) last: i64,
-    /// How often they were delivered, this time included.
+    /// The delivery count, including this delivery.
     pub(crate) deliveries: i16,
 }
 
@@ -52,13 +51,13 @@ impl Acquired {
     }
 }
 
-/// How many records these are.
+/// Returns the total number of records in the ranges.
 pub(crate) fn count(acquired: &[Acquired]) -> i64 {
     acquired.iter().map(|a| a.len()).sum()
 }
 
 impl SharePartition {
-    /// Gives records to a member, for as long as the lock lasts.
+    /// Acquires records for a member, for the duration of the acquisition lock.
     pub(crate) fn acquire(
         &mut self,
         wanted: &Acquisition<'_>,
@@ -102,25 +101,26 @@ impl SharePartition {
         self.leave_out_aborted(wanted.aborted, acquired)
     }
 
-    /// The last offset to give out, and how many records (`lastOffsetAndMaxRecordsToAcquire`).
+    /// Returns the last offset and the maximum number of records to acquire
+    /// (`lastOffsetAndMaxRecordsToAcquire`).
     fn bounds(&self, wanted: &Acquisition<'_>, last_read: i64, limits: Limits) -> Span {
         let max = i64::from(wanted.max_records);
         let room = i64::from(limits.max_in_flight) - self.in_flight();
         if max.min(room) > 0 || wanted.fetch_offset > self.end_offset {
             return (last_read, max.min(room));
         }
-        // Too many are in flight, but these are among them.
+        // The in-flight limit is reached, but these records are already within the in-flight range.
         (last_read.min(self.end_offset), max.min(self.end_offset - wanted.fetch_offset + 1))
     }
 
-    /// What was to be read, but is not in the log any more, is archived.
+    /// Archives records at the fetch offset that are no longer in the log.
     fn archive_stale(&mut self, fetch_offset: i64, read_from: i64) {
         if fetch_offset < read_from && self.archive(fetch_offset, read_from, RecordState::Available) {
             self.look_for_free = true;
         }
     }
 
-    #[expect(clippy::too_many_arguments, reason = "one fetch's share of a partition, spelled out")]
+    #[expect(clippy::too_many_arguments, reason = "the bounds of one acquisition are passed separately")]
     fn acquire_known(
         &mut self,
         wanted: &Acquisition<'_>,
@@ -188,7 +188,7 @@ impl SharePartition {
         }
     }
 
-    /// Gives out records that never were (`acquireNewBatchRecords`).
+    /// Acquires records that have never been delivered (`acquireNewBatchRecords`).
     fn acquire_new(
         &mut self,
         wanted: &Acquisition<'_>,
@@ -211,7 +211,7 @@ impl SharePartition {
             return;
         }
         if wanted.strict {
-            // The log's batch is in flight whole; what lies beyond the limit is free.
+            // The whole log batch becomes in flight. The records beyond the limit stay available.
             let given = last.min(first + max - 1);
             let state = InFlight::new(RecordState::Acquired, 1, wanted.member.clone(), Some(lock));
             let mut batch = Batch::new(first, last, state);
@@ -234,7 +234,7 @@ impl SharePartition {
         self.acquired_new((first, last), last, lock);
     }
 
-    /// Records that were never given out before were, of batches that end at `end`.
+    /// Updates the offsets after new records were acquired from batches that end at `end`.
     fn acquired_new(&mut self, (first, last): Span, end: i64, lock: Timestamp) {
         self.note_lock(lock);
         if self.batches.first_key_value().is_some_and(|(at, _)| *at == first) {
@@ -244,7 +244,7 @@ impl SharePartition {
         self.move_gap(last + 1);
     }
 
-    /// Archives records of aborted transactions instead of giving them out.
+    /// Archives the records of aborted transactions and removes them from `acquired`.
     fn leave_out_aborted(&mut self, aborted: &[Span], acquired: Vec<Acquired>) -> Vec<Acquired> {
         for (first, last) in aborted {
             self.archive(*first, last + 1, RecordState::Acquired);
@@ -268,13 +268,13 @@ impl SharePartition {
     }
 }
 
-/// From how many deliveries on records are given out a few at a time.
+/// Returns the delivery count at which delivery throttling starts.
 fn throttle_from(max_deliveries: i16) -> i16 {
     MIN_THROTTLE_DELIVERIES.max((max_deliveries + 1) / 2)
 }
 
-/// Whether a batch has a record that was delivered so often that it may be what makes its readers
-/// fail (`shouldThrottleRecordsDelivery`).
+/// Whether a batch has a record that was redelivered so often that it may be causing its consumers
+/// to fail (`shouldThrottleRecordsDelivery`).
 fn is_throttled(batch: &Batch, (first, last): Span, max_deliveries: i16) -> bool {
     let from = throttle_from(max_deliveries);
     batch.runs().into_iter().any(|(at, _, state)| {
@@ -283,8 +283,8 @@ fn is_throttled(batch: &Batch, (first, last): Span, max_deliveries: i16) -> bool
     })
 }
 
-/// Gives out single records of a batch, no more than `limit`: fewer of those that were delivered
-/// often, and the last delivery of a record alone.
+/// Acquires up to `limit` individual records of a batch. Frequently redelivered records are
+/// acquired in smaller groups, and a record's final delivery is made alone.
 fn acquire_each(
     batch: &mut Batch,
     member: &StrBytes,
@@ -321,7 +321,7 @@ fn acquire_each(
             break;
         }
     }
-    // Neighbours that agree are told as one.
+    // Merge adjacent records with the same delivery count.
     let begin = acquired.len();
     for next in taken {
         match acquired[begin..].last_mut() {
@@ -333,15 +333,14 @@ fn acquire_each(
     }
 }
 
-/// The end of the log's batch that holds `offset`, or `offset` itself when it lies in none
+/// Returns the last offset of the log batch that contains `offset`, or `offset` itself if none does
 /// (`lastOffsetFromBatchWithRequestOffset`).
 fn end_of_log_batch(log: &[Span], offset: i64) -> i64 {
     let holds = log.iter().rev().find(|(base, _)| offset >= *base);
     holds.map_or(offset, |(_, last)| offset.max(*last))
 }
 
-/// Divides records into batches of about `size`, at the boundaries of the log's batches
-/// (`createBatches`).
+/// Splits a range into batches of about `size` records, at log batch boundaries (`createBatches`).
 fn divide(log: &[Span], (first, last): Span, size: i64) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut from = first;

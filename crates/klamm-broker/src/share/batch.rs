@@ -1,5 +1,5 @@
-//! Records in a row that were acquired together (`InFlightBatch`): one state for all of them, until
-//! they go different ways.
+//! Consecutive records that were acquired together (`InFlightBatch`). They share one state until
+//! their states diverge.
 
 use klamm_node::Timestamp;
 
@@ -8,35 +8,34 @@ use super::record_state::InFlight;
 /// The state of a batch's records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum States {
-    /// All have this one.
+    /// One state for all records.
     Whole(InFlight),
-    /// Each has its own, the first record's first.
+    /// One state per record, in offset order.
     Each(Vec<InFlight>),
 }
 
-/// Records in a row.
+/// A range of consecutive in-flight records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Batch {
-    /// The first record's offset.
+    /// The first offset.
     pub(crate) first: i64,
-    /// The last record's offset.
+    /// The last offset.
     pub(crate) last: i64,
-    /// Their states.
     pub(crate) states: States,
 }
 
 impl Batch {
-    /// A batch whose records share a state.
+    /// Creates a batch whose records share one state.
     pub(crate) const fn new(first: i64, last: i64, state: InFlight) -> Self {
         Self { first, last, states: States::Whole(state) }
     }
 
-    /// How many offsets it spans.
+    /// Returns the number of offsets in the batch.
     pub(crate) const fn len(&self) -> i64 {
         self.last - self.first + 1
     }
 
-    /// The state that all share, unless each has its own.
+    /// Returns the shared state, or `None` if each record has its own.
     pub(crate) const fn whole(&self) -> Option<&InFlight> {
         match &self.states {
             States::Whole(state) => Some(state),
@@ -44,7 +43,7 @@ impl Batch {
         }
     }
 
-    /// Gives each record a state of its own.
+    /// Switches the batch to per-record states.
     pub(crate) fn split(&mut self) -> &mut Vec<InFlight> {
         if let States::Whole(state) = &self.states {
             let len = usize::try_from(self.len()).unwrap_or(0);
@@ -52,11 +51,11 @@ impl Batch {
         }
         match &mut self.states {
             States::Each(each) => each,
-            States::Whole(_) => unreachable!("it was split"),
+            States::Whole(_) => unreachable!("the batch was just split"),
         }
     }
 
-    /// The record's state.
+    /// Returns the state of the record at `offset`.
     pub(crate) fn at(&self, offset: i64) -> Option<&InFlight> {
         if offset < self.first || offset > self.last {
             return None;
@@ -67,7 +66,7 @@ impl Batch {
         }
     }
 
-    /// How many of its records, from `start` on, nothing changes any more.
+    /// Returns the number of records from `start` onwards that are in a terminal state.
     pub(crate) fn done_from(&self, start: i64) -> usize {
         let before = usize::try_from(start - self.first).unwrap_or(0);
         match &self.states {
@@ -79,7 +78,7 @@ impl Batch {
         }
     }
 
-    /// Its states as runs: first offset, last offset, state.
+    /// Returns the states as `(first offset, last offset, state)` runs.
     pub(crate) fn runs(&self) -> Vec<(i64, i64, &InFlight)> {
         match &self.states {
             States::Whole(state) => vec![(self.first, self.last, state)],
@@ -89,7 +88,7 @@ impl Batch {
         }
     }
 
-    /// As [`Batch::runs`], to change.
+    /// Like [`Batch::runs`], with mutable states.
     pub(crate) fn runs_mut(&mut self) -> Vec<(i64, i64, &mut InFlight)> {
         match &mut self.states {
             States::Whole(state) => vec![(self.first, self.last, state)],
@@ -99,7 +98,7 @@ impl Batch {
         }
     }
 
-    /// When the first of its holders loses a record.
+    /// Returns the earliest acquisition lock expiry in the batch.
     pub(crate) fn first_lock(&self) -> Option<Timestamp> {
         match &self.states {
             States::Whole(state) => state.lock,
@@ -107,7 +106,7 @@ impl Batch {
         }
     }
 
-    /// Whether it lies within these offsets.
+    /// Whether the batch lies entirely within `first..=last`.
     pub(crate) const fn is_within(&self, first: i64, last: i64) -> bool {
         self.first >= first && self.last <= last
     }

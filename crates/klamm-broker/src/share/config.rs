@@ -1,4 +1,4 @@
-//! What a share group is configured with: the broker's keys, and the group's own over them
+//! Share group configuration: the broker's defaults, overridden by the group's own
 //! (`ShareGroupConfigProvider`).
 
 use klamm_log::FetchIsolation;
@@ -10,7 +10,7 @@ use klamm_wire::StrBytes;
 use super::partition::Limits;
 use crate::config::BrokerConfig;
 
-/// The broker's keys. None of them changes while the broker runs.
+/// The broker-level settings. They do not change while the broker runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ShareConfig {
     limits: Limits,
@@ -18,19 +18,18 @@ pub(crate) struct ShareConfig {
     pub(crate) max_sessions: usize,
 }
 
-/// Where a share-partition begins that nobody has read (`ShareGroupAutoOffsetResetStrategy`).
+/// The initial start offset of a new share-partition (`ShareGroupAutoOffsetResetStrategy`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum OffsetReset {
     /// At the first record.
     Earliest,
     /// After the last record.
     Latest,
-    /// At the first record that is at most so many milliseconds old.
+    /// At the first record that is no older than this many milliseconds.
     ByDuration(i64),
 }
 
 impl ShareConfig {
-    /// Reads the broker's configuration.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         Self {
             limits: Limits {
@@ -45,7 +44,7 @@ impl ShareConfig {
         }
     }
 
-    /// A group's limits.
+    /// Returns the effective limits of a group.
     pub(crate) fn limits(&self, image: &MetadataImage, group: &StrBytes) -> Limits {
         let configs = &image.configs;
         let number = |key: Key<i32>| {
@@ -70,13 +69,13 @@ impl ShareConfig {
     }
 }
 
-/// The `share.version` that brings dead-letter queues (KIP-1191).
+/// The first `share.version` with dead-letter queues (KIP-1191).
 const DEAD_LETTERS_FROM: i16 = 2;
 
-/// The topic of a group's dead-letter queue; `None` when it has none.
+/// Returns the group's dead-letter queue topic, or `None` if it has none.
 pub(super) fn dead_letter_topic(configs: &ConfigsImage, group: &StrBytes) -> Option<StrBytes> {
     let name = group_config(configs, group, own::ERRORS_DEADLETTERQUEUE_TOPIC_NAME.name())?;
-    // Kafka reads every value without the spaces around it.
+    // Kafka trims whitespace from every configuration value.
     match name.trim() {
         "" => None,
         trimmed if trimmed.len() == name.len() => Some(name),
@@ -84,19 +83,18 @@ pub(super) fn dead_letter_topic(configs: &ConfigsImage, group: &StrBytes) -> Opt
     }
 }
 
-/// Whether a group's dead-letter queue gets the keys and values of records, not only where they
-/// are.
+/// Whether dead-letter records include the original key and value, not only the record's position.
 pub(super) fn copies_records(configs: &ConfigsImage, group: &StrBytes) -> bool {
     let key = own::ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.name();
     group_config(configs, group, key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
-/// A key as set on a group.
+/// Returns a group-level configuration value.
 fn group_config(configs: &ConfigsImage, group: &StrBytes, key: &str) -> Option<StrBytes> {
     configs.value(&ConfigResource::group(group.clone()), key).cloned()
 }
 
-/// How far a share group sees: `share.isolation.level`.
+/// Returns the group's `share.isolation.level`.
 pub(crate) fn isolation(configs: &ConfigsImage, group: &StrBytes) -> FetchIsolation {
     match group_config(configs, group, own::SHARE_ISOLATION_LEVEL.name()).as_deref() {
         Some("read_committed") => FetchIsolation::TxnCommitted,
@@ -104,7 +102,7 @@ pub(crate) fn isolation(configs: &ConfigsImage, group: &StrBytes) -> FetchIsolat
     }
 }
 
-/// Where a share group begins: `share.auto.offset.reset`.
+/// Returns the group's `share.auto.offset.reset`.
 pub(super) fn offset_reset(configs: &ConfigsImage, group: &StrBytes) -> OffsetReset {
     match group_config(configs, group, own::SHARE_AUTO_OFFSET_RESET.name()).as_deref() {
         Some("earliest") => OffsetReset::Earliest,

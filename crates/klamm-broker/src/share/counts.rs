@@ -1,12 +1,12 @@
-//! What is counted of dead-letter queues, for each group (`ShareGroupMetrics`, KIP-1191).
+//! Dead-letter queue metrics for each group (`ShareGroupMetrics`, KIP-1191).
 
-/// What a broker has asked of one group's dead-letter queue since it started.
+/// The counters of one group's dead-letter queue, since the broker started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DeadLetterCounts {
-    /// Records that the queue was told of.
+    /// Records written to the queue.
     pub records: u64,
-    /// Requests to write to it.
+    /// Produce requests sent to the queue.
     pub requests: u64,
-    /// Runs of records that it could not be told of.
+    /// Record ranges that could not be written.
     pub failed: u64,
 }

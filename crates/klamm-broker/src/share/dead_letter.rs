@@ -1,5 +1,5 @@
-//! Records that a share group is done with, but could not do anything with: which of them are on
-//! their way to its dead-letter queue, and what the queue is told of them (KIP-1191).
+//! Dead-letter records (KIP-1191): finds the records that a share group could not process, and
+//! builds the records that describe them in its dead-letter queue.
 
 use bytes::Bytes;
 use klamm_sorted::SortedMap;
@@ -10,24 +10,24 @@ use super::partition::SharePartition;
 use super::record_state::RecordState;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
-/// More than a record and its headers take beside their contents, in bytes.
+/// An upper bound on the encoding overhead of a record and its headers, in bytes.
 const OVERHEAD: usize = 64;
 
-/// Records in a row that were given up for the same reason.
+/// Consecutive records that are dead-lettered for the same reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct DeadLetter {
-    /// The first record.
+    /// The first offset.
     pub(super) first: i64,
-    /// The last record.
+    /// The last offset.
     pub(super) last: i64,
-    /// How often they were delivered.
+    /// The delivery count.
     pub(super) deliveries: i16,
-    /// Whether a member rejected them; otherwise they were delivered too often.
+    /// Whether a member rejected the records. Otherwise they exceeded the delivery limit.
     pub(super) rejected: bool,
 }
 
 impl SharePartition {
-    /// Those of changed records that are on their way to the dead-letter queue.
+    /// Returns the records among `changes` that must be written to the dead-letter queue.
     pub(super) fn dead_letters(&self, changes: &[StateBatch]) -> Vec<DeadLetter> {
         let mut letters: Vec<DeadLetter> = Vec::new();
         for change in changes.iter().filter(|change| change.state == RecordState::Archiving.id()) {
@@ -53,42 +53,40 @@ impl SharePartition {
         letters
     }
 
-    /// Whether records are on their way to the dead-letter queue.
+    /// Whether any records are still being written to the dead-letter queue.
     pub(super) fn has_dead_letters(&self) -> bool {
         let mut runs = self.batches.values().flat_map(|batch| batch.runs());
         runs.any(|(.., state)| state.state == RecordState::Archiving)
     }
 }
 
-/// Where records come from, as the dead-letter queue is told.
+/// The source of dead-lettered records, as reported in the headers.
 pub(super) struct Origin<'a> {
-    /// The topic, or its id if it is gone.
+    /// The topic name, or its ID if the topic was deleted.
     pub(super) topic: StrBytes,
-    /// The partition.
     pub(super) partition: i32,
-    /// The group.
     pub(super) group: &'a StrBytes,
 }
 
 /// The key and the value of a record.
 type Content = (Option<Bytes>, Option<Bytes>);
 
-/// What is known of the records that are told of next.
+/// The contents of the next records to dead-letter.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Contents {
     records: SortedMap<i64, Content>,
-    /// The last record that was looked for.
+    /// The last offset that these contents cover.
     pub(super) last: i64,
 }
 
 impl Contents {
-    /// Nothing, of records up to `last`.
+    /// Creates empty contents for the records up to `last`.
     pub(super) const fn none(last: i64) -> Self {
         Self { records: SortedMap::new(), last }
     }
 
-    /// The contents of the records `first..=last` as far as the batches of their log have them.
-    /// What cannot be read, or would not fit into `limit` bytes, is told of without its content.
+    /// Reads the keys and values of the records `first..=last` from `batches`. A record that is
+    /// unreadable or larger than `limit` bytes is dead-lettered without its contents.
     pub(super) fn read(batches: &[RecordBatch], (first, last): (i64, i64), limit: usize) -> Self {
         let read_to = batches.last().map_or(last, |batch| batch.header.last_offset());
         let mut contents = Self::none(last.min(read_to.max(first)));
@@ -107,8 +105,8 @@ impl Contents {
         contents
     }
 
-    /// The records for the queue about those from `next` on, as many as fit into `limit` bytes but
-    /// one at least; and the last that they are about.
+    /// Builds a dead-letter batch for the records from `next` onwards: as many as fit in `limit`
+    /// bytes, but at least one. Returns the batch and the last offset that it covers.
     pub(super) fn batch(
         &self,
         origin: &Origin<'_>,

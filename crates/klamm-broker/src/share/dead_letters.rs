@@ -1,8 +1,9 @@
-//! Telling dead-letter queues of records that share groups gave up (`ShareGroupDLQStateManager`,
+//! Writes unprocessable records to share groups' dead-letter queues (`ShareGroupDLQStateManager`,
 //! KIP-1191).
 //!
-//! A queue is a topic. It is made if it has to be and may be, and written to at its leader.
-//! Whatever comes of that, the records are archived afterwards.
+//! A queue is a topic. It is created if it is missing and auto-creation is enabled, and written
+//! through its partition leader. The source records are archived afterwards, whether or not the
+//! write succeeded.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -32,41 +33,42 @@ use crate::replication::Replication;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
-/// The wait before the second try, halved (`REQUEST_BACKOFF_MS`).
+/// The base of the exponential backoff. The first retry waits twice this long
+/// (`REQUEST_BACKOFF_MS`).
 const BACKOFF_MS: u64 = 1_000;
-/// The longest wait between two tries (`REQUEST_BACKOFF_MAX_MS`).
+/// The maximum retry backoff (`REQUEST_BACKOFF_MAX_MS`).
 const BACKOFF_MAX_MS: u64 = 30_000;
-/// How often making the topic, and writing to it, is tried (`MAX_REQUEST_ATTEMPTS`).
+/// The maximum number of attempts to create the topic, and to write to it (`MAX_REQUEST_ATTEMPTS`).
 const MAX_ATTEMPTS: u32 = 5;
-/// How long an answer may take.
+/// The request timeout.
 const TIMEOUT_MS: u32 = 30_000;
-/// How much of a log is read at a time (`DLQ_MAX_FETCH_BYTES`).
+/// The maximum number of bytes per log read (`DLQ_MAX_FETCH_BYTES`).
 const MAX_READ_BYTES: usize = 1 << 20;
 
-/// Records that a queue has to be told of.
+/// A pending write to a dead-letter queue.
 #[derive(Debug, Clone)]
 struct Op {
     key: SharePartitionKey,
     instance: u64,
     letter: DeadLetter,
-    /// The first record that it was not told of.
+    /// The first offset that has not been written yet.
     next: i64,
-    /// What is known of the next records, once that was looked for.
+    /// The contents of the next records, once they have been read.
     contents: Option<Contents>,
-    /// The last record that the request under way is about.
+    /// The last offset covered by the in-flight request.
     asked_to: i64,
-    /// How often making the topic failed, and writing to it.
+    /// The number of failed attempts to create the topic, and to write to it.
     failed: [u32; 2],
 }
 
-/// What can fail.
+/// The operations that can be retried.
 #[derive(Debug, Clone, Copy)]
 enum Try {
     Create,
     Write,
 }
 
-/// Records that a queue was told of, or could not be.
+/// A dead-letter write that has succeeded or failed.
 #[derive(Debug, Clone)]
 pub(crate) struct Told {
     key: SharePartitionKey,
@@ -75,31 +77,31 @@ pub(crate) struct Told {
     outcome: &'static str,
 }
 
-/// Records on their way to dead-letter queues.
+/// The pending writes to dead-letter queues.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct DeadLetters {
     next: u64,
     ops: SortedMap<u64, Op>,
-    /// Those that have to be archived now.
+    /// Finished writes whose records must now be archived.
     pub(super) told: VecDeque<Told>,
-    /// When something is tried again.
+    /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
-    /// The requests that are on their way.
+    /// The in-flight requests.
     pub(crate) calls: FxHashMap<CallId, u64>,
-    /// What came of it, by group.
+    /// Metrics by group.
     pub(crate) counts: SortedMap<StrBytes, DeadLetterCounts>,
 }
 
-/// The topic of a group's queue.
+/// The topic of a group's dead-letter queue.
 struct Queue {
     topic: StrBytes,
     exists: bool,
-    /// The largest batch that it takes, in bytes.
+    /// The topic's maximum batch size in bytes.
     limit: usize,
 }
 
 impl Queue {
-    /// A group's queue, or why it cannot be used (`validateDlqTopic`).
+    /// Returns a group's queue, or the reason that it cannot be used (`validateDlqTopic`).
     fn of(base: &Base, group: &StrBytes) -> Result<Self, &'static str> {
         let configs = &base.image().configs;
         let topic = dead_letter_topic(configs, group).ok_or("the group has no dead-letter queue")?;
@@ -122,7 +124,8 @@ impl Queue {
 }
 
 impl DeadLetters {
-    /// Tells a group's queue of records. They come back in [`DeadLetters::told`].
+    /// Starts writing records to a group's queue. The outcome is queued in
+    /// [`DlqStateManager::completed`].
     fn send(
         &mut self,
         replication: &mut Replication,
@@ -140,7 +143,7 @@ impl DeadLetters {
         self.go_on(replication, base, ctx, id);
     }
 
-    /// Does what is next for some records: has their queue's topic made, or writes to it.
+    /// Takes the next step of a pending write: creates the queue's topic, or produces to it.
     pub(crate) fn go_on(
         &mut self,
         replication: &mut Replication,
@@ -197,7 +200,7 @@ impl DeadLetters {
         self.calls.insert(call, id);
     }
 
-    /// A broker answered, or could not be reached.
+    /// Handles a broker's response, or the failure of the request.
     pub(crate) fn on_answer(
         &mut self,
         replication: &mut Replication,
@@ -219,7 +222,7 @@ impl DeadLetters {
         match kind {
             ResponseKind::CreateTopics(response) => {
                 match response.topics.first().and_then(|topic| ErrorCode::from_code(topic.error_code)) {
-                    // This broker has yet to hear of the topic.
+                    // The topic is not in this broker's metadata yet.
                     Some(
                         ErrorCode::None | ErrorCode::TopicAlreadyExists | ErrorCode::ThrottlingQuotaExceeded,
                     ) => self.try_again(ctx, id, Try::Create),
@@ -254,7 +257,7 @@ impl DeadLetters {
         self.go_on(replication, base, ctx, id);
     }
 
-    /// Goes on later, or gives up.
+    /// Schedules a retry, or fails the write after the last attempt.
     fn try_again(&mut self, ctx: &Ctx<'_>, id: u64, what: Try) {
         let Some(op) = self.ops.get_mut(&id) else { return };
         let failed = &mut op.failed[what as usize];
@@ -280,11 +283,11 @@ impl DeadLetters {
     }
 }
 
-/// What it means that a queue answers with this error.
+/// Returns the trace cause for an error from the queue's leader.
 const fn refused(error: Option<ErrorCode>) -> &'static str {
     match error {
         Some(ErrorCode::MessageTooLarge) => "the dead-letter queue takes no records so large",
-        // What it is told without a copy has no key.
+        // Without record copying, dead-letter records have no key.
         Some(ErrorCode::InvalidRecord) => "the dead-letter queue takes no records without a key",
         Some(ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend) => {
             "the dead-letter queue has not enough replicas in sync"
@@ -294,7 +297,7 @@ const fn refused(error: Option<ErrorCode>) -> &'static str {
     }
 }
 
-/// Has a queue's topic made.
+/// Builds the request that creates a queue's topic.
 fn create(topic: StrBytes) -> CreateTopicsRequest {
     let set = |name, value| {
         CreatableTopicConfig::default()
@@ -314,7 +317,7 @@ fn create(topic: StrBytes) -> CreateTopicsRequest {
 }
 
 impl SharePartitionManager {
-    /// Tells the group's dead-letter queue of those changed records that go there.
+    /// Writes the dead-lettered records among `changes` to the group's queue.
     pub(super) fn send_dead_letters(
         &mut self,
         replication: &mut Replication,
@@ -330,7 +333,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// Archives records that a dead-letter queue was told of, or could not be.
+    /// Archives records after their dead-letter write has succeeded or failed.
     pub(super) fn archive_told(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, told: &Told) {
         let Told { key, instance, letter, outcome } = told;
         let Some(held) = self.held(key, *instance) else { return };

@@ -1,4 +1,4 @@
-//! Share fetches: what a request reads, and when it is answered (`DelayedShareFetch`,
+//! Share fetches: reading and acquiring records, and delaying the response (`DelayedShareFetch`,
 //! `ShareFetchUtils`).
 
 use std::time::Duration;
@@ -22,25 +22,25 @@ use crate::replication::purgatory::OpId;
 use crate::replication::reading::join;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 
-/// What was read of a log.
+/// The result of reading one partition.
 struct Read {
     id: TopicPartitionId,
     offset: i64,
     data: Result<Shared, ErrorCode>,
 }
 
-/// Records of a log, for a share group.
+/// Records read from a log for a share group.
 struct Shared {
-    /// As they were read: the last batch may be cut.
+    /// The raw bytes. The last batch may be incomplete.
     records: Bytes,
-    /// The whole batches among them.
+    /// The complete batches in `records`.
     batches: Vec<RecordBatch>,
-    /// Those that belong to aborted transactions.
+    /// The batches that belong to aborted transactions.
     aborted: Vec<Span>,
 }
 
 impl SharePartitionManager {
-    /// Answers a fetch now, or parks it until `max_wait_ms` has passed.
+    /// Completes a fetch immediately, or parks it for up to `max_wait_ms`.
     pub(crate) fn start_fetch(
         &mut self,
         replication: &mut Replication,
@@ -88,13 +88,13 @@ impl SharePartitionManager {
         }
     }
 
-    /// Lets a member wait that got no session.
+    /// Responds with `SHARE_SESSION_LIMIT_REACHED` after a delay of `max_wait_ms`.
     pub(crate) fn refuse_late(&mut self, ctx: &Ctx<'_>, to: ReplyTo, max_wait_ms: i32) {
         let deadline = ctx.now + Duration::from_millis(max_wait_ms.max(0).unsigned_abs().into());
         self.waiting.insert(Wait::TooManySessions(to), Vec::new(), deadline, ctx.trace.effect());
     }
 
-    /// Looks again at what waits; with `force` its time is up.
+    /// Rechecks a delayed operation. If `force` is set, it has timed out and completes regardless.
     pub(super) fn check(
         &mut self,
         replication: &mut Replication,
@@ -126,7 +126,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// Ends the wait of everything whose time is up.
+    /// Completes all delayed operations that have timed out.
     pub(crate) fn expire(&mut self, replication: &mut Replication, base: &mut Base, ctx: &mut Ctx<'_>) {
         while let Some((id, cause)) = self.waiting.first_due(ctx.now) {
             ctx.follow(cause);
@@ -134,7 +134,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// The earliest deadline of what waits.
+    /// Returns the earliest deadline of any delayed operation.
     pub(crate) fn next_deadline(&self) -> Option<klamm_node::Timestamp> {
         self.waiting.next_deadline()
     }
@@ -187,7 +187,8 @@ impl SharePartitionManager {
         Some(done)
     }
 
-    /// Gives a member what was read of one partition.
+    /// Acquires the records read from one partition for the member, and builds the partition's
+    /// result.
     fn take(
         &mut self,
         replication: &mut Replication,
@@ -248,7 +249,7 @@ impl SharePartitionManager {
     }
 }
 
-/// Answers for the partitions that cannot be read: a code without words
+/// Builds the results of the partitions that cannot be read: an error code without a message
 /// (`KafkaApis.getResponsePartitionData`).
 fn failures(op: &ShareFetch) -> Vec<Fetched> {
     let failed = op.failed.iter().map(|((topic, partition), error)| {
@@ -262,8 +263,8 @@ fn failures(op: &ShareFetch) -> Vec<Fetched> {
 }
 
 impl Shared {
-    /// The batches that hold acquired records. Where there is but one batch, what was cut behind it
-    /// comes too (`ShareFetchUtils.maybeSliceFetchRecords`).
+    /// Returns the batches that contain acquired records. If there is only one complete batch, any
+    /// incomplete one after it is included too (`ShareFetchUtils.maybeSliceFetchRecords`).
     fn slice(&self, acquired: &[Acquired]) -> Bytes {
         if self.batches.len() == 1 {
             return self.records.clone();

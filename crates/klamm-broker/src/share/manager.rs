@@ -1,5 +1,5 @@
-//! The share-partitions that this broker leads, the sessions of those who read them, and what waits
-//! for them (`SharePartitionManager`).
+//! The share-partitions that this broker leads, their members' sessions, and the delayed share
+//! fetches (`SharePartitionManager`).
 
 use klamm_log::{ReadError, special_timestamp};
 use klamm_node::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
@@ -22,12 +22,12 @@ use klamm_coordinator::share_coordinator::ask::{Answer, Ask};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::{StateBatch, UNINITIALIZED_START_OFFSET};
 
-/// A share-partition, under a name that is never used again.
+/// A cached share-partition, with an instance ID that is never reused.
 #[derive(Debug, Clone)]
 pub(super) struct Held {
     pub(super) instance: u64,
     pub(super) partition: SharePartition,
-    /// The fetch that had it loaded: it is told when that fails.
+    /// The fetch that triggered loading. It gets the error if loading fails.
     pub(super) loading_for: Option<OpId>,
 }
 
@@ -41,22 +41,21 @@ pub(crate) struct SharePartitionManager {
     pub(super) parked: SortedMap<ConnectionId, OpId>,
     pub(super) pending: SortedMap<PendingId, Pending>,
     pub(super) next_id: u64,
-    /// Fetches to look at again before the step ends.
+    /// Delayed fetches to recheck before the step ends.
     pub(super) checks: SortedSet<OpId>,
-    /// Questions to share coordinators.
+    /// Requests to share coordinators.
     pub(crate) persister: Persister,
-    /// Records on their way to dead-letter queues.
+    /// Pending writes to dead-letter queues.
     pub(crate) dead_letters: DeadLetters,
-    /// Share-partitions that were forgotten while such records were under way, by their names.
+    /// Share-partitions that were dropped with dead-letter writes still pending, by instance ID.
     pub(super) forgotten: SortedMap<u64, Held>,
-    /// Questions where partitions end: groups are so far behind.
+    /// End offset lookups, used to compute a group's lag.
     pub(crate) ends: PartitionEnds,
-    /// When members lose the records that they have had for too long.
+    /// The next acquisition lock expiry of each share-partition.
     pub(crate) locks: TimerTable<SharePartitionKey>,
 }
 
 impl SharePartitionManager {
-    /// A manager of nothing.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         Self {
             config: ShareConfig::new(config),
@@ -75,16 +74,17 @@ impl SharePartitionManager {
         }
     }
 
-    /// How many fetches wait, and for how many partitions and members in all.
+    /// Returns the number of delayed fetches and the total number of keys that they watch.
     pub(crate) fn delayed_fetches(&self) -> (usize, usize) {
         let fetches = self.waiting.iter().filter(|(_, wait, _)| matches!(wait, Wait::Fetch(_)));
         (fetches.count(), self.waiting.watched())
     }
 
-    /// Begins a member's session with these partitions; what it reads.
+    /// Creates a member's session with these partitions, and returns the partitions to read.
     ///
     /// # Errors
-    /// `SHARE_SESSION_LIMIT_REACHED`
+    ///
+    /// Returns `SHARE_SESSION_LIMIT_REACHED` if there are too many sessions.
     pub(crate) fn begin_session(
         &mut self,
         key: &SessionKey,
@@ -95,10 +95,11 @@ impl SharePartitionManager {
         Ok(self.sessions.get_mut(key).map(|session| session.partitions()).unwrap_or_default())
     }
 
-    /// Goes on with a member's session; what it reads.
+    /// Advances and updates a member's session, and returns the partitions to read.
     ///
     /// # Errors
-    /// `SHARE_SESSION_NOT_FOUND`, `INVALID_SHARE_SESSION_EPOCH`
+    ///
+    /// Returns `SHARE_SESSION_NOT_FOUND` or `INVALID_SHARE_SESSION_EPOCH`.
     pub(crate) fn go_on(
         &mut self,
         key: &SessionKey,
@@ -116,17 +117,17 @@ impl SharePartitionManager {
         self.sessions.contains(key)
     }
 
-    /// How many requests wait.
+    /// Returns the number of pending requests.
     pub(crate) fn waiting(&self) -> usize {
         self.pending.len()
     }
 
-    /// How many sessions are open.
+    /// Returns the number of open sessions.
     pub(crate) fn sessions(&self) -> usize {
         self.sessions.len()
     }
 
-    /// One thing that is left to do before the step ends; false when there is nothing.
+    /// Runs one pending action of the current step. Returns `false` if there is none.
     pub(crate) fn settle_one(
         &mut self,
         replication: &mut Replication,
@@ -152,7 +153,7 @@ impl SharePartitionManager {
         self.persister.ask_with_topic(base, ctx)
     }
 
-    /// Takes records from members whose time is over.
+    /// Releases the records whose acquisition lock has expired.
     pub(crate) fn expire_locks(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, key: &SharePartitionKey) {
         let limits = self.config.limits(base.image(), &key.group);
         let Some(held) = self.partitions.get_mut(key) else { return };
@@ -167,7 +168,7 @@ impl SharePartitionManager {
         self.wake(key);
     }
 
-    /// Has the share coordinator keep changes of a share-partition.
+    /// Writes a share-partition's state changes to the share coordinator.
     pub(super) fn persist(
         &mut self,
         base: &mut Base,
@@ -181,7 +182,7 @@ impl SharePartitionManager {
         self.persister.ask(base, ctx, key.clone(), ask, done(changes));
     }
 
-    /// Sets the deadline of the next member that loses records.
+    /// Schedules the timer for the next acquisition lock expiry.
     pub(super) fn watch_locks(&mut self, key: &SharePartitionKey) {
         match self.partitions.get(key).and_then(|held| held.partition.first_lock()) {
             Some(at) => self.locks.set(key.clone(), at),
@@ -189,7 +190,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// A share-partition may have something to give.
+    /// Schedules a recheck of the fetches waiting on a share-partition.
     pub(super) fn wake(&mut self, key: &SharePartitionKey) {
         let watch = Watch::Group(key.clone());
         self.checks.extend(self.waiting.watchers(watch.clone()..=watch).into_iter().map(|(_, id)| id));
@@ -214,7 +215,7 @@ impl SharePartitionManager {
         self.checks.extend(self.waiting.watchers(watch.clone()..=watch).into_iter().map(|(_, id)| id));
     }
 
-    /// Forgets a share-partition: whoever reads it next has its state read again.
+    /// Drops a share-partition from the cache. The next fetch reloads its state.
     pub(super) fn drop_partition(
         &mut self,
         replication: &mut Replication,
@@ -236,7 +237,7 @@ impl SharePartitionManager {
         self.wake(key);
     }
 
-    /// The share-partition that a fetch reads; it is loaded if it is not there.
+    /// Returns the share-partition for a fetch, and starts loading it if it is not cached.
     pub(super) fn partition(
         &mut self,
         replication: &mut Replication,
@@ -298,7 +299,7 @@ impl SharePartitionManager {
                     self.acknowledged(base, ctx, pending, slot, error, answer.message.filter(|_| !written));
                 }
             }
-            // These are put together by the persister.
+            // The persister aggregates these itself.
             Done::Group(_) => {}
             Done::Settled(key, instance, changes) => {
                 if let Some(held) = self.held(&key, instance)
@@ -316,7 +317,8 @@ impl SharePartitionManager {
         current.or_else(|| self.forgotten.get_mut(&instance))
     }
 
-    /// Forgets a share-partition that others have taken over (`fencedSharePartitionHandler`).
+    /// Drops a share-partition if the error means that it has been fenced
+    /// (`fencedSharePartitionHandler`).
     pub(super) fn fence(
         &mut self,
         replication: &mut Replication,
@@ -365,8 +367,8 @@ impl SharePartitionManager {
                     ctx.trace(ShareEvent::SharePartitionLoaded { group, partition, start_offset });
                 }
                 self.wake(key);
-                // What was under way to a dead-letter queue when the state was written may be there
-                // or not: it is sent again.
+                // Records that were being dead-lettered when the state was written may or may not
+                // have reached the queue, so send them again.
                 self.send_dead_letters(replication, base, ctx, key, instance, &answer.batches);
             }
             Err(error) => {
@@ -378,7 +380,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// A client went away: its session ends, and what it has is free again.
+    /// Ends the session of a closed connection and releases its records.
     pub(crate) fn on_disconnect(
         &mut self,
         replication: &mut Replication,
@@ -409,7 +411,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// Ends a member's session: what it has is free again.
+    /// Ends a member's session and releases its records.
     pub(super) fn release_session(
         &mut self,
         base: &mut Base,
@@ -436,7 +438,8 @@ impl SharePartitionManager {
     }
 }
 
-/// Where a share-partition starts: as stored, or where the group's configuration says.
+/// Returns a share-partition's start offset: the stored one, or else the one that the group's
+/// offset reset strategy selects.
 fn start_offset(
     replication: &mut Replication,
     base: &mut Base,
@@ -475,7 +478,7 @@ fn start_offset(
     }
 }
 
-/// What a member is told of an error of the share coordinator
+/// Maps a share coordinator error to the error returned to the member
 /// (`SharePartition.fetchPersisterError`).
 const fn persister_error(error: ErrorCode) -> ErrorCode {
     match error {
@@ -488,13 +491,13 @@ const fn persister_error(error: ErrorCode) -> ErrorCode {
     }
 }
 
-/// A share-partition's partition, as traces name it.
+/// Returns the topic partition of a share-partition, for trace events.
 pub(super) fn trace_name(base: &Base, key: &SharePartitionKey) -> TopicPartition {
     let topic = base.metadata().topic_name(key.topic_id).unwrap_or_else(|| StrBytes::from_static_str("?"));
     TopicPartition { topic, partition: key.partition }
 }
 
-/// Says what became of records.
+/// Emits trace events for record state changes.
 pub(super) fn trace_changes(
     base: &Base,
     ctx: &mut Ctx<'_>,
@@ -519,7 +522,7 @@ pub(super) fn trace_changes(
     }
 }
 
-/// Says that a member keeps records for longer.
+/// Emits trace events for renewed acquisition locks.
 pub(super) fn trace_renewed(
     base: &Base,
     ctx: &mut Ctx<'_>,

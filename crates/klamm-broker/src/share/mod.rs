@@ -1,13 +1,13 @@
-//! Share groups at the leaders of their partitions (KIP-932).
+//! Share groups on the partition leader (KIP-932).
 //!
-//! [`partition`] knows which records are in flight, [`session`] who reads what, [`fetch`] what
-//! waits for records; [`persister`] has the share coordinator keep what must outlive this broker,
-//! [`dead_letters`] tells a group's dead-letter queue of records that nobody could do anything
-//! with; and [`manager`] ties them together.
+//! [`partition`] tracks in-flight records, [`session`] the share sessions, and [`fetch`] the
+//! delayed fetches. [`persister`] stores durable state in the share coordinator,
+//! [`dlq_state_manager`] writes undeliverable records to a group's dead-letter queue, and
+//! [`manager`] ties them together.
 //!
-//! [`manager::SharePartitionManager`] owns all of that. It reads logs through replication, and is
-//! told of their changes by what replication queues. It knows no request: handlers hand it what
-//! members ask for.
+//! [`manager::SharePartitionManager`] owns all of this state. It reads logs through the replica
+//! manager, which queues change notifications for it. It does not parse requests; the handlers call
+//! into it.
 
 pub(crate) mod acknowledge;
 mod acquire;

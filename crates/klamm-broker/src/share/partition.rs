@@ -1,9 +1,9 @@
-//! One partition as one share group sees it (`SharePartition`): which records are in flight, who
-//! has them, and until when.
+//! One share group's state for one partition (`SharePartition`): which records are in flight, which
+//! member has acquired them, and until when.
 //!
-//! Nothing here knows a broker, a log or a clock: times and what is in the log are arguments, and
-//! what must be written down is returned. The records before `start_offset` are done with; those
-//! after `end_offset` were never given out.
+//! This module has no access to the broker, log or clock. Times and log contents are arguments, and
+//! the changes to persist are returned. Records before `start_offset` are complete, and those after
+//! `end_offset` have never been delivered.
 
 use std::time::Duration;
 
@@ -16,10 +16,10 @@ use super::record_state::{InFlight, RecordState};
 use klamm_coordinator::share_coordinator::ask::Ask;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
-/// The most records that the stored state of a share-partition may span.
+/// The maximum number of offsets that a share-partition's stored state may span.
 const MAX_STORED_SPAN: i64 = 1 << 24;
 
-/// What a group's configuration says.
+/// The limits from a group's configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Limits {
     /// `share.partition.max.record.locks`
@@ -36,65 +36,61 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    /// Until when a member holds what it gets now.
+    /// Returns the expiry time of a lock acquired at `now`.
     pub(super) fn lock_from(&self, now: Timestamp) -> Timestamp {
         now + Duration::from_millis(self.lock_ms)
     }
 }
 
-/// Why an operation of a member is refused.
+/// The error of a rejected acknowledgement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Refusal {
-    /// Kafka's error.
     pub(crate) error: ErrorCode,
-    /// What was wrong.
     pub(crate) message: &'static str,
 }
 
-/// Whether a share-partition can be used.
+/// The initialization state of a share-partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PartitionState {
-    /// Its state is being read.
+    /// The stored state is being read.
     Initializing,
-    /// It can.
+    /// Ready for fetches and acknowledgements.
     Active,
 }
 
-/// A hole between stored states: what lies in it was never given out, or its delivery was
-/// forgotten.
+/// The window of gaps between stored state batches. Records in a gap were never delivered, or their
+/// delivery was not persisted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct GapWindow {
-    /// The end offset when the state was read: beyond it there are no holes.
+    /// The end offset when the state was read. There are no gaps beyond it.
     pub(super) end_offset: i64,
-    /// Where the first hole begins.
+    /// The start offset of the first gap.
     pub(super) start: i64,
 }
 
-/// A share-partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SharePartition {
-    /// The epoch in which this broker leads the partition.
+    /// The leader epoch in which this broker leads the partition.
     pub(crate) leader_epoch: i32,
-    /// The epoch of the group's state.
+    /// The epoch of the group's state for this partition.
     pub(crate) state_epoch: i32,
-    /// Whether it can be used.
     pub(crate) state: PartitionState,
-    /// The first record that is not done with.
+    /// The first offset that is not complete.
     pub(crate) start_offset: i64,
-    /// The last record that was given out, or the start when none was.
+    /// The last offset that was delivered, or the start offset if none was.
     pub(crate) end_offset: i64,
-    /// Records in flight, by their first offset.
+    /// The in-flight batches, by first offset.
     pub(super) batches: SortedMap<i64, Batch>,
-    /// Whether a record before the end may be free.
+    /// Whether a record before the end offset may be available.
     pub(super) look_for_free: bool,
-    /// Holes in what was read.
+    /// Gaps in the state that was loaded.
     pub(super) gaps: Option<GapWindow>,
-    /// No holder loses a record before this.
+    /// A lower bound on the next acquisition lock expiry.
     pub(super) first_lock: Option<Timestamp>,
 }
 
 impl SharePartition {
-    /// A share-partition whose state has to be read.
+    /// Creates a share-partition whose state has not been loaded yet.
     pub(crate) const fn new(leader_epoch: i32) -> Self {
         Self {
             leader_epoch,
@@ -109,8 +105,8 @@ impl SharePartition {
         }
     }
 
-    /// Takes over what was read. False when it makes no sense. What was on its way to a dead-letter
-    /// queue was rejected if it was not delivered `max_deliveries` times.
+    /// Initializes from the stored state. Returns `false` if that is inconsistent. An archiving
+    /// record is treated as rejected if it was delivered fewer than `max_deliveries` times.
     pub(crate) fn load(
         &mut self,
         state_epoch: i32,
@@ -127,7 +123,7 @@ impl SharePartition {
                 && batch.last - start_offset < MAX_STORED_SPAN
                 && start_offset >= 0;
             let Some(state) = RecordState::from_id(batch.state).filter(|_| sane) else { return false };
-            // Nobody has a record that was acquired when the state was written.
+            // Acquisitions do not survive a reload.
             let state = if state == RecordState::Acquired { RecordState::Available } else { state };
             if batch.first > expected {
                 gap_start = gap_start.or(Some(expected));
@@ -148,12 +144,11 @@ impl SharePartition {
         true
     }
 
-    /// Whether it can be used.
     pub(crate) fn is_active(&self) -> bool {
         self.state == PartitionState::Active
     }
 
-    /// Where the next fetch reads (`nextFetchOffset`).
+    /// Returns the offset at which the next fetch reads (`nextFetchOffset`).
     pub(crate) fn next_fetch_offset(&mut self) -> i64 {
         let is_empty = self.batches.last_key_value().is_none_or(|(_, batch)| self.start_offset > batch.last);
         if is_empty {
@@ -180,25 +175,25 @@ impl SharePartition {
         self.end_offset + 1
     }
 
-    /// Whether a fetch can be given anything (`canAcquireRecords`).
+    /// Whether a fetch may acquire any records (`canAcquireRecords`).
     pub(crate) fn can_acquire(&mut self, limits: Limits) -> bool {
         self.next_fetch_offset() != self.end_offset + 1 || self.in_flight() < i64::from(limits.max_in_flight)
     }
 
-    /// How many records lie between start and end.
+    /// Returns the number of offsets from the start offset to the end offset.
     pub(crate) fn in_flight(&self) -> i64 {
         if self.batches.is_empty() { 0 } else { self.end_offset - self.start_offset + 1 }
     }
 
-    /// How many records from the start on are done with (`deliveryCompleteCount`, KIP-1226). Those
-    /// whose change is being written down are among them, as the state that is written with the
-    /// number has them so.
+    /// Returns the number of complete records from the start offset onwards
+    /// (`deliveryCompleteCount`, KIP-1226). This includes transitions that are still being
+    /// persisted, since the state written with the count includes them too.
     pub(crate) fn delivery_complete_count(&self) -> i32 {
         let done = self.batches.values().map(|batch| batch.done_from(self.start_offset)).sum::<usize>();
         i32::try_from(done).unwrap_or(i32::MAX)
     }
 
-    /// What the share coordinator is asked to keep of changes.
+    /// Builds the share coordinator write for `changes`.
     pub(super) fn to_keep(&self, changes: &[StateBatch]) -> Ask {
         Ask::Write {
             state_epoch: self.state_epoch,
@@ -209,17 +204,17 @@ impl SharePartition {
         }
     }
 
-    /// When to call [`SharePartition::expire`].
+    /// Returns the time at which to call [`SharePartition::expire`].
     pub(crate) const fn first_lock(&self) -> Option<Timestamp> {
         self.first_lock
     }
 
-    /// Where the first hole is that may still be one.
+    /// Returns the start of the first gap, if the gap window is still active.
     pub(super) fn active_gap(&self) -> Option<i64> {
         self.gaps.filter(|gaps| gaps.end_offset == self.end_offset).map(|gaps| gaps.start)
     }
 
-    /// Records up to `offset` were given out: holes before it are none any more.
+    /// Advances the gap window to `offset`, after the records before it were acquired.
     pub(super) fn move_gap(&mut self, offset: i64) {
         if let Some(gaps) = &mut self.gaps {
             if gaps.end_offset == self.end_offset && offset <= gaps.end_offset {
@@ -230,8 +225,8 @@ impl SharePartition {
         }
     }
 
-    /// The log begins at `log_start` now: what lies before it cannot be delivered
-    /// (`updateCacheAndOffsets`).
+    /// Advances the start offset to a new log start offset. Earlier records can no longer be
+    /// delivered (`updateCacheAndOffsets`).
     pub(crate) fn move_start(&mut self, log_start: i64) {
         if log_start <= self.start_offset {
             return;
@@ -248,7 +243,8 @@ impl SharePartition {
         self.end_offset = self.end_offset.max(log_start);
     }
 
-    /// Archives the records of a state in `first..end`. True when there were any.
+    /// Archives the records in `first..end` that are in state `from`. Returns `true` if there were
+    /// any.
     pub(super) fn archive(&mut self, first: i64, end: i64, from: RecordState) -> bool {
         let mut any = false;
         for batch in self.batches.range_mut(..end).map(|(_, batch)| batch) {
@@ -271,8 +267,8 @@ impl SharePartition {
         any
     }
 
-    /// Moves the start past records that are done with, and forgets them
-    /// (`maybeUpdateCachedStateAndOffsets`). True when it moved.
+    /// Advances the start offset past complete records and drops them from the cache
+    /// (`maybeUpdateCachedStateAndOffsets`). Returns `true` if it advanced.
     pub(super) fn drop_terminal(&mut self) -> bool {
         if !self.can_move_start() {
             return false;
@@ -310,7 +306,7 @@ impl SharePartition {
             .is_some_and(|state| !state.is_changing() && state.state.is_terminal())
     }
 
-    /// The last of the records from the beginning that are all done with
+    /// Returns the last offset of the initial run of complete records
     /// (`findLastOffsetAcknowledged`).
     fn last_done(&self) -> Option<i64> {
         let mut done = None;
@@ -328,19 +324,19 @@ impl SharePartition {
         done
     }
 
-    /// The states of all records in flight, for tests and for those who look on.
+    /// Returns the state of every in-flight record, for tests.
     #[cfg(test)]
     pub(crate) fn states(&self) -> SortedMap<i64, InFlight> {
         let runs = self.batches.values().flat_map(Batch::runs);
         runs.flat_map(|(first, last, state)| (first..=last).map(move |at| (at, state.clone()))).collect()
     }
 
-    /// Looks for the first lock again.
+    /// Recomputes the earliest lock expiry.
     pub(super) fn find_first_lock(&mut self) {
         self.first_lock = self.batches.values().filter_map(Batch::first_lock).min();
     }
 
-    /// A record is held until `lock`.
+    /// Records that a lock expires at `lock`.
     pub(super) fn note_lock(&mut self, lock: Timestamp) {
         self.first_lock = Some(self.first_lock.map_or(lock, |first| first.min(lock)));
     }

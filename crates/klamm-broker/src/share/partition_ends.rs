@@ -1,5 +1,5 @@
-//! Where partitions end, asked of their leaders (`NetworkPartitionMetadataClient`): a group's
-//! coordinator needs it to tell how far the group is behind.
+//! Looks up partition end offsets from their leaders (`NetworkPartitionMetadataClient`). The group
+//! coordinator uses them to compute a share group's lag.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,31 +15,32 @@ use rustc_hash::FxHashMap;
 use crate::base::Base;
 use klamm_coordinator::group::{Answers, OffsetsAsked};
 
-/// The wait before the second try, halved (`REQUEST_BACKOFF_MS`).
+/// The base of the exponential backoff. The first retry waits twice this long
+/// (`REQUEST_BACKOFF_MS`).
 const BACKOFF_MS: u64 = 1_000;
-/// The longest wait between two tries (`REQUEST_BACKOFF_MAX_MS`).
+/// The maximum retry backoff (`REQUEST_BACKOFF_MAX_MS`).
 const BACKOFF_MAX_MS: u64 = 30_000;
-/// How often it is tried again (`MAX_RETRY_ATTEMPTS`).
+/// The maximum number of retries (`MAX_RETRY_ATTEMPTS`).
 const MAX_RETRIES: u32 = 5;
-/// How long an answer may take.
+/// The request timeout.
 const TIMEOUT_MS: u32 = 30_000;
-/// Who asks is no follower: the end is the high watermark.
+/// Requests use the consumer replica ID, so the end offset is the high watermark.
 const CONSUMER: BrokerId = BrokerId(-1);
 
-/// The offset after the last committed record of each partition, or why it is not known.
+/// The high watermark of each partition, or the lookup error.
 pub(crate) type Ends = SortedMap<TopicPartition, Result<i64, ErrorCode>>;
 
-/// What waits for the ends of partitions.
+/// A pending lookup of end offsets.
 #[derive(Debug, Clone)]
 struct Lookup {
-    /// How many leaders have not answered.
+    /// The number of leaders that have not responded yet.
     missing: usize,
     ends: Ends,
     asked: OffsetsAsked,
     answers: Answers,
 }
 
-/// What one leader is asked.
+/// The request to one leader.
 #[derive(Debug, Clone)]
 struct Question {
     lookup: u64,
@@ -48,22 +49,22 @@ struct Question {
     retries: u32,
 }
 
-/// Questions to partitions' leaders.
+/// The pending end offset lookups and their requests.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PartitionEnds {
     next: u64,
     lookups: SortedMap<u64, Lookup>,
     questions: SortedMap<u64, Question>,
-    /// What has all its ends, and was not gone on with yet.
+    /// Completed lookups that have not been delivered to the group coordinator yet.
     pub(crate) answered: VecDeque<(OffsetsAsked, Answers, Ends)>,
-    /// When leaders are asked again.
+    /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
-    /// The questions that are on their way.
+    /// The in-flight requests.
     pub(crate) calls: FxHashMap<CallId, u64>,
 }
 
 impl PartitionEnds {
-    /// How many wait for ends of partitions.
+    /// Returns the number of pending lookups.
     pub(crate) fn len(&self) -> usize {
         self.lookups.len()
     }
@@ -73,8 +74,8 @@ impl PartitionEnds {
         self.next
     }
 
-    /// Asks where partitions end, each leader once. The answer comes with the rest in
-    /// [`PartitionEnds::answered`].
+    /// Looks up the partitions' end offsets, with one request per leader. The result is queued in
+    /// [`PartitionMetadataClient::completed`], together with the other arguments.
     pub(crate) fn ask(
         &mut self,
         base: &Base,
@@ -105,7 +106,7 @@ impl PartitionEnds {
         }
     }
 
-    /// Sends a question, for the first time or again.
+    /// Sends or resends a request.
     pub(crate) fn send(&mut self, base: &Base, ctx: &mut Ctx<'_>, id: u64) {
         let Some(question) = self.questions.get(&id) else { return };
         let mut topics: Vec<ListOffsetsTopic> = Vec::new();
@@ -129,7 +130,7 @@ impl PartitionEnds {
         self.calls.insert(call, id);
     }
 
-    /// A leader answered, or could not be reached.
+    /// Handles a leader's response, or the failure of the request.
     pub(crate) fn on_answer(&mut self, ctx: &Ctx<'_>, id: u64, result: Result<Response, SendError>) {
         let told = match result {
             Ok(Response::Other(kind)) => match *kind {

@@ -1,6 +1,5 @@
-//! Requests of share consumers that are not answered yet, and their answers: what was fetched, and
-//! what became of acknowledgements (`KafkaApis.handleShareFetchRequest`,
-//! `handleShareAcknowledgeRequest`).
+//! Pending share consumer requests and their responses, which combine fetched records with
+//! acknowledgement results (`KafkaApis.handleShareFetchRequest`, `handleShareAcknowledgeRequest`).
 
 use klamm_node::{Ctx, ReplyTo};
 use klamm_wire::messages::share_acknowledge_response::{
@@ -21,7 +20,7 @@ use klamm_coordinator::UNKNOWN_PARTITION;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 
 impl SharePartitionManager {
-    /// Takes a request in.
+    /// Registers a pending request.
     pub(crate) fn begin(&mut self, to: ReplyTo, session: SessionKey, epoch: i32, kind: Kind) -> PendingId {
         let id = PendingId(self.next_id);
         self.next_id += 1;
@@ -29,8 +28,8 @@ impl SharePartitionManager {
         id
     }
 
-    /// Takes note of what a member says, and asks the share coordinator to keep it. Follow with
-    /// [`SharePartitionManager::maybe_answer`].
+    /// Applies a member's acknowledgements and persists them in the share coordinator. The caller
+    /// must then call [`SharePartitionManager::maybe_respond`].
     pub(crate) fn acknowledge(
         &mut self,
         base: &mut Base,
@@ -80,7 +79,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// Acknowledgements were kept, or could not be.
+    /// Records the result of persisting one partition's acknowledgements.
     pub(super) fn acknowledged(
         &mut self,
         base: &mut Base,
@@ -97,7 +96,7 @@ impl SharePartitionManager {
         self.maybe_answer(base, ctx, id);
     }
 
-    /// A fetch is done.
+    /// Records the result of a request's fetch.
     pub(crate) fn fetched(
         &mut self,
         base: &mut Base,
@@ -111,7 +110,7 @@ impl SharePartitionManager {
         self.maybe_answer(base, ctx, id);
     }
 
-    /// Answers a request with an error of its own. What it said of records is seen to all the same.
+    /// Responds with a top-level error. The request's acknowledgements are still processed.
     pub(crate) fn fail(&mut self, ctx: &mut Ctx<'_>, id: PendingId, error: ErrorCode) {
         if let Some(Pending { to, kind: Kind::Fetch(_), .. }) = self.pending.remove(&id) {
             let response = ShareFetchResponse::default().with_error_code(error.code());
@@ -119,7 +118,7 @@ impl SharePartitionManager {
         }
     }
 
-    /// Answers a request whose parts are all there.
+    /// Responds to a request if all of its parts are complete.
     pub(crate) fn maybe_answer(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: PendingId) {
         let is_done = self.pending.get(&id).is_some_and(|pending| {
             pending.acknowledged.iter().all(|acknowledged| acknowledged.result.is_some())
@@ -152,7 +151,7 @@ impl SharePartitionManager {
         ctx.reply(to, response);
     }
 
-    /// What of a fetch is worth saying: in a session that goes on, only what is new
+    /// Filters an incremental fetch's results to the partitions with something new
     /// (`ShareSessionContext`).
     fn filter(
         &mut self,
@@ -173,14 +172,14 @@ impl SharePartitionManager {
     }
 }
 
-/// Who leads a partition: id, epoch, and where it is reached.
+/// A partition leader's ID, epoch and endpoint.
 struct Leader {
     id: i32,
     epoch: i32,
     endpoint: Option<(StrBytes, i32, Option<StrBytes>)>,
 }
 
-/// The leader of a partition that this broker does not lead.
+/// Returns the current leader if the error means that leadership has moved.
 fn leader_hint(base: &Base, error: i16, id: TopicPartitionId) -> Option<Leader> {
     let moved = [ErrorCode::NotLeaderOrFollower, ErrorCode::FencedLeaderEpoch];
     if !moved.iter().any(|moved| moved.code() == error) {

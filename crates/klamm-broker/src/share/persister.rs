@@ -1,8 +1,8 @@
-//! Asking the share coordinator for state, and having it kept (`DefaultStatePersister`,
+//! Reads and writes share-partition state in the share coordinator (`DefaultStatePersister`,
 //! `PersisterStateManager`).
 //!
-//! What concerns one share-partition goes out one by one, in order, and again after a while when
-//! the coordinator moved, loads or cannot be reached.
+//! Requests for one share-partition are sent one at a time, in order. They are retried with backoff
+//! if the coordinator has moved, is loading, or is unreachable.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -30,29 +30,30 @@ use klamm_coordinator::share_coordinator::ask::{Answer, Ask};
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
-/// The wait before the second try, halved (`REQUEST_BACKOFF_MS`).
+/// The base of the exponential backoff. The first retry waits twice this long
+/// (`REQUEST_BACKOFF_MS`).
 const BACKOFF_MS: u64 = 1_000;
-/// The longest wait between two tries (`REQUEST_BACKOFF_MAX_MS`).
+/// The maximum retry backoff (`REQUEST_BACKOFF_MAX_MS`).
 const BACKOFF_MAX_MS: u64 = 30_000;
-/// How often it is tried (`MAX_FIND_COORD_ATTEMPTS`).
+/// The maximum number of attempts (`MAX_FIND_COORD_ATTEMPTS`).
 const MAX_ATTEMPTS: u32 = 5;
 
-/// What an answer of the share coordinator is for.
+/// The action to take when the share coordinator responds.
 #[derive(Debug, Clone)]
 pub(crate) enum Done {
-    /// A share-partition's state.
+    /// Load a share-partition's state.
     Load(SharePartitionKey, u64),
-    /// What a member said of records, or gave back; the place of the answer in a response, if there
-    /// is one.
+    /// Complete the transitions from acknowledging or releasing records. Includes the result's
+    /// position in the client's response, if any.
     Changes(SharePartitionKey, u64, Vec<StateBatch>, Option<(PendingId, usize)>),
-    /// Records that members lost, or that went by way of a dead-letter queue: they are changed
-    /// whether that can be kept or not.
+    /// Follow up on lock expiry or dead-letter archiving. These changes apply whether or not they
+    /// are persisted.
     Settled(SharePartitionKey, u64, Vec<StateBatch>),
-    /// One of several questions on behalf of a group.
+    /// Add the result to a batch of requests for a group.
     Group(u64),
 }
 
-/// A question that has no answer yet.
+/// A pending request.
 #[derive(Debug, Clone)]
 struct Op {
     key: SharePartitionKey,
@@ -61,28 +62,28 @@ struct Op {
     done: Done,
 }
 
-/// Questions to share coordinators.
+/// The pending requests to share coordinators.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Persister {
     next: u64,
     ops: SortedMap<u64, Op>,
-    /// The questions about each share-partition; the first is out.
+    /// The queue of requests for each share-partition. The first is in flight.
     queues: SortedMap<SharePartitionKey, VecDeque<u64>>,
-    /// Questions that wait for `__share_group_state` to be made.
+    /// Requests that are waiting for `__share_group_state` to be created.
     without_topic: Vec<u64>,
-    /// Answers that nobody looked at yet.
+    /// Results that have not been processed yet.
     pub(crate) answered: VecDeque<(Done, Answer)>,
-    /// What group coordinators asked for, until every answer is there.
+    /// Batches of requests from the group coordinator that are not complete yet.
     batches: SortedMap<u64, Batch>,
-    /// Answers for group coordinators that nobody looked at yet.
+    /// Completed batches that have not been delivered to the group coordinator yet.
     pub(crate) group_answered: VecDeque<(ShareAsked, Answers)>,
-    /// When questions are asked again.
+    /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
-    /// The questions that are on their way.
+    /// The in-flight requests.
     pub(crate) calls: FxHashMap<CallId, u64>,
 }
 
-/// Questions on behalf of a group.
+/// A batch of requests for one group.
 #[derive(Debug, Clone)]
 struct Batch {
     missing: usize,
@@ -91,7 +92,7 @@ struct Batch {
 }
 
 impl Persister {
-    /// How many questions have no answer.
+    /// Returns the number of pending requests.
     pub(crate) fn len(&self) -> usize {
         self.ops.len()
     }
@@ -107,7 +108,8 @@ impl Persister {
         }
     }
 
-    /// Asks about a share-partition. The answer comes with `done` in [`Persister::answered`].
+    /// Queues a request for a share-partition. The result is queued with `callback` in
+    /// [`Persister::completed`].
     pub(super) fn ask(
         &mut self,
         base: &mut Base,
@@ -127,8 +129,8 @@ impl Persister {
         }
     }
 
-    /// Asks about several share-partitions of a group. The answers come together, in
-    /// [`Persister::group_answered`].
+    /// Queues requests for several share-partitions of a group. Their results are queued together
+    /// in [`Persister::completed_batches`].
     pub(crate) fn ask_for_group(
         &mut self,
         base: &mut Base,
@@ -147,14 +149,14 @@ impl Persister {
         }
     }
 
-    /// The wait before another try is over.
+    /// Retries a request after its backoff.
     pub(crate) fn retry(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64) {
         self.without_topic.retain(|waiting| *waiting != id);
         self.send(base, ctx, id);
     }
 
-    /// The step may have brought `__share_group_state`: asks what waited for it. True when
-    /// something did.
+    /// Sends the requests that were waiting for `__share_group_state`, if it now exists. Returns
+    /// `true` if there were any.
     pub(super) fn ask_with_topic(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
         if self.without_topic.is_empty()
             || base.metadata().partition_count(SHARE_GROUP_STATE_TOPIC).is_none()
@@ -187,7 +189,7 @@ impl Persister {
         self.calls.insert(call, id);
     }
 
-    /// A share coordinator answered, or could not be reached.
+    /// Handles a share coordinator's response, or the failure of the request.
     pub(crate) fn on_answer(
         &mut self,
         base: &mut Base,
@@ -203,7 +205,7 @@ impl Persister {
         };
         let Some(answer) = answer else {
             let partition = self.ops.get(&id).map_or(0, |op| op.key.partition);
-            let message = "The share coordinator gave another answer.";
+            let message = "The share coordinator sent an unexpected response.";
             return self.finish(
                 base,
                 ctx,
@@ -220,7 +222,7 @@ impl Persister {
         }
     }
 
-    /// Tries again later, or gives up.
+    /// Schedules a retry, or fails the request after the last attempt.
     fn back_off(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64, error: ErrorCode) {
         let Some(op) = self.ops.get_mut(&id) else { return };
         op.attempts += 1;
@@ -255,7 +257,7 @@ impl Persister {
     }
 }
 
-/// What Kafka calls a question where it failed.
+/// Returns the name of an operation in Kafka's error messages.
 const fn name(ask: &Ask) -> &'static str {
     match ask {
         Ask::Initialize { .. } => "initialize state",
@@ -323,7 +325,7 @@ fn plain(partition: i32, error: i16, message: Option<StrBytes>) -> Answer {
     Answer { error, message, ..Answer::ok(partition) }
 }
 
-/// The answer in a response about one share-partition.
+/// Extracts the result for a single share-partition from a response.
 fn answer(kind: ResponseKind) -> Option<Answer> {
     match kind {
         ResponseKind::InitializeShareGroupState(response) => {

@@ -1,27 +1,29 @@
-//! The state of records in flight, and how it may change (`RecordState`, `InFlightState`).
+//! The states of in-flight records and their transitions (`RecordState`, `InFlightState`).
 
 use klamm_node::Timestamp;
 use klamm_wire::StrBytes;
 
 use super::partition::Limits;
 
-/// What became of a record so far.
+/// The delivery state of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RecordState {
-    /// Anybody may have it.
+    /// Any member may acquire the record.
     Available,
-    /// A member has it, for a time.
+    /// A member holds the record's acquisition lock.
     Acquired,
-    /// A member is done with it.
+    /// A member has accepted the record.
     Acknowledged,
-    /// Nobody gets it again, and it is on its way to the group's dead-letter queue (KIP-1191).
+    /// The record will not be delivered again, and is being written to the group's dead-letter
+    /// queue (KIP-1191).
     Archiving,
-    /// It was rejected, delivered too often, or is gone from the log: nobody gets it again.
+    /// The record will not be delivered again: it was rejected, reached the delivery limit, or is
+    /// no longer in the log.
     Archived,
 }
 
 impl RecordState {
-    /// Kafka's number of it.
+    /// Returns Kafka's ID for the state.
     pub(crate) const fn id(self) -> i8 {
         match self {
             Self::Available => 0,
@@ -32,7 +34,7 @@ impl RecordState {
         }
     }
 
-    /// Reads Kafka's number.
+    /// Returns the state with this Kafka ID.
     pub(crate) const fn from_id(id: i8) -> Option<Self> {
         Some(match id {
             0 => Self::Available,
@@ -44,7 +46,7 @@ impl RecordState {
         })
     }
 
-    /// Kafka's name of it.
+    /// Returns Kafka's name for the state.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Available => "AVAILABLE",
@@ -55,23 +57,23 @@ impl RecordState {
         }
     }
 
-    /// Whether nothing changes it any more.
+    /// Whether the state is final.
     pub(crate) const fn is_terminal(self) -> bool {
         matches!(self, Self::Acknowledged | Self::Archived)
     }
 
-    /// Whether it can become another state (`validateTransition`).
+    /// Whether the transition to `next` is valid (`validateTransition`).
     const fn may_become(self, next: Self) -> bool {
         match self {
             Self::Available => matches!(next, Self::Acquired),
             Self::Acquired => !matches!(next, Self::Acquired),
-            // What is on its way to a dead-letter queue is archived by itself.
+            // An archiving record is archived directly, not through a transition.
             Self::Acknowledged | Self::Archiving | Self::Archived => false,
         }
     }
 }
 
-/// What to go back to when a change cannot be written down.
+/// The state to restore if a transition cannot be persisted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Rollback {
     state: RecordState,
@@ -79,26 +81,26 @@ struct Rollback {
     max_deliveries: i16,
 }
 
-/// The state of one record, or of several in a row that share it.
+/// The state of one record, or of consecutive records that share it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct InFlight {
-    /// The state.
     pub(crate) state: RecordState,
-    /// How often the record was delivered.
+    /// The delivery count.
     pub(crate) deliveries: i16,
-    /// Who has it; empty for nobody.
+    /// The member that has acquired the record, or empty if none has.
     pub(crate) member: StrBytes,
-    /// When its holder loses it.
+    /// The expiry time of the acquisition lock.
     pub(crate) lock: Option<Timestamp>,
-    /// Whether a member rejected it.
+    /// Whether a member rejected the record.
     pub(crate) rejected: bool,
     rollback: Option<Rollback>,
-    /// It was archived while a change was being written: that change is not undone.
+    /// Whether the record was force-archived. A transition that was being persisted at the time is
+    /// not rolled back.
     settled: bool,
 }
 
 impl InFlight {
-    /// A state that nothing is changing.
+    /// Creates a state with no ongoing transition.
     pub(crate) const fn new(
         state: RecordState,
         deliveries: i16,
@@ -108,22 +110,22 @@ impl InFlight {
         Self { state, deliveries, member, lock, rejected: false, rollback: None, settled: false }
     }
 
-    /// Whether a change of it is being written down.
+    /// Whether a transition is being persisted.
     pub(crate) const fn is_changing(&self) -> bool {
         self.rollback.is_some()
     }
 
-    /// Whether it can be given to a member.
+    /// Whether a member can acquire the record.
     pub(crate) fn is_free(&self) -> bool {
         self.state == RecordState::Available && !self.is_changing()
     }
 
-    /// Whether a member has it.
+    /// Whether `member` has acquired the record.
     pub(crate) fn is_held_by(&self, member: &str) -> bool {
         self.state == RecordState::Acquired && self.member.as_str() == member
     }
 
-    /// Gives it to a member. False when that cannot be.
+    /// Acquires the record for a member. Returns `false` if it is not available.
     pub(crate) fn acquire(&mut self, member: &StrBytes, lock: Timestamp) -> bool {
         if !self.is_free() {
             return false;
@@ -135,9 +137,9 @@ impl InFlight {
         true
     }
 
-    /// Changes it for good, taking it from its holder. What was delivered often enough is archived
-    /// instead of made available, by way of the dead-letter queue if there is one. False when it
-    /// cannot change so.
+    /// Applies a transition that cannot be rolled back, and releases the lock. A record at the
+    /// delivery limit is archived instead of becoming available, through the dead-letter queue if
+    /// there is one. Returns `false` if the transition is invalid.
     pub(crate) fn change(&mut self, next: RecordState, limits: Limits) -> bool {
         if !self.begin(next, limits) {
             return false;
@@ -147,7 +149,8 @@ impl InFlight {
         true
     }
 
-    /// Changes it until [`InFlight::end`] says whether that could be written down.
+    /// Starts a transition, which [`InFlightState::complete_transition`] later commits or rolls
+    /// back.
     pub(crate) fn begin(&mut self, next: RecordState, limits: Limits) -> bool {
         if self.is_changing() {
             return false;
@@ -170,8 +173,8 @@ impl InFlight {
         true
     }
 
-    /// Ends a change. One that was not written down is undone; when its holder's time is over by
-    /// now, the record is free.
+    /// Commits a transition, or rolls it back if it was not persisted. If the lock has expired by
+    /// then, the record is released instead.
     pub(crate) fn end(&mut self, written: bool, now: Timestamp) {
         let Some(before) = self.rollback.take() else { return };
         if written || self.settled {
@@ -191,7 +194,7 @@ impl InFlight {
         self.member = before.member;
     }
 
-    /// Archives it, whatever it was.
+    /// Archives the record, regardless of its state.
     pub(crate) fn archive(&mut self) {
         self.settled = true;
         self.state = RecordState::Archived;

@@ -1,5 +1,5 @@
-//! Share sessions (`ShareSession`, `ShareSessionCache`): which partitions a member reads from this
-//! broker, and its place in the sequence of requests.
+//! Share sessions (`ShareSession`, `ShareSessionCache`): the partitions that a member fetches from
+//! this broker, and the epoch of its next request.
 
 use std::hash::BuildHasherDefault;
 
@@ -9,18 +9,18 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use rustc_hash::FxHasher;
 
-/// The epoch that begins a session.
+/// The epoch that opens a session.
 pub(crate) const INITIAL_EPOCH: i32 = 0;
-/// The epoch that ends a session.
+/// The epoch that closes a session.
 pub(crate) const FINAL_EPOCH: i32 = -1;
 
-/// A group and a member of it.
+/// A group ID and member ID.
 pub(crate) type SessionKey = (StrBytes, StrBytes);
-/// A topic's partition.
+/// A topic ID and partition index.
 pub(crate) type TopicPartitionId = (Uuid, i32);
 
-/// Partitions in the order to serve them; whether the next response must name each even without
-/// records.
+/// A session's partitions in fetch order, each with whether the next response must include it even
+/// without records.
 type Cached = IndexMap<TopicPartitionId, bool, BuildHasherDefault<FxHasher>>;
 
 /// One member's session.
@@ -32,16 +32,16 @@ pub(crate) struct ShareSession {
     partitions: Cached,
 }
 
-/// The sessions of a broker.
+/// All share sessions of a broker.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ShareSessions {
     sessions: SortedMap<SessionKey, ShareSession>,
-    /// The last member that began a session over a connection, and whether a session of that
-    /// connection was ended since (`SessionKeyAndState`).
+    /// The last member that opened a session on each connection, and whether a session of that
+    /// connection has been removed since (`SessionKeyAndState`).
     by_connection: SortedMap<ConnectionId, (SessionKey, bool)>,
 }
 
-/// The epoch after this one (`ShareRequestMetadata.nextEpoch`).
+/// Returns the epoch that follows `epoch` (`ShareRequestMetadata.nextEpoch`).
 pub(crate) const fn next_epoch(epoch: i32) -> i32 {
     if epoch < 0 {
         FINAL_EPOCH
@@ -53,15 +53,15 @@ pub(crate) const fn next_epoch(epoch: i32) -> i32 {
 }
 
 impl ShareSessions {
-    /// A session.
     pub(crate) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
         self.sessions.get_mut(key)
     }
 
-    /// Begins a session, instead of one that there was.
+    /// Creates a session, replacing any existing one for the member.
     ///
     /// # Errors
-    /// `SHARE_SESSION_LIMIT_REACHED`
+    ///
+    /// Returns `SHARE_SESSION_LIMIT_REACHED` if there are too many sessions.
     pub(crate) fn create(
         &mut self,
         key: SessionKey,
@@ -82,10 +82,11 @@ impl ShareSessions {
         Ok(())
     }
 
-    /// The session that a request goes on with; its epoch moves.
+    /// Validates a request's epoch, advances it, and returns the session.
     ///
     /// # Errors
-    /// `SHARE_SESSION_NOT_FOUND`, `INVALID_SHARE_SESSION_EPOCH`
+    ///
+    /// Returns `SHARE_SESSION_NOT_FOUND` or `INVALID_SHARE_SESSION_EPOCH`.
     pub(crate) fn go_on(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
         let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
         if session.epoch != epoch {
@@ -95,13 +96,12 @@ impl ShareSessions {
         Ok(session)
     }
 
-    /// Whether there is such a session.
     pub(crate) fn contains(&self, key: &SessionKey) -> bool {
         self.sessions.contains_key(key)
     }
 
-    /// Ends a session. Its connection keeps none alive from now on, whoever began the last one over
-    /// it: another member's session there stays when the connection closes, as in Kafka.
+    /// Removes a session. Its connection no longer tracks any session, so as in Kafka, another
+    /// member's session on that connection survives when the connection closes.
     pub(crate) fn remove(&mut self, key: &SessionKey) -> Option<ShareSession> {
         let removed = self.sessions.remove(key)?;
         let connection = removed.connection.and_then(|connection| self.by_connection.get_mut(&connection));
@@ -111,32 +111,32 @@ impl ShareSessions {
         Some(removed)
     }
 
-    /// A connection closed: the member whose session it was, and whether the session ends with it.
+    /// Handles a closed connection. Returns the key of its session, and whether that session must
+    /// be closed.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) -> Option<(SessionKey, bool)> {
         let (key, ended) = self.by_connection.remove(&connection)?;
         let live = !ended && self.sessions.contains_key(&key);
         Some((key, live))
     }
 
-    /// Whether a group has a session.
+    /// Whether any member of the group has a session.
     pub(crate) fn has_group(&self, group: &StrBytes) -> bool {
         let from = (group.clone(), StrBytes::default());
         self.sessions.range(from..).next().is_some_and(|((found, _), _)| found == group)
     }
 
-    /// How many sessions are open.
     pub(crate) fn len(&self) -> usize {
         self.sessions.len()
     }
 }
 
 impl ShareSession {
-    /// What it reads.
+    /// Returns the session's partitions in fetch order.
     pub(crate) fn partitions(&self) -> Vec<TopicPartitionId> {
         self.partitions.keys().copied().collect()
     }
 
-    /// Adds partitions and lets others go.
+    /// Adds and removes partitions.
     pub(crate) fn update(&mut self, added: &[TopicPartitionId], forgotten: &SortedSet<TopicPartitionId>) {
         for partition in added {
             self.partitions.entry(*partition).or_insert(true);
@@ -146,8 +146,8 @@ impl ShareSession {
         }
     }
 
-    /// Whether a response must name a partition, and takes note that it does. One that gives
-    /// records goes to the end, so that others get their turn.
+    /// Returns whether a response must include a partition, and records that it did. A partition
+    /// that returns records moves to the end of the order, for fairness.
     pub(crate) fn must_answer(
         &mut self,
         partition: TopicPartitionId,

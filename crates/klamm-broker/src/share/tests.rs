@@ -1,5 +1,5 @@
-//! A share-partition against what its members saw: nobody has a record that another has, and no
-//! record is forgotten.
+//! Tests a share-partition against what its members observe: no record is acquired by two members,
+//! and none is lost.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -23,7 +23,7 @@ fn member(n: u8) -> StrBytes {
     StrBytes::from_string(format!("m{n}"))
 }
 
-/// A partition, its log, and what was written of its state.
+/// A share-partition with its log and persisted state.
 struct Leader {
     partition: SharePartition,
     log: Vec<Span>,
@@ -32,9 +32,10 @@ struct Leader {
     now: Timestamp,
     stored_start: i64,
     stored: Vec<StateBatch>,
-    /// Changes on their way: start offset, what changed, and whether they end a member's change.
+    /// Pending writes: the start offset, the changes, and whether they complete a member's
+    /// transition.
     writes: VecDeque<(i64, Vec<StateBatch>, bool)>,
-    /// What the last acknowledgement renewed.
+    /// The ranges that the last acknowledgement renewed.
     renewed: Vec<Span>,
 }
 
@@ -72,7 +73,7 @@ impl Leader {
         self.fetch_as(n, max_records, false, batch_size, batches)
     }
 
-    /// As [`Leader::fetch`], of no record more than `max_records`.
+    /// Like [`Leader::fetch`], with `max_records` as a hard limit.
     fn fetch_strictly(&mut self, n: u8, max_records: i32) -> Vec<Acquired> {
         self.fetch_as(n, max_records, true, 500, 9)
     }
@@ -118,7 +119,7 @@ impl Leader {
         }
     }
 
-    /// The oldest write is done, or has failed.
+    /// Completes or fails the oldest pending write.
     fn finish_write(&mut self, written: bool) {
         let Some((start, changes, ends)) = self.writes.pop_front() else { return };
         if written {
@@ -154,7 +155,7 @@ fn records_are_given_to_one_member_at_a_time() {
     leader.finish_write(true);
     leader.finish_write(true);
     assert_eq!(leader.partition.start_offset, 6);
-    // Each that is free, in one fetch: neither is throttled yet.
+    // Both available records are acquired in one fetch, since neither is throttled yet.
     let again = leader.fetch(2, 500, 500, 9);
     assert_eq!(again, [6, 8].map(|at| Acquired { first: at, last: at, deliveries: 2 }));
 }
@@ -180,7 +181,7 @@ fn a_renewed_lock_begins_anew_and_is_no_delivery() {
     leader.produce(4);
     leader.fetch(1, 500, 500, 9);
     leader.advance(LOCK_MS - 1);
-    // Two of the four records; one of them is done.
+    // Renew two of the four records and accept one.
     leader.acknowledge(1, 0, 2, &[RENEW, RENEW, 1]).unwrap();
     assert_eq!((leader.renewed.as_slice(), leader.writes.len()), (&[(0, 1)][..], 1));
     leader.finish_write(true);
@@ -189,11 +190,15 @@ fn a_renewed_lock_begins_anew_and_is_no_delivery() {
     leader.advance(LOCK_MS - 2);
     assert_eq!(leader.fetch(2, 500, 500, 9), []);
     leader.acknowledge(1, 0, 1, &[RENEW]).unwrap();
-    assert!(leader.writes.len() == 1, "nothing of a renewal is written down, only of 3 that was lost");
+    assert!(leader.writes.len() == 1, "renewals are not persisted; the only write is the expiry of offset 3");
     leader.advance(LOCK_MS - 1);
     assert_eq!(leader.state(0), Some(RecordState::Acquired));
     leader.advance(1);
-    assert_eq!(leader.acknowledge(1, 0, 1, &[RENEW]), Err(ErrorCode::InvalidRecordState), "too late");
+    assert_eq!(
+        leader.acknowledge(1, 0, 1, &[RENEW]),
+        Err(ErrorCode::InvalidRecordState),
+        "the lock has expired"
+    );
     let again = leader.fetch(2, 500, 500, 9);
     assert_eq!(again.first().map(|a| (a.first, a.deliveries)), Some((0, 2)));
 }
@@ -224,7 +229,7 @@ fn a_strict_limit_divides_the_logs_batches() {
     leader.acknowledge(1, 0, 3, &[2]).unwrap();
     leader.finish_write(true);
     assert_eq!(leader.fetch_strictly(2, 3), one(0, 2, 2));
-    // What is left of the first batch, and of the second one what there is room for.
+    // The rest of the first batch, and as much of the second as the limit allows.
     let rest = [(3, 3, 2), (9, 9, 1), (10, 10, 1)].map(|(first, last, deliveries)| Acquired {
         first,
         last,
@@ -250,18 +255,22 @@ fn an_aborted_batch_is_cut_out_of_what_is_given() {
     leader.produce_aborted(1);
     leader.produce_aborted(1);
     leader.produce(2);
-    // One batch in flight, of which three of the log's are left.
+    // One in-flight batch, of which three log batches remain.
     assert_eq!(leader.fetch(1, 500, 500, 9), given(&[(0, 3, 1), (8, 9, 1), (12, 13, 1)]));
     for at in [4, 7, 10, 11] {
         assert_eq!(leader.state(at), Some(RecordState::Archived), "{at}");
     }
-    assert_eq!(leader.acknowledge(1, 0, 7, &[1]), Err(ErrorCode::InvalidRecordState), "4 is nobody's");
+    assert_eq!(
+        leader.acknowledge(1, 0, 7, &[1]),
+        Err(ErrorCode::InvalidRecordState),
+        "offset 4 is not acquired"
+    );
     leader.advance(LOCK_MS);
     assert_eq!(leader.fetch(2, 500, 500, 9), given(&[(0, 3, 2), (8, 9, 2), (12, 13, 2)]));
     leader.acknowledge(2, 0, 3, &[1]).unwrap();
     leader.finish_write(true);
     leader.finish_write(true);
-    assert_eq!(leader.partition.start_offset, 8, "the start moves past what was aborted");
+    assert_eq!(leader.partition.start_offset, 8, "the start offset advances past the aborted records");
 }
 
 #[test]
@@ -273,7 +282,7 @@ fn an_aborted_batch_that_is_read_in_parts_is_left_out_in_parts() {
     assert_eq!(leader.fetch_strictly(1, 4), [Acquired { first: 0, last: 1, deliveries: 1 }]);
     let states = |leader: &Leader| [3, 4].map(|at| leader.state(at));
     assert_eq!(states(&leader), [Some(RecordState::Archived), Some(RecordState::Available)]);
-    assert_eq!(leader.fetch_strictly(1, 4), [], "the rest of it");
+    assert_eq!(leader.fetch_strictly(1, 4), [], "the rest of the aborted batch");
     assert_eq!(states(&leader), [Some(RecordState::Archived); 2]);
     assert_eq!(leader.fetch_strictly(1, 4), [Acquired { first: 8, last: 8, deliveries: 1 }]);
 }
@@ -288,14 +297,15 @@ fn a_group_that_begins_inside_an_aborted_batch_passes_it() {
     assert_eq!(leader.fetch(1, 500, 500, 9), [Acquired { first: 6, last: 6, deliveries: 1 }]);
 }
 
-/// Kafka 4.3.1 was seen to stop so at `group.share.partition.max.record.locks` records in a row.
+/// Kafka 4.3.1 was observed to stall this way at `group.share.partition.max.record.locks`
+/// consecutive aborted records.
 #[test]
 fn an_aborted_transaction_as_long_as_the_window_is_never_passed() {
     let mut leader = Leader::new();
     leader.produce_aborted(LIMITS.max_in_flight.into());
     leader.produce(1);
     for _ in 0..LIMITS.max_deliveries {
-        assert_eq!(leader.fetch(1, 500, 500, 9), [], "nobody holds what would move the window");
+        assert_eq!(leader.fetch(1, 500, 500, 9), [], "no acknowledgement can advance the window");
         leader.advance(LOCK_MS);
     }
 }
@@ -313,7 +323,7 @@ fn a_record_that_fails_its_readers_is_given_out_alone_in_the_end() {
             leader.finish_write(true);
         }
     }
-    // Eight at first, half of them from the second redelivery on, one on the last.
+    // Eight records at first, half of them on the second redelivery, and one on the last.
     assert_eq!(sizes, [8, 8, 4, 1]);
 }
 
@@ -323,11 +333,16 @@ fn a_change_that_is_not_written_down_is_undone() {
     leader.produce(4);
     leader.fetch(1, 500, 500, 9);
     leader.acknowledge(1, 0, 3, &[1]).unwrap();
-    assert_eq!(leader.acknowledge(1, 0, 3, &[1]), Err(ErrorCode::InvalidRecordState), "it is being written");
+    assert_eq!(
+        leader.acknowledge(1, 0, 3, &[1]),
+        Err(ErrorCode::InvalidRecordState),
+        "the transition is being persisted"
+    );
     leader.finish_write(false);
     assert_eq!(leader.state(0), Some(RecordState::Acquired));
     leader.acknowledge(1, 0, 3, &[1]).unwrap();
-    // The lock ends while the change is being written: then nobody has the records.
+    // The lock expires while the transition is being persisted, so the rollback releases the
+    // records.
     leader.advance(LOCK_MS);
     assert_eq!(leader.state(0), Some(RecordState::Acknowledged));
     leader.finish_write(false);
@@ -340,7 +355,7 @@ fn what_a_member_does_not_have_it_cannot_acknowledge() {
     let mut leader = Leader::new();
     leader.produce(4);
     leader.produce(4);
-    assert_eq!(leader.acknowledge(1, 0, 3, &[1]), Err(ErrorCode::InvalidRecordState), "never given out");
+    assert_eq!(leader.acknowledge(1, 0, 3, &[1]), Err(ErrorCode::InvalidRecordState), "never acquired");
     leader.fetch(1, 1, 500, 1);
     let before = leader.partition.clone();
     for (n, first, last, types, error) in [
@@ -358,7 +373,7 @@ fn what_a_member_does_not_have_it_cannot_acknowledge() {
         assert_eq!(answer, error, "{n} {first} {last} {types:?}");
         assert_eq!(leader.partition, before, "{n} {first} {last} {types:?}");
     }
-    // Refused as a whole, though its first half would have been in order.
+    // The whole request is rejected, although its first half is valid.
     let half = [
         Acknowledgement { first: 0, last: 1, types: vec![1] },
         Acknowledgement { first: 6, last: 7, types: vec![1] },
@@ -377,8 +392,8 @@ fn records_that_left_the_log_are_archived() {
     leader.finish_write(true);
     leader.partition.move_start(6);
     assert_eq!(leader.state(0), Some(RecordState::Archived));
-    // What a member has it may still acknowledge; what is gone stays its own until its time is
-    // over.
+    // The member can still acknowledge its records. Deleted ones stay acquired until their lock
+    // expires.
     leader.acknowledge(1, 4, 7, &[1]).unwrap();
     leader.finish_write(true);
     assert_eq!((leader.partition.start_offset, leader.state(5)), (6, Some(RecordState::Acquired)));
@@ -401,7 +416,7 @@ fn state_that_makes_no_sense_is_not_loaded() {
     }
     let mut partition = SharePartition::new(0);
     assert!(partition.load(3, 5, &[batch(5, 6, 2), batch(9, 9, 0)], 4));
-    assert_eq!((partition.start_offset, partition.next_fetch_offset()), (7, 7), "a hole is to be read");
+    assert_eq!((partition.start_offset, partition.next_fetch_offset()), (7, 7), "the gap is fetched next");
 }
 
 #[derive(Debug, Clone)]
@@ -438,7 +453,8 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// What members know: who has which record until when, and which records are done with.
+/// The members' view: which member has acquired each record and until when, and which records are
+/// complete.
 #[derive(Default)]
 struct Model {
     held: SortedMap<i64, (u8, Timestamp)>,
@@ -458,9 +474,9 @@ impl Model {
         for a in acquired {
             prop_assert!(a.deliveries >= 1 && a.deliveries <= LIMITS.max_deliveries, "{a:?}");
             for offset in a.first..=a.last {
-                prop_assert!(!self.done.contains(&offset), "{offset} was done with");
+                prop_assert!(!self.done.contains(&offset), "{offset} was already complete");
                 if let Some((holder, until)) = self.held.get(&offset) {
-                    prop_assert!(*until <= now, "{offset} is {holder}'s until {until}, and {n} got it");
+                    prop_assert!(*until <= now, "{n} acquired {offset}, which {holder} holds until {until}");
                 }
                 self.held.insert(offset, (n, now + Duration::from_millis(LOCK_MS)));
             }
@@ -476,13 +492,13 @@ proptest! {
     fn no_record_is_lost_and_none_is_given_to_two(steps in prop::collection::vec(step(), 1..80)) {
         let mut leader = Leader::new();
         let mut model = Model::default();
-        // Acknowledgements on their way: which records would be done with, and which would be free.
+        // Apply each step to both the partition and the model.
         for step in steps {
             match step {
                 Step::Produce(records) => leader.produce(records),
                 Step::ProduceAborted(records) => {
                     leader.produce_aborted(records);
-                    // The marker, which is given out like a record: its reader passes it over.
+                    // The transaction marker is acquired like a record, and the consumer skips it.
                     leader.produce(1);
                 }
                 Step::Fetch { member, max_records, strict, batch_size, batches } => {
@@ -529,7 +545,8 @@ proptest! {
                         }
                         prop_assert_eq!(leader.partition.states(), before);
                     } else {
-                        // What lies before the start is passed over; the rest was this member's.
+                        // Offsets before the start offset are ignored. The rest were acquired by
+                        // this member.
                         for at in first.max(0)..=first + len {
                             model.held.remove(&at);
                         }
@@ -552,14 +569,14 @@ proptest! {
                     model.held.clear();
                 }
             }
-            // A write that failed gives records back to whom they were taken from; the others were
-            // done with or free.
+            // A failed write returns the records to the member that held them. The others are
+            // complete or available.
             for (at, state) in leader.partition.states() {
                 if state.state == RecordState::Acquired && !state.is_changing() {
                     let holder = state.member.as_str()[1..].parse::<u8>().unwrap();
                     let until = state.lock.unwrap();
                     let known = model.held.entry(at).or_insert((holder, until));
-                    prop_assert_eq!(*known, (holder, until), "{} has another holder than was told", at);
+                    prop_assert_eq!(*known, (holder, until), "the model has a different holder for {}", at);
                 }
             }
             for batch in &leader.stored {
@@ -576,7 +593,7 @@ proptest! {
                 || leader.partition.states().values().all(|s| s.lock != Some(lock) || s.is_changing())));
         }
 
-        // In the end a patient member gets and accepts everything that is left.
+        // Finally, one member acquires and accepts all remaining records.
         while !leader.writes.is_empty() {
             leader.finish_write(true);
         }
@@ -585,7 +602,7 @@ proptest! {
             leader.finish_write(true);
         }
         for _ in 0..2_000 {
-            // A fetch that reads nothing but an aborted transaction brings nothing, and goes on.
+            // A fetch that reads only an aborted transaction returns nothing, so keep fetching.
             if leader.partition.next_fetch_offset() == leader.end() {
                 break;
             }
@@ -595,10 +612,10 @@ proptest! {
             }
         }
         prop_assert_eq!(leader.partition.next_fetch_offset(), leader.end(), "{:?}", leader.partition);
-        // As in Kafka, the start stays before a hole in what was read until newer records are given
-        // out.
+        // As in Kafka, the start offset stays before a gap in the loaded state until newer records
+        // are acquired.
         for (at, state) in leader.partition.states() {
-            prop_assert!(state.state.is_terminal(), "{} is left behind: {:?}", at, state);
+            prop_assert!(state.state.is_terminal(), "{} never reached a terminal state: {:?}", at, state);
         }
     }
 }

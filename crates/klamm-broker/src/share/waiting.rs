@@ -1,5 +1,4 @@
-//! What waits in share groups: requests that are not answered yet, and fetches among them that wait
-//! for records.
+//! Pending share group requests, and the delayed fetches among them that wait for records.
 
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_log::FetchIsolation;
@@ -11,79 +10,72 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use super::acknowledge::Acknowledgement;
 use super::session::{SessionKey, TopicPartitionId};
 
-/// What a waiting fetch is told of.
+/// A key that a delayed fetch watches.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Watch {
-    /// A share-partition: records are free, or may be read.
+    /// A share-partition, which triggers when records become available.
     Group(SharePartitionKey),
-    /// A partition's log: there is more of it.
+    /// A partition's log, which triggers when it has more records.
     Log(Uuid, i32),
 }
 
-/// What waits.
+/// A delayed operation.
 #[derive(Debug, Clone)]
 pub(crate) enum Wait {
-    /// A fetch.
     Fetch(ShareFetch),
-    /// A member that got no session: it is told late, so that it does not come again at once.
+    /// A session limit error. It is delayed so that the member does not retry immediately.
     TooManySessions(ReplyTo),
 }
 
-/// A fetch.
+/// The fetch part of a ShareFetch request.
 #[derive(Debug, Clone)]
 pub(crate) struct ShareFetch {
-    /// The response that it is a part of.
+    /// The request that this fetch belongs to.
     pub(crate) pending: PendingId,
-    /// The connection that waits.
     pub(crate) connection: Option<ConnectionId>,
-    /// The group.
     pub(crate) group: StrBytes,
-    /// The member.
     pub(crate) member: StrBytes,
-    /// What it reads, in order.
+    /// The partitions to read, in order.
     pub(crate) partitions: Vec<TopicPartitionId>,
-    /// Answer as soon as this many bytes are there.
+    /// Respond as soon as this many bytes are available.
     pub(crate) min_bytes: i32,
-    /// The most bytes to return.
     pub(crate) max_bytes: i32,
-    /// The most records to return, about.
+    /// The approximate maximum number of records to return.
     pub(crate) max_records: i32,
-    /// Whether it gets no record more than that.
+    /// Whether `max_records` is a hard limit.
     pub(crate) strict: bool,
-    /// How many records an acquired batch shall have, about.
+    /// The approximate number of records per acquired batch.
     pub(crate) batch_size: i32,
-    /// How far it may see.
     pub(crate) isolation: FetchIsolation,
-    /// Answers for partitions that the cluster does not have.
+    /// The results for unknown or unauthorized partitions.
     pub(crate) refused: Vec<Fetched>,
-    /// Partitions that cannot be read, and why.
+    /// The errors of partitions that cannot be read.
     pub(crate) failed: SortedMap<TopicPartitionId, ErrorCode>,
 }
 
-/// Names a request; never used again.
+/// The ID of a pending request. It is never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct PendingId(pub(super) u64);
 
-/// One partition's part of a fetch, with its topic.
+/// One partition's fetch result, with its topic ID.
 pub(crate) type Fetched = (Uuid, PartitionData);
 
-/// What became of the acknowledgements of one partition.
+/// The result of one partition's acknowledgements.
 #[derive(Debug, Clone)]
 pub(super) struct Acknowledged {
     pub(super) id: TopicPartitionId,
     pub(super) result: Option<(ErrorCode, Option<StrBytes>)>,
 }
 
-/// What is asked.
+/// The type of a pending request.
 #[derive(Debug, Clone)]
 pub(crate) enum Kind {
-    /// ShareAcknowledge.
     Acknowledge,
-    /// ShareFetch; what was fetched, once it is known.
+    /// ShareFetch, with its results once the fetch has completed.
     Fetch(Option<Vec<Fetched>>),
 }
 
-/// A request that is not answered yet.
+/// A request that has not been responded to yet.
 #[derive(Debug, Clone)]
 pub(crate) struct Pending {
     pub(super) to: ReplyTo,
@@ -93,5 +85,5 @@ pub(crate) struct Pending {
     pub(super) acknowledged: Vec<Acknowledged>,
 }
 
-/// One partition's acknowledgements; an error where they are refused before anybody looks at them.
+/// One partition's acknowledgements, or the error if they failed validation.
 pub(crate) type Said = (TopicPartitionId, Result<Vec<Acknowledgement>, ErrorCode>);

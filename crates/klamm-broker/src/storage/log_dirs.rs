@@ -1,5 +1,5 @@
-//! The log directories of a broker, each with its logs' manager, its id and its standing
-//! (`LogManager`'s side of KIP-112 and KIP-858).
+//! A broker's log directories, each with its log manager, ID and status (the `LogManager` part of
+//! KIP-112 and KIP-858).
 
 use std::sync::Arc;
 
@@ -12,44 +12,46 @@ use klamm_wire::Uuid;
 
 use crate::config::BrokerSettings;
 
-/// A log directory's place in `log.dirs`.
+/// A log directory's index in `log.dirs`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Dir(pub(crate) u16);
 
 impl Dir {
-    /// The directory that holds the metadata log: the first one, as `metadata.log.dir` is by
-    /// default.
+    /// The directory of the metadata log. It is the first one, which is the default of
+    /// `metadata.log.dir`.
     pub(crate) const METADATA: Self = Self(0);
 }
 
 #[derive(Debug, Clone)]
 struct LogDir {
     path: String,
-    /// Its id, once `meta.properties` was read or written. Kept when the directory fails.
+    /// The directory ID, once `meta.properties` has been read or written. It is kept after a
+    /// failure.
     id: Option<Uuid>,
-    /// What its logs share; `None` once it failed.
+    /// `None` once the directory has failed.
     manager: Option<LogManager>,
-    /// Whether it gets no new replicas (KIP-1066).
+    /// Whether the directory is excluded from new replica placement (KIP-1066).
     cordoned: bool,
 }
 
-/// Every log directory of a broker, in the order of `log.dirs`.
+/// All log directories of a broker, in the order of `log.dirs`.
 #[derive(Debug, Clone)]
 pub(crate) struct LogDirs {
     dirs: Vec<LogDir>,
 }
 
-/// The logs that were found, with the directory of each.
+/// The logs found at startup, each with its directory.
 pub(crate) type Found = SortedMap<TopicPartition, (Dir, LoadedLog)>;
 
 impl LogDirs {
-    /// Opens every directory, makes up the ids of new ones, and loads their logs. A directory whose
-    /// disk fails is left out: it is offline from the start.
+    /// Opens every directory, generates IDs for new ones, and loads their logs. A directory with a
+    /// disk error starts offline. Returns the directories, the current logs and the future logs.
     ///
     /// # Errors
-    /// When the first directory, that of the metadata log, fails; when a directory belongs to
-    /// another node or cluster; when two hold the same partition or have the same id. The last are
-    /// the future logs.
+    ///
+    /// Returns an error if the first directory (that of the metadata log) fails, if a directory
+    /// belongs to another node or cluster, or if two directories have the same ID or contain the
+    /// same partition.
     pub(crate) fn open(
         paths: Vec<String>,
         limits: LogLimits,
@@ -102,12 +104,12 @@ impl LogDirs {
         (0..).map(Dir).zip(&self.dirs)
     }
 
-    /// Every directory, with its path as `log.dirs` has it and whether it is online.
+    /// Returns each directory with its path as in `log.dirs`, and whether it is online.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Dir, String, bool)> {
         self.with_places().map(|(at, dir)| (at, format!("/{}", dir.path), dir.manager.is_some()))
     }
 
-    /// The directories that work.
+    /// Returns the online directories.
     pub(crate) fn online(&self) -> Vec<Dir> {
         self.with_places().filter(|(_, dir)| dir.manager.is_some()).map(|(at, _)| at).collect()
     }
@@ -117,12 +119,12 @@ impl LogDirs {
         self.dirs.iter().any(|dir| dir.manager.is_none())
     }
 
-    /// The ids of the directories that work: what a registration names.
+    /// Returns the IDs of the online directories, for the broker registration.
     pub(crate) fn online_ids(&self) -> Vec<Uuid> {
         self.dirs.iter().filter(|dir| dir.manager.is_some()).filter_map(|dir| dir.id).collect()
     }
 
-    /// Has these directories, and no others, get no new replicas. True where that is news.
+    /// Cordons exactly these directories. Returns `true` if the set changed.
     pub(crate) fn cordon(&mut self, paths: &[String]) -> bool {
         let mut news = false;
         for dir in &mut self.dirs {
@@ -132,56 +134,54 @@ impl LogDirs {
         news
     }
 
-    /// Whether a directory gets no new replicas.
     pub(crate) fn is_cordoned(&self, dir: Dir) -> bool {
         self.get(dir).is_some_and(|dir| dir.cordoned)
     }
 
-    /// The ids of the directories that get no new replicas.
     pub(crate) fn cordoned_ids(&self) -> Vec<Uuid> {
         self.dirs.iter().filter(|dir| dir.cordoned).filter_map(|dir| dir.id).collect()
     }
 
-    /// A directory's path, as `log.dirs` has it.
+    /// Returns a directory's path as in `log.dirs`.
     pub(crate) fn path(&self, dir: Dir) -> String {
         self.get(dir).map(|dir| format!("/{}", dir.path)).unwrap_or_default()
     }
 
-    /// A directory's id.
     pub(crate) fn id(&self, dir: Dir) -> Option<Uuid> {
         self.get(dir)?.id
     }
 
-    /// A directory that works, by its id.
+    /// Returns the online directory with this ID.
     pub(crate) fn by_id(&self, id: Uuid) -> Option<Dir> {
         let mut dirs = self.with_places();
         dirs.find(|(_, dir)| dir.id == Some(id) && dir.manager.is_some()).map(|(at, _)| at)
     }
 
-    /// The manager of a directory's logs, while it works.
+    /// Returns a directory's log manager, if the directory is online.
     pub(crate) fn manager(&self, dir: Dir) -> Option<&LogManager> {
         self.dirs.get(usize::from(dir.0))?.manager.as_ref()
     }
 
-    /// The directory that a path of the disk lies in.
+    /// Returns the directory that contains a disk path.
     pub(crate) fn holding(&self, path: &str) -> Option<Dir> {
         let lies_in = |dir: &LogDir| path.strip_prefix(&dir.path).is_some_and(|rest| rest.starts_with('/'));
         self.with_places().find(|(_, dir)| lies_in(dir)).map(|(at, _)| at)
     }
 
-    /// What stands around the logs of a directory, while it works.
+    /// Returns a directory's log manager, if the directory is online.
     pub(crate) fn manager_mut(&mut self, dir: Dir) -> Option<&mut LogManager> {
         self.dirs.get_mut(usize::from(dir.0))?.manager.as_mut()
     }
 
-    /// Gives a directory up. Its path, when it worked until now.
+    /// Takes a directory offline. Returns its path if it was online.
     pub(crate) fn fail(&mut self, dir: Dir) -> Option<String> {
         let dir = self.dirs.get_mut(usize::from(dir.0))?;
         dir.manager.take().map(|_| dir.path.clone())
     }
 
-    /// The epoch that every directory was closed under (`loadBrokerEpochFromCleanShutdownFiles`);
-    /// -1 when they were not all closed in order, or not together.
+    /// Returns the broker epoch of the last clean shutdown
+    /// (`loadBrokerEpochFromCleanShutdownFiles`), or -1 unless all directories were closed cleanly
+    /// in the same epoch.
     pub(crate) fn previous_broker_epoch(&self) -> i64 {
         let mut epochs =
             self.dirs.iter().filter_map(|dir| Some(dir.manager.as_ref()?.previous_broker_epoch()));
@@ -190,13 +190,13 @@ impl LogDirs {
     }
 }
 
-/// Says that a directory is not used any more.
+/// Emits the trace event for a directory that went offline.
 pub(crate) fn trace_offline(ctx: &mut Ctx<'_>, path: &str, error: &str) {
     let (directory, cause) = (format!("/{path}"), error.to_owned());
     ctx.trace(TraceKind::LogDirectoryOffline { directory, cause });
 }
 
-/// Opens one directory: its manager, its id and its logs.
+/// Opens one directory and returns its manager, ID and logs.
 fn open_one(
     path: &str,
     limits: LogLimits,
@@ -205,8 +205,8 @@ fn open_one(
     disk: &mut dyn Disk,
     ctx: &mut Ctx<'_>,
 ) -> Result<(LogManager, Uuid, Vec<LoadedLog>), LogError> {
-    // What topics set on themselves is not known before metadata has been read; it is applied when
-    // a log is claimed.
+    // Topic overrides are unknown until the metadata has been read. They are applied when a log is
+    // claimed.
     let log_settings = LogManagerSettings { limits, topics_unknown: true, ..LogManagerSettings::new(path) };
     let now = ctx.wall.millis();
     let (manager, loaded) = LogManager::open(disk, log_settings, now, &mut |_| defaults.clone())?;

@@ -1,8 +1,8 @@
-//! A broker's disk, its log directories, and the logs that lie there without a replica
+//! A broker's disk, its log directories, and the logs on it that have no replica yet
 //! (`LogManager`).
 //!
-//! [`Storage`] owns the disk. It knows the configuration, and nothing else of the broker: which
-//! logs there are and what becomes of them is decided by those who hold the replicas.
+//! [`Storage`] owns the disk and depends only on the configuration. The replica manager decides
+//! which logs exist and what happens to them.
 
 pub(crate) mod log_dirs;
 
@@ -12,24 +12,22 @@ use klamm_sorted::SortedMap;
 
 use self::log_dirs::{Dir, Found, LogDirs};
 
-/// What a broker has on its disk.
+/// The broker's on-disk state.
 #[derive(Debug, Clone)]
 pub(crate) struct Storage {
-    /// The disk, from boot to stop.
     pub(crate) disk: Box<dyn Disk>,
-    /// The log directories.
     pub(crate) dirs: LogDirs,
-    /// Logs found on the disk that no metadata has claimed yet.
+    /// Logs found on the disk that the metadata has not assigned to a replica yet.
     pub(crate) unclaimed: Found,
-    /// Future logs found on the disk, of replicas that were being moved.
+    /// Future logs found on the disk, from interrupted replica moves.
     pub(crate) unclaimed_futures: Found,
-    /// The directories that replicas shall be made in that are not there yet
+    /// The directories requested for replicas that do not exist yet
     /// (`LogManager.preferredLogDirs`).
     pub(crate) preferred_dirs: SortedMap<TopicPartition, Dir>,
 }
 
 impl Storage {
-    /// A disk with these log directories, and what was found in them.
+    /// Creates the storage from the opened directories and the logs found in them.
     pub(crate) fn new(
         disk: Box<dyn Disk>,
         dirs: LogDirs,
@@ -39,9 +37,9 @@ impl Storage {
         Self { disk, dirs, unclaimed, unclaimed_futures, preferred_dirs: SortedMap::new() }
     }
 
-    /// The directories that work and are not cordoned, the one with the fewest logs first: where a
-    /// new log goes (`LogManager.nextLogDirs`). The first one where all are cordoned, since the
-    /// replica was given to this broker before that.
+    /// Returns the candidate directories for a new log: those that are online and not cordoned,
+    /// with the fewest logs first (`LogManager.nextLogDirs`). If all are cordoned, returns the
+    /// first, since the replica was assigned before that happened.
     pub(crate) fn next_dirs(&self, of_replicas: impl Iterator<Item = Dir>) -> Vec<Dir> {
         let mut dirs = self.dirs.online();
         if dirs.len() > 1 {
@@ -59,13 +57,13 @@ impl Storage {
         dirs
     }
 
-    /// How many bytes more a directory can take; `None` where no bound is known.
+    /// Returns the free space of a directory in bytes, or `None` if no limit is known.
     pub(crate) fn free_bytes(&self, dir: Dir) -> Option<u64> {
         self.disk.free_bytes(self.dirs.path(dir).trim_start_matches('/'))
     }
 
-    /// Removes the files of a directory's logs that were deleted `delay_ms` ago; when there are
-    /// more to remove.
+    /// Removes the files of a directory's logs that were deleted at least `delay_ms` ago. Returns
+    /// the time at which the next ones are due.
     pub(crate) fn remove_deleted(
         &mut self,
         dir: Dir,

@@ -1,4 +1,4 @@
-//! A client that pushes metrics, or asks which (`ClientMetricsInstance`).
+//! The state of one telemetry client (`ClientMetricsInstance`).
 
 use klamm_log::checkpoint::encode_uuid;
 use klamm_metadata::client_metrics::{ClientAttribute, ClientMetricsSubscription};
@@ -6,12 +6,12 @@ use klamm_sorted::SortedSet;
 use klamm_wire::record::crc::crc32c;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-/// How often clients push where nobody says otherwise, in milliseconds.
+/// The default push interval in milliseconds.
 const DEFAULT_INTERVAL_MS: i32 = 300_000;
-/// What stands for all metrics.
+/// The wildcard that subscribes to all metrics.
 const ALL: &str = "*";
 
-/// Who a client is (`ClientMetricsInstanceMetadata`).
+/// The attributes that identify a client (`ClientMetricsInstanceMetadata`).
 #[derive(Debug, Clone)]
 pub(super) struct Client {
     pub(super) instance_id: String,
@@ -35,18 +35,18 @@ impl Client {
     }
 }
 
-/// What is asked of a client, and when it was heard of.
+/// A client's subscription and the times of its last requests.
 #[derive(Debug, Clone)]
 pub(super) struct Instance {
     pub(super) client: Client,
     pub(super) subscription_id: i32,
-    /// Which state of the subscriptions this is of.
+    /// The version of the subscriptions that this instance was built from.
     pub(super) version: u64,
     pub(super) metrics: SortedSet<String>,
     pub(super) interval_ms: i32,
     pub(super) terminating: bool,
     pub(super) last_error: ErrorCode,
-    /// When it is forgotten, if nothing is heard of it.
+    /// The time at which the instance expires without further requests.
     pub(super) until_ms: i64,
     last_get_ms: i64,
     last_push_ms: i64,
@@ -94,7 +94,7 @@ impl Instance {
         Self { until_ms, ..Self::new(id, client, 0, std::iter::empty()) }
     }
 
-    /// Whether the client may ask now what to push.
+    /// Whether a GetTelemetrySubscriptions request is allowed now. If so, records its time.
     pub(super) fn may_get(&mut self, now_ms: i64) -> bool {
         let may = now_ms - self.last_get_ms.max(self.last_push_ms) >= self.interval_ms.into();
         if may {
@@ -103,7 +103,8 @@ impl Instance {
         may
     }
 
-    /// Whether the client may push now: once after it asked, and then once in each interval.
+    /// Whether a push is allowed now: once after fetching the subscription, then once per interval.
+    /// If so, records its time.
     pub(super) fn may_push(&mut self, now_ms: i64) -> bool {
         let may =
             self.last_get_ms > self.last_push_ms || now_ms - self.last_push_ms >= self.interval_ms.into();
@@ -114,7 +115,7 @@ impl Instance {
     }
 }
 
-/// A name for what is asked of a client (`computeSubscriptionId`).
+/// Computes the ID of a client's subscription (`computeSubscriptionId`).
 fn subscription_id(id: Uuid, metrics: &SortedSet<String>, interval_ms: i32) -> i32 {
     let metrics: Vec<&str> = metrics.iter().map(String::as_str).collect();
     let crc = crc32c(format!("[{}]{interval_ms}", metrics.join(", ")).as_bytes());
@@ -124,7 +125,7 @@ fn subscription_id(id: Uuid, metrics: &SortedSet<String>, interval_ms: i32) -> i
     (crc ^ (folded >> 32) as u32 ^ folded as u32).cast_signed()
 }
 
-/// The id of a client's process, as Kafka writes it.
+/// Formats a client instance ID as Kafka does.
 pub(super) fn text(id: Uuid) -> String {
     encode_uuid(id)
 }

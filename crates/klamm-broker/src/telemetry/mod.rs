@@ -1,7 +1,8 @@
-//! What clients measure (`ClientMetricsManager`, KIP-714): who is to push what, and what was
-//! pushed.
+//! Client telemetry (`ClientMetricsManager`, KIP-714): subscriptions, and the metrics that clients
+//! push.
 //!
-//! Kafka hands what it receives to a plug-in. Here the broker's metrics show it.
+//! Kafka passes the received metrics to a plugin. Here they are exposed with the broker's own
+//! metrics.
 
 mod instance;
 mod payload;
@@ -22,31 +23,31 @@ use self::payload::Payload;
 use self::received::Received;
 pub use self::received::{ClientMetrics, SeriesName};
 
-/// The most clients that a broker knows at a time; the one that was silent for longest goes first.
+/// The maximum number of cached client instances. The one that expires soonest is evicted first.
 const MAX_INSTANCES: usize = 16_384;
-/// How long a client is known at least after it was heard of, in milliseconds.
+/// The minimum time for which a client instance is cached after its last request, in milliseconds.
 const KNOWN_MS: i64 = 60_000;
-/// What a client is called that does not say what it is (`ClientInformation`).
+/// The software name and version of a client that does not report them (`ClientInformation`).
 const UNKNOWN: StrBytes = StrBytes::from_static_str("unknown");
-/// How many values of a push the trace shows.
+/// The maximum number of values from one push to include in the trace.
 const TRACED: usize = 10;
 
-/// The clients of a broker that push metrics.
+/// The broker's client telemetry state.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Telemetry {
     subscriptions: Vec<ClientMetricsSubscription>,
-    /// How often they changed.
+    /// Incremented whenever the subscriptions change.
     version: u64,
     instances: SortedMap<Uuid, Instance>,
-    /// What the client behind a connection is: name and version.
+    /// The client software name and version of each connection.
     software: SortedMap<ConnectionId, (StrBytes, StrBytes)>,
-    /// Over which connection a client was met.
+    /// The client instance ID of each connection.
     connections: SortedMap<ConnectionId, Uuid>,
     received: Received,
 }
 
 impl Telemetry {
-    /// Takes over what is subscribed to.
+    /// Reloads the subscriptions from the metadata.
     pub(crate) fn follow(&mut self, configs: &ConfigsImage) {
         let of_clients = configs.iter().filter(|(name, _)| name.kind == ConfigResourceKind::ClientMetrics);
         let read = |set: &SortedMap<StrBytes, StrBytes>| {
@@ -57,14 +58,14 @@ impl Telemetry {
         self.version += 1;
     }
 
-    /// A client says what it is.
+    /// Records a connection's client software name and version.
     pub(crate) fn meet(&mut self, origin: &Origin, name: &StrBytes, version: &StrBytes) {
         if let Origin::Client { connection, .. } = origin {
             self.software.insert(*connection, (short(name), short(version)));
         }
     }
 
-    /// A client's connection ended.
+    /// Discards the state of a closed connection.
     pub(crate) fn drop_connection(&mut self, connection: ConnectionId) {
         self.software.remove(&connection);
         if let Some(id) = self.connections.remove(&connection) {
@@ -72,7 +73,7 @@ impl Telemetry {
         }
     }
 
-    /// Tells a client what to push.
+    /// Handles a GetTelemetrySubscriptions request.
     pub(crate) fn subscriptions(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -101,7 +102,7 @@ impl Telemetry {
             .with_delta_temporality(true)
     }
 
-    /// Takes what a client pushes.
+    /// Handles a PushTelemetry request.
     pub(crate) fn push(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -116,7 +117,7 @@ impl Telemetry {
         let now_ms = ctx.wall.millis();
         let limit = usize::try_from(max_bytes).unwrap_or(0);
         self.meet_instance(rc, id, now_ms);
-        let instance = self.instances.get_mut(&id).expect("it was just met");
+        let instance = self.instances.get_mut(&id).expect("the instance was just created");
         let checked = check(instance, request, now_ms, limit);
         instance.terminating = request.terminating;
         let taken = checked.and_then(|codec| {
@@ -131,12 +132,12 @@ impl Telemetry {
         instance.last_error
     }
 
-    /// What clients pushed that were heard of lately.
+    /// Returns the metrics pushed by recently active clients.
     pub(crate) fn received(&self, now_ms: i64) -> impl Iterator<Item = (String, &ClientMetrics)> {
         self.received.shown(now_ms).map(|(id, metrics)| (instance::text(id), metrics))
     }
 
-    /// The client as it is known, or is from now on.
+    /// Returns the client instance, creating or refreshing it if needed.
     fn meet_instance(&mut self, rc: &RequestContext, id: Uuid, now_ms: i64) -> &mut Instance {
         let known = self.instances.get(&id).filter(|instance| instance.until_ms > now_ms);
         if known.is_none_or(|instance| instance.version < self.version) {
@@ -149,12 +150,12 @@ impl Telemetry {
                 self.connections.insert(*connection, id);
             }
         }
-        let instance = self.instances.get_mut(&id).expect("it is there, or was just made");
+        let instance = self.instances.get_mut(&id).expect("the instance exists or was just created");
         instance.until_ms = now_ms + KNOWN_MS.max(i64::from(instance.interval_ms) * 3);
         instance
     }
 
-    /// Forgets clients until there is room for one more.
+    /// Evicts instances until there is room for one more.
     fn make_room(&mut self, now_ms: i64) {
         if self.instances.len() < MAX_INSTANCES {
             return;
@@ -181,7 +182,7 @@ impl Telemetry {
     }
 }
 
-/// Takes what was pushed, and tells of it.
+/// Stores the pushed values and emits a trace event.
 fn take(ctx: &mut Ctx<'_>, client: &Client, metrics: &mut ClientMetrics, payload: &Payload) {
     let (mut taken, mut full, mut first) = (0, 0, Vec::new());
     let beyond = payload.each(|pushed| {
@@ -201,12 +202,12 @@ fn take(ctx: &mut Ctx<'_>, client: &Client, metrics: &mut ClientMetrics, payload
     }
 }
 
-/// The beginning of a text, as a copy that does not keep the request.
+/// Copies at most 256 characters of a string, so that the request buffer is not retained.
 fn short(text: &str) -> StrBytes {
     StrBytes::from_string(text.chars().take(256).collect())
 }
 
-/// Whether a push is in order; how it is compressed.
+/// Validates a push and returns its compression type.
 fn check(
     instance: &mut Instance,
     request: &PushTelemetryRequest,

@@ -1,5 +1,5 @@
-//! What a client pushes: metrics of OpenTelemetry (`opentelemetry/proto/metrics/v1`), as far as
-//! Kafka's clients send them. Other fields are passed over.
+//! Parses pushed OpenTelemetry metrics (`opentelemetry/proto/metrics/v1`). Only the fields that
+//! Kafka clients send are read, and the others are skipped.
 
 use std::borrow::Cow;
 
@@ -9,45 +9,45 @@ use klamm_wire::record::compress::decompress;
 
 use super::protobuf::{Fields, Malformed, Value};
 
-/// How a value joins what is known of its series.
+/// The way in which a value is merged into its series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Joins {
-    /// It takes its place.
+    /// The value replaces the previous one.
     Replaces,
-    /// It is added.
+    /// The value is added to the previous one.
     Adds,
 }
 
-/// A label: its name and its value.
+/// A label's name and value.
 pub(super) type Label<'a> = (&'a str, Cow<'a, str>);
 
-/// One value that was pushed.
+/// One pushed value.
 #[derive(Debug)]
 pub(super) struct Pushed<'a> {
     pub(super) name: &'a str,
-    /// What is said of this value, and then what is said of the client.
+    /// The data point's labels, followed by the client's resource labels.
     pub(super) labels: [&'a [Label<'a>]; 2],
     pub(super) value: f64,
-    /// Whether it only grows.
+    /// Whether the series is a monotonic counter.
     pub(super) counts: bool,
     pub(super) joins: Joins,
 }
 
-/// The most values that are taken of one push.
+/// The maximum number of values accepted from one push.
 const MAX_VALUES: usize = 5_000;
-/// The most labels of a series.
+/// The maximum number of labels per series.
 const MAX_LABELS: usize = 30;
-/// The longest name of a series, and the longest name and value of a label, in bytes.
+/// The maximum length of a series name, label name or label value, in bytes.
 const MAX_TEXT: usize = 256;
-/// `AGGREGATION_TEMPORALITY_DELTA`: a sum is what came since the last push.
+/// `AGGREGATION_TEMPORALITY_DELTA`: a sum covers the period since the last push.
 const DELTA: u64 = 1;
 
-/// A push that was read once, and is whole.
+/// A decompressed payload that has been validated.
 #[derive(Debug)]
 pub(super) struct Payload(Bytes);
 
 impl Payload {
-    /// Reads a push; `None` when it is none, or has more than `limit` bytes once it is
+    /// Parses a payload. Returns `None` if it is malformed or exceeds `limit` bytes when
     /// decompressed.
     pub(super) fn read(codec: Compression, bytes: &Bytes, limit: usize) -> Option<Self> {
         let plain = decompress(codec, bytes, limit).ok()?;
@@ -55,20 +55,20 @@ impl Payload {
         Some(Self(plain))
     }
 
-    /// Hands on each value, and returns how many were left out because they are beyond the bounds.
+    /// Calls `visit` for each value. Returns the number of values skipped for exceeding the limits.
     pub(super) fn each(&self, mut take: impl FnMut(&Pushed<'_>)) -> usize {
         walk(&self.0, &mut take).unwrap_or(0)
     }
 }
 
-/// What [`walk`] does with a value, and what it has done.
+/// The callback and counters of [`walk`].
 struct Walk<'t> {
     take: &'t mut dyn FnMut(&Pushed<'_>),
     taken: usize,
     left_out: usize,
 }
 
-/// Goes over a `MetricsData`.
+/// Traverses a `MetricsData` message.
 fn walk(data: &[u8], take: &mut dyn FnMut(&Pushed<'_>)) -> Result<usize, Malformed> {
     let mut walk = Walk { take, taken: 0, left_out: 0 };
     for field in Fields(data) {
@@ -81,7 +81,7 @@ fn walk(data: &[u8], take: &mut dyn FnMut(&Pushed<'_>)) -> Result<usize, Malform
 
 impl Walk<'_> {
     fn resource_metrics(&mut self, fields: Fields<'_>) -> Result<(), Malformed> {
-        // A message's fields come in any order.
+        // Protobuf fields may appear in any order.
         let mut of_client = Vec::new();
         for resource in all(fields, 1) {
             attributes(resource?.fields()?, 1, &mut of_client)?;
@@ -141,7 +141,7 @@ impl Walk<'_> {
     }
 }
 
-/// What the fields with this number hold.
+/// Returns the values of all fields with this number.
 fn all(fields: Fields<'_>, number: u64) -> impl Iterator<Item = Result<Value<'_>, Malformed>> {
     fields.filter_map(move |field| match field {
         Ok((found, value)) => (found == number).then_some(Ok(value)),
@@ -149,7 +149,8 @@ fn all(fields: Fields<'_>, number: u64) -> impl Iterator<Item = Result<Value<'_>
     })
 }
 
-/// Adds attributes as labels. Beyond [`MAX_LABELS`] one more tells that there are too many.
+/// Appends attributes as labels. At most one beyond [`MAX_LABELS`] is kept, to signal that there
+/// are too many.
 fn attributes<'a>(fields: Fields<'a>, number: u64, labels: &mut Vec<Label<'a>>) -> Result<(), Malformed> {
     for attribute in all(fields, number) {
         let (mut name, mut value) = ("", None);
@@ -167,7 +168,7 @@ fn attributes<'a>(fields: Fields<'a>, number: u64, labels: &mut Vec<Label<'a>>) 
     Ok(())
 }
 
-/// An `AnyValue` as text; `None` for lists and the like.
+/// Formats an `AnyValue` as a string. Returns `None` for lists and other non-scalar values.
 fn plain(fields: Fields<'_>) -> Result<Option<Cow<'_, str>>, Malformed> {
     let mut plain = None;
     for field in fields {
@@ -188,7 +189,7 @@ mod tests {
 
     use super::*;
 
-    /// A field that holds these bytes.
+    /// Encodes a length-delimited field.
     fn field(number: u8, bytes: &[u8]) -> Vec<u8> {
         let length = u8::try_from(bytes.len()).expect("short").min(127);
         [&[number << 3 | 2, length], bytes].concat()
@@ -214,8 +215,8 @@ mod tests {
         let name = field(1, b"m");
         let one = field(1, &[resource.clone(), metrics(&[name.clone(), gauge.clone()].concat())].concat());
         let other = field(1, &[metrics(&[gauge, name].concat()), resource].concat());
-        let said = "Pushed { name: \"m\", labels: [[(\"node\", \"2\")], [(\"rack\", \"true\")]], value: 3.0, \
-                    counts: false, joins: Replaces }";
+        let said = "DataPoint { name: \"m\", labels: [[(\"node\", \"2\")], [(\"rack\", \"true\")]], value: \
+             3.0, monotonic: false, merge: Replace }";
         assert_eq!(seen(one.clone()), Some((vec![said.to_owned()], 0)));
         assert_eq!(seen(other), seen(one));
     }
@@ -232,7 +233,7 @@ mod tests {
         #[test]
         fn no_bytes_make_it_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
             seen(bytes.clone());
-            // The same as a metric, where more is read.
+            // The same bytes nested in a metric, which exercises more of the parser.
             for number in [1, 5, 7] {
                 seen(field(1, &field(2, &field(2, &field(number, &bytes[..bytes.len().min(100)])))));
             }

@@ -1,25 +1,24 @@
-//! Messages of protobuf, field by field, as they lie in their bytes: nothing is kept of them but
-//! what is asked for.
+//! A minimal zero-copy protobuf reader that iterates over the fields of a message.
 
-/// Bytes that are no message.
+/// The error for bytes that are not a valid message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Malformed;
 
-/// What a field holds.
+/// The value of a field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Value<'a> {
-    /// An integer, a boolean or a word of an enumeration.
+    /// An integer, boolean or enum value.
     Varint(u64),
     /// Eight bytes.
     Fixed64([u8; 8]),
-    /// A text, bytes or a message.
+    /// A string, bytes or a nested message.
     Bytes(&'a [u8]),
     /// Four bytes.
     Fixed32([u8; 4]),
 }
 
 impl<'a> Value<'a> {
-    /// The field as a message.
+    /// Interprets the value as a nested message.
     pub(super) fn fields(self) -> Result<Fields<'a>, Malformed> {
         if let Self::Bytes(bytes) = self { Ok(Fields(bytes)) } else { Err(Malformed) }
     }
@@ -38,8 +37,7 @@ impl<'a> Value<'a> {
     }
 }
 
-/// The fields of a message: the number of each, and what it holds. The first mistake is the last
-/// item.
+/// An iterator over a message's field numbers and values. It ends after the first error.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fields<'a>(pub(super) &'a [u8]);
 
@@ -69,7 +67,7 @@ impl<'a> Fields<'a> {
                 Value::Bytes(self.0.split_off(..length)?)
             }
             5 => Value::Fixed32(*self.0.split_off(..4)?.first_chunk()?),
-            // Groups, which OpenTelemetry has none of, and what nobody has.
+            // Groups, which OpenTelemetry does not use, and undefined wire types.
             _ => return None,
         };
         (key >> 3 != 0).then_some((key >> 3, value))
@@ -109,7 +107,7 @@ mod tests {
             (16, Value::Fixed32([7, 0, 0, 0])),
         ];
         assert_eq!(fields.unwrap(), expected);
-        // Wherever it is cut, it says so once, and ends.
+        // Truncated input yields at most one error, as the last item.
         for cut in 1..bytes.len() {
             let fields: Vec<_> = Fields(&bytes[..cut]).collect();
             assert!(fields.iter().rev().skip(1).all(Result::is_ok), "{cut}: {fields:?}");

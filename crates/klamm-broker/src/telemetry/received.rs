@@ -1,5 +1,5 @@
-//! What clients have pushed, as the broker's metrics show it: the last value of each series, of
-//! clients that were heard of lately.
+//! Stores pushed client metrics for the broker's metrics endpoint: the latest value of each series,
+//! for recently active clients.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
@@ -7,38 +7,40 @@ use klamm_wire::{StrBytes, Uuid};
 use super::instance::{Client, Instance};
 use super::payload::{Joins, Pushed};
 
-/// How many bytes of series a broker keeps of one client.
+/// The maximum size of one client's stored series, in bytes.
 const MAX_OF_CLIENT: usize = 1 << 20;
-/// How many it keeps of all of them. Beyond it the client that was silent for longest is forgotten.
+/// The maximum size of all clients' series, in bytes. Beyond it, the client that expires soonest is
+/// evicted.
 const MAX_HELD: usize = 16 << 20;
-/// About how many bytes a series takes besides its texts, and a label.
+/// The approximate overhead of a series and of a label, in bytes, excluding their strings.
 const OF_SERIES: usize = 100;
 const OF_LABEL: usize = 50;
 
-/// A name and labels.
+/// The name and labels that identify a series.
 pub type SeriesName = (String, Vec<(String, String)>);
 
-/// What one client pushed.
+/// The metrics that one client has pushed.
 #[derive(Debug, Clone, Default)]
 pub struct ClientMetrics {
-    /// Its `client.id`.
+    /// The client's `client.id`.
     pub client_id: StrBytes,
-    /// What it is, as in `apache-kafka-java`.
+    /// The client software name, such as `apache-kafka-java`.
     pub software_name: StrBytes,
-    /// Its version.
+    /// The client software version.
     pub software_version: StrBytes,
-    /// The last value of each series, and whether it only grows.
+    /// The latest value of each series, and whether it is a monotonic counter.
     pub series: SortedMap<SeriesName, (f64, bool)>,
     size: usize,
     until_ms: i64,
 }
 
-/// What the clients pushed.
+/// The pushed metrics, by client instance ID.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Received(SortedMap<Uuid, ClientMetrics>);
 
 impl Received {
-    /// The client's series, which are shown for as long as the client is known.
+    /// Returns a client's series, creating the entry if needed. The entry expires with the client
+    /// instance.
     pub(super) fn of(&mut self, id: Uuid, instance: &Instance, now_ms: i64) -> &mut ClientMetrics {
         self.0.retain(|_, metrics| metrics.until_ms > now_ms);
         let mut held: usize = self.0.values().map(|metrics| metrics.size).sum();
@@ -69,11 +71,11 @@ impl ClientMetrics {
         }
     }
 
-    /// Takes a value in; false where there is no room for its series.
+    /// Records a value. Returns `false` if there is no room for a new series.
     pub(super) fn take(&mut self, pushed: &Pushed<'_>) -> bool {
         let labels = pushed.labels.into_iter().flatten();
         let labels: Vec<_> = labels.map(|(name, value)| ((*name).to_owned(), value.to_string())).collect();
-        // Whoever asks is told of each series whose it is.
+        // Each exported series is also labeled with the client's identity.
         let whose = [&self.client_id, &self.software_name, &self.software_version].map(|text| text.len());
         let texts = labels.iter().map(|(name, value)| OF_LABEL + name.len() + value.len());
         let size = OF_SERIES + pushed.name.len() + texts.chain(whose).sum::<usize>();
@@ -96,7 +98,7 @@ impl ClientMetrics {
 mod tests {
     use super::*;
 
-    /// Whatever clients make up, a broker keeps so much of it and no more.
+    /// Memory use is bounded, however many series clients push.
     #[test]
     fn what_is_kept_is_bounded() {
         let mut received = Received::default();
@@ -118,12 +120,19 @@ mod tests {
                 taken += usize::from(metrics.take(&pushed));
             }
             assert_eq!(taken, metrics.series.len());
-            assert!((1_000..7_000).contains(&taken), "{taken} of a client's series");
+            assert!((1_000..7_000).contains(&taken), "{taken} series stored for one client");
             assert!(metrics.size <= MAX_OF_CLIENT);
         }
         let held: usize = received.0.values().map(|metrics| metrics.size).sum();
-        assert!((MAX_HELD / 2..=MAX_HELD).contains(&held), "{held} bytes of {} clients", received.0.len());
+        assert!(
+            (MAX_HELD / 2..=MAX_HELD).contains(&held),
+            "{held} bytes stored for {} clients",
+            received.0.len()
+        );
         let kept: Vec<_> = received.shown(0).map(|(id, _)| id.as_u128()).collect();
-        assert!(kept.ends_with(&[19, 20]) && !kept.contains(&1), "those that were heard of last: {kept:?}");
+        assert!(
+            kept.ends_with(&[19, 20]) && !kept.contains(&1),
+            "expected the most recently active clients: {kept:?}"
+        );
     }
 }

@@ -1,7 +1,7 @@
-//! Which logs are compacted when (`LogCleaner`, `LogCleanerManager`).
+//! Schedules log compaction (`LogCleaner`, `LogCleanerManager`).
 //!
-//! A cleaner reads `log.cleaner.io.buffer.size` at a time, halved and shared among the cleaners as
-//! Kafka's is; between two such pieces the broker serves requests.
+//! As in Kafka, `log.cleaner.io.buffer.size` is divided among the cleaners and halved to give the
+//! size of each read. The broker serves requests between two such chunks.
 
 use std::time::Duration;
 
@@ -16,21 +16,21 @@ use crate::replication::Replication;
 use crate::replication::partition::Slot;
 use crate::storage::log_dirs::Dir;
 
-/// Between two pieces of a compaction, where `log.cleaner.io.max.bytes.per.second` does not make it
-/// longer.
+/// The minimum delay between two chunks of a compaction. `log.cleaner.io.max.bytes.per.second` may
+/// make it longer.
 const PAUSE: Duration = Duration::from_millis(1);
-/// The least that one piece reads, in bytes.
+/// The minimum chunk size in bytes.
 const LEAST_PIECE: u64 = 4096;
 
 impl Upkeep {
-    /// Sets the next time at which the cleaners look for something to do.
+    /// Schedules the cleaners' next check for work.
     pub(super) fn schedule_cleaning(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
         if config.get(broker::LOG_CLEANER_ENABLE) {
             self.timers.set(Timer::Clean, ctx.now + cleaner_backoff(config));
         }
     }
 
-    /// Begins to compact the logs that need it most, and goes on with those that were begun.
+    /// Starts compacting the dirtiest logs, and continues the compactions in progress.
     pub(super) fn clean_logs(&mut self, replication: &mut Replication, base: &mut Base, ctx: &mut Ctx<'_>) {
         let (threads, settings) = cleaner_settings(&base.config);
         let mut running = std::mem::take(&mut self.cleaning);
@@ -56,8 +56,7 @@ impl Upkeep {
         });
         self.cleaning = running;
         if finished {
-            // Kafka's cleaner deletes what retention lets go of compacted logs after each log that
-            // it has compacted.
+            // Kafka's cleaner applies retention to compacted logs after each log that it compacts.
             self.apply_compacted_retention(replication, base, ctx);
         }
         let rate = base.config.get(broker::LOG_CLEANER_IO_MAX_BYTES_PER_SECOND);
@@ -65,7 +64,7 @@ impl Upkeep {
         self.timers.set(Timer::Clean, ctx.now + pause);
     }
 
-    /// Begins to compact the log with the largest dirty part of those that are due
+    /// Starts compacting the eligible log with the highest dirty ratio
     /// (`grabFilthiestCompactedLog`).
     fn begin_filthiest(
         &mut self,
@@ -92,7 +91,7 @@ impl Upkeep {
         partition.log.begin_cleaning(settings, now).then(|| (slot, partition.name.clone()))
     }
 
-    /// Goes on with a compaction; false when it has ended.
+    /// Compacts the next chunk of a log. Returns `false` if the compaction has ended.
     fn clean_piece(
         &mut self,
         replication: &mut Replication,
@@ -146,8 +145,8 @@ impl Upkeep {
         }
     }
 
-    /// Compacts a replica's log here and now, whether that is due or not, where there is anything
-    /// to compact.
+    /// Compacts a replica's log immediately, whether or not it is due, if there is anything to
+    /// compact.
     pub(crate) fn compact_now(
         &mut self,
         replication: &mut Replication,
@@ -166,7 +165,7 @@ impl Upkeep {
             while self.clean_piece(replication, base, ctx, slot, u64::MAX) {
                 let partition = replication.replicas.get(slot);
                 if !partition.is_some_and(|partition| partition.log.is_cleaning_flushed()) {
-                    // The rest follows when it is durable.
+                    // The compaction continues once its output has been flushed.
                     self.cleaning.retain(|(cleaning, _)| *cleaning != slot);
                     self.cleaning.push((slot, name.clone()));
                     self.timers.set(Timer::Clean, ctx.now + PAUSE);
@@ -176,7 +175,7 @@ impl Upkeep {
         }
     }
 
-    /// Deletes what retention lets go of compacted logs: the cleaner's work, where there is one.
+    /// Applies retention to compacted logs. This is the cleaner's job, if it is enabled.
     fn apply_compacted_retention(
         &mut self,
         replication: &mut Replication,
@@ -194,13 +193,13 @@ impl Upkeep {
     }
 }
 
-/// `log.cleaner.backoff.ms`.
+/// Returns `log.cleaner.backoff.ms`.
 pub(crate) fn cleaner_backoff(config: &BrokerConfig) -> Duration {
     let backoff = u64::try_from(config.get(broker::LOG_CLEANER_BACKOFF_MS)).unwrap_or(0);
     Duration::from_millis(backoff.max(1))
 }
 
-/// How many logs are compacted at a time, and how each is.
+/// Returns the number of concurrent compactions and the settings for each.
 fn cleaner_settings(config: &BrokerConfig) -> (usize, CleanerSettings) {
     let threads = usize::try_from(config.get(broker::LOG_CLEANER_THREADS)).unwrap_or(0);
     let share = u64::try_from(config.get(broker::LOG_CLEANER_DEDUPE_BUFFER_SIZE)).unwrap_or(0)

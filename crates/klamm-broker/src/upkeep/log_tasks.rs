@@ -1,5 +1,5 @@
-//! What a broker does to its logs from time to time: checkpoints, retention, removal
-//! (`LogManager`'s and `ReplicaManager`'s scheduled tasks).
+//! Checkpoints, retention, flushing and file removal (the scheduled tasks of `LogManager` and
+//! `ReplicaManager`).
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::replication::replicas::Replicas;
 use crate::storage::log_dirs::Dir;
 
 impl Upkeep {
-    /// Sets the first deadlines of what recurs.
+    /// Schedules the first run of each periodic task.
     pub(crate) fn begin(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
         self.timers.set(Timer::CheckpointLogs, ctx.now + config.hot.flush_checkpoint_interval);
         self.timers.set(Timer::Retention, ctx.now + config.hot.retention_check_interval);
@@ -28,7 +28,7 @@ impl Upkeep {
         self.schedule_flush(config, ctx);
     }
 
-    /// Writes `replication-offset-checkpoint`, if a high watermark moved.
+    /// Writes `replication-offset-checkpoint` if any high watermark has changed.
     pub(super) fn checkpoint_high_watermarks(
         &mut self,
         replication: &mut Replication,
@@ -44,7 +44,7 @@ impl Upkeep {
         );
     }
 
-    /// Writes recovery points and log start offsets down.
+    /// Checkpoints the recovery points and log start offsets.
     pub(super) fn checkpoint_logs(
         &mut self,
         replication: &mut Replication,
@@ -67,8 +67,8 @@ impl Upkeep {
         self.timers.set(Timer::CheckpointLogs, ctx.now + base.config.hot.flush_checkpoint_interval);
     }
 
-    /// Deletes what retention lets go of logs that are not compacted; those are the cleaner's,
-    /// where there is one.
+    /// Applies retention to the logs that are not compacted. The cleaner, if enabled, handles the
+    /// compacted ones.
     pub(super) fn apply_retention(
         &mut self,
         replication: &mut Replication,
@@ -88,7 +88,7 @@ impl Upkeep {
         self.timers.set(Timer::Retention, ctx.now + base.config.hot.retention_check_interval);
     }
 
-    /// Sets the time at which the files of deleted segments go.
+    /// Schedules the removal of deleted segments' files.
     pub(super) fn schedule_segment_removal(&mut self, replication: &mut Replication, ctx: &Ctx<'_>) {
         let next = replication.replicas.iter().filter_map(|(_, p)| p.log.next_deletion_ms()).min();
         if let Some(next) = next {
@@ -114,7 +114,8 @@ impl Upkeep {
         self.schedule_segment_removal(replication, ctx);
     }
 
-    /// Kafka's default is never: replication is what keeps records.
+    /// Schedules the next flush. By default Kafka never flushes, and relies on replication for
+    /// durability.
     fn schedule_flush(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
         let interval = config.get(broker::LOG_FLUSH_SCHEDULER_INTERVAL_MS);
         if interval < i64::MAX {
@@ -123,7 +124,7 @@ impl Upkeep {
         }
     }
 
-    /// Asks that logs become durable whose `flush.ms` has passed (`LogManager.flushDirtyLogs`).
+    /// Flushes the logs whose `flush.ms` has elapsed (`LogManager.flushDirtyLogs`).
     pub(super) fn flush_logs(&mut self, replication: &mut Replication, base: &mut Base, ctx: &mut Ctx<'_>) {
         let now = ctx.wall.millis();
         in_each_directory(replication, base, ctx, |replicas, base, dir| {
@@ -138,8 +139,8 @@ impl Upkeep {
         self.schedule_flush(&base.config, ctx);
     }
 
-    /// An fsync that a log asked for has ended, or new logs' directories were made. When it failed,
-    /// nobody knows what is durable, or a log has no place: the directory goes offline.
+    /// Handles the completion of an fsync, or of creating new logs' directories. On failure the log
+    /// directory goes offline, because durability is unknown or a log has no directory.
     pub(crate) fn note_flush(
         &mut self,
         replication: &mut Replication,
@@ -169,8 +170,8 @@ impl Upkeep {
         }
     }
 
-    /// Ends the logs in order: flushed, with snapshots, checkpoints and the mark of a clean
-    /// shutdown.
+    /// Closes the logs cleanly: flushes them, and writes snapshots, checkpoints and the clean
+    /// shutdown marker.
     pub(crate) fn close_logs(&mut self, replication: &mut Replication, base: &mut Base, ctx: &mut Ctx<'_>) {
         let epoch = Some(base.control.epoch()).filter(|epoch| *epoch >= 0);
         let now = ctx.wall.millis();
@@ -190,7 +191,7 @@ impl Upkeep {
         });
     }
 
-    /// Deletes what retention lets go of one log.
+    /// Applies retention to one log.
     pub(crate) fn delete_old_segments(
         &mut self,
         replication: &mut Replication,
@@ -226,8 +227,7 @@ impl Upkeep {
     }
 }
 
-/// Runs one of the tasks of a directory in each that works; a directory in which it fails goes
-/// offline.
+/// Runs a task for each online directory. A directory where it fails goes offline.
 fn in_each_directory(
     replication: &mut Replication,
     base: &mut Base,

@@ -1,9 +1,8 @@
-//! What is done to every log from time to time, without a request: checkpoints, retention,
-//! compaction, flushes.
+//! Periodic log tasks: checkpoints, retention, compaction and flushing.
 //!
-//! [`Upkeep`] owns when each is due, and which logs are being compacted. It works on the logs of
-//! the replicas, so it stands above replication: where a disk fails in its hands, replication takes
-//! the directory offline.
+//! [`LogMaintenance`] owns their schedule and tracks which logs are being compacted. It operates on
+//! the replicas' logs, so it is layered above the replica manager, which takes a directory offline
+//! when a task hits a disk error.
 
 pub(crate) mod cleaner;
 mod log_tasks;
@@ -15,36 +14,35 @@ use crate::base::Base;
 use crate::replication::Replication;
 use crate::replication::partition::Slot;
 
-/// What is due at a time.
+/// The timers of the log tasks.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// Write the high watermarks down.
+    /// Checkpoint the high watermarks.
     CheckpointHighWatermarks,
-    /// Write recovery points and log starts down.
+    /// Checkpoint the recovery points and log start offsets.
     CheckpointLogs,
-    /// Delete what retention lets go.
+    /// Delete segments that are past retention.
     Retention,
     /// Compact logs.
     Clean,
-    /// Remove files of deleted segments.
+    /// Remove the files of deleted segments.
     RemoveDeletedSegments,
-    /// Ask that what was written become durable.
+    /// Flush logs to disk.
     Flush,
 }
 
-/// The tasks that recur.
+/// The state of the periodic log tasks.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Upkeep {
-    /// When each is due.
     pub(crate) timers: TimerTable<Timer>,
     /// The logs that are being compacted.
     pub(crate) cleaning: Vec<(Slot, TopicPartition)>,
-    /// Those that could not be read, and are left alone from then on.
+    /// Logs that could not be read, which the cleaner skips from then on.
     pub(crate) uncleanable: SortedSet<TopicPartition>,
 }
 
 impl Upkeep {
-    /// Does what is due.
+    /// Runs the task for an expired timer.
     pub(crate) fn on_timer(
         &mut self,
         replication: &mut Replication,

@@ -1,5 +1,5 @@
-//! Who may do what, for requests about ACLs and those that controllers answer. Everybody is
-//! `User:ANONYMOUS` here; who is the administrator is told by the host.
+//! Authorization of ACL requests and of requests handled by the controller. Every client is
+//! `User:ANONYMOUS` here, and the host identifies the administrator.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ use crate::cluster::{Cluster, topic_name};
 const ADMIN: &str = "10.0.0.1";
 const GUEST: &str = "10.0.0.2";
 
-/// A cluster with connections of both hosts.
+/// A cluster with a connection from each of the two hosts.
 struct Guarded {
     c: Cluster,
     admin: ConnectionId,
@@ -43,12 +43,12 @@ struct Guarded {
 }
 
 impl Guarded {
-    /// Where an administrator may do everything, and a guest nothing.
+    /// Starts a cluster where the administrator may do everything and the other user nothing.
     fn start() -> Self {
         let config =
             [("authorizer.class.name", STANDARD_AUTHORIZER), ("allow.everyone.if.no.acl.found", "true")];
         let mut c = Cluster::start(1, &config);
-        // The later one is the cluster's own.
+        // The cluster helper uses the most recent connection by default.
         let guest = c.connect_from(1, GUEST);
         let admin = c.connect_from(1, ADMIN);
         let mut guarded = Self { c, admin, guest };
@@ -61,32 +61,32 @@ impl Guarded {
 
     fn ask(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.c.send_over(connection, version, request);
-        self.c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+        self.c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
         self.c.answer(sent).clone()
     }
 
-    /// Makes ACLs, and waits until the broker knows them.
+    /// Creates ACLs and waits until the broker has them.
     fn create(&mut self, acls: &[AclCreation]) {
         let request = CreateAclsRequest::default().with_creations(acls.to_vec());
         let ResponseKind::CreateAcls(answer) = self.ask(self.admin, 3, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert!(answer.results.iter().all(|result| result.error_code == 0), "{answer:?}");
         self.c.run(Duration::from_millis(100));
     }
 
-    /// Takes from the guest whatever it was allowed.
+    /// Deletes the unprivileged user's ACL.
     fn forget_guest(&mut self) {
         let filter = filter().with_host_filter(Some(text(GUEST)));
         let request = DeleteAclsRequest::default().with_filters(vec![filter]);
         let ResponseKind::DeleteAcls(answer) = self.ask(self.admin, 3, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.filter_results[0].matching_acls.len(), 1);
         self.c.run(Duration::from_millis(100));
     }
 
-    /// What the ACLs of topics with a name, or of those that it means, say.
+    /// Describes the topic ACLs that match a pattern type and name.
     fn describe(&mut self, pattern: i8, name: &str) -> Vec<String> {
         let request = DescribeAclsRequest::default()
             .with_resource_type_filter(ResourceType::Topic.code())
@@ -97,7 +97,7 @@ impl Guarded {
             .with_operation(1)
             .with_permission_type(1);
         let ResponseKind::DescribeAcls(answer) = self.ask(self.admin, 3, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.error_code, 0);
         let lines = answer.resources.iter().flat_map(|resource| {
@@ -135,23 +135,23 @@ fn filter() -> DeleteAclsFilter {
         .with_permission_type(1)
 }
 
-/// Whether an answer has this error, wherever it has errors.
+/// Whether the response contains this error code anywhere.
 fn says(answer: &ResponseKind, error: ErrorCode) -> bool {
     format!("{answer:?}").contains(&format!(" error_code: {},", error.code()))
 }
 
-/// A request in a version, what it needs on what, and how its lack is called.
+/// A version and request, the operation and resource that it needs, and the error without them.
 type Row = (i16, Request, AclOperation, ResourceType, &'static str, ErrorCode);
 
-/// Asks each as a guest who may not, and as one who may do only that.
+/// Sends each request without permission, and then with only the required permission.
 fn check(guarded: &mut Guarded, guest: ConnectionId, rows: Vec<Row>) {
     for (version, request, operation, resource, name, error) in rows {
         let what = format!("{request:?}");
         let answer = guarded.ask(guest, version, request.clone());
-        assert!(says(&answer, error), "not refused: {what}: {answer:?}");
+        assert!(says(&answer, error), "not rejected: {what}: {answer:?}");
         guarded.create(&[acl(GUEST, operation, resource, name)]);
         let answer = guarded.ask(guest, version, request);
-        assert!(!says(&answer, error), "refused: {what}: {answer:?}");
+        assert!(!says(&answer, error), "rejected: {what}: {answer:?}");
         guarded.forget_guest();
     }
 }
@@ -253,7 +253,7 @@ fn what_is_passed_on_is_asked_for_the_client() {
             "t",
         ),
     ];
-    // Who may create topics in the cluster may create any.
+    // `Create` permission on the cluster allows creating any topic.
     let (version, request, ..) = on_cluster(4, create("by-cluster"), AclOperation::Create);
     rows.push((
         version,
@@ -308,7 +308,7 @@ fn a_hidden_topic_is_not_told_by_what_is_refused() {
         let topic = DeleteTopicState::default().with_name(name.map(topic_name)).with_topic_id(id);
         let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(1_000);
         let ResponseKind::DeleteTopics(answer) = guarded.ask(guarded.guest, 6, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         let result = &answer.responses[0];
         (result.name.as_ref().map(|name| name.to_string()), ErrorCode::from_code(result.error_code).unwrap())
@@ -323,7 +323,7 @@ fn a_hidden_topic_is_not_told_by_what_is_refused() {
         let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(1_000);
         guarded.ask(guarded.guest, 6, request)
     };
-    let ResponseKind::DeleteTopics(answer) = delete(id) else { panic!("another answer") };
+    let ResponseKind::DeleteTopics(answer) = delete(id) else { panic!("unexpected response type") };
     assert_eq!(answer.responses[0].name, Some(topic_name("t")));
     assert_eq!(answer.responses[0].error_code, refused.code());
 }

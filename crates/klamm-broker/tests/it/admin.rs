@@ -1,4 +1,4 @@
-//! Requests that look at the cluster or change it.
+//! Admin requests that describe or change the cluster.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ fn metadata(c: &mut Cluster, names: &[&'static str], create: bool) -> MetadataRe
         MetadataRequest::default().with_topics(Some(topics.collect())).with_allow_auto_topic_creation(create);
     match c.ask(1, 12, request) {
         ResponseKind::Metadata(answer) => answer,
-        other => panic!("another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
@@ -59,7 +59,7 @@ fn metadata_finds_topics_by_id() {
     let topics = [c.topic_id("t"), Uuid::from_u128(99)]
         .map(|id| MetadataRequestTopic::default().with_topic_id(id).with_name(None));
     let request = MetadataRequest::default().with_topics(Some(topics.to_vec()));
-    let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else { panic!("another answer") };
+    let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else { panic!("unexpected response type") };
     let mut found: Vec<_> = answer.topics.iter().map(|t| (error(t.error_code), t.name.clone())).collect();
     found.sort();
     assert_eq!(found, [(ErrorCode::None, Some(topic_name("t"))), (ErrorCode::UnknownTopicId, None)]);
@@ -86,7 +86,7 @@ fn list_offset(c: &mut Cluster, version: i16, timestamp: i64) -> ListOffsetsPart
     ]);
     match c.ask(1, version, request) {
         ResponseKind::ListOffsets(answer) => answer.topics[0].partitions[0].clone(),
-        other => panic!("another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
@@ -94,7 +94,7 @@ fn list_offset(c: &mut Cluster, version: i16, timestamp: i64) -> ListOffsetsPart
 fn offsets_are_found_by_timestamp() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
-    assert_eq!(list_offset(&mut c, 10, -3).offset, -1, "no record, no largest timestamp");
+    assert_eq!(list_offset(&mut c, 10, -3).offset, -1, "an empty log has no max timestamp");
     for _ in 0..3 {
         c.produce("t", 0, "a");
     }
@@ -106,7 +106,7 @@ fn offsets_are_found_by_timestamp() {
     assert_eq!((max.offset, max.timestamp), (0, 1_700_000_000_000));
     assert_eq!(list_offset(&mut c, 10, 1_600_000_000_000).offset, 0);
     assert_eq!(list_offset(&mut c, 10, 1_800_000_000_000).offset, -1);
-    assert_eq!(list_offset(&mut c, 11, -6).offset, -1, "nothing waits to be tiered");
+    assert_eq!(list_offset(&mut c, 11, -6).offset, -1, "no records are pending upload");
     assert_eq!(error(list_offset(&mut c, 10, -6).error_code), ErrorCode::UnsupportedVersion);
     assert_eq!(error(list_offset(&mut c, 6, -3).error_code), ErrorCode::UnsupportedVersion);
     assert_eq!(error(list_offset(&mut c, 10, -7).error_code), ErrorCode::UnsupportedVersion);
@@ -116,7 +116,7 @@ fn offsets_are_found_by_timestamp() {
 fn a_client_hears_that_it_is_at_another_broker_than_it_means() {
     let mut c = Cluster::start(2, &[]);
     let ResponseKind::DescribeCluster(answer) = c.ask(1, 1, DescribeClusterRequest::default()) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let this = answer.cluster_id.to_string();
     let mut means = |version: i16, cluster: Option<&str>, node: i32| {
@@ -125,7 +125,9 @@ fn a_client_hears_that_it_is_at_another_broker_than_it_means() {
             .with_client_software_version(StrBytes::from_static_str("1"))
             .with_cluster_id(cluster.map(|id| StrBytes::from(id.to_owned())))
             .with_node_id(node);
-        let ResponseKind::ApiVersions(answer) = c.ask(2, version, request) else { panic!("another answer") };
+        let ResponseKind::ApiVersions(answer) = c.ask(2, version, request) else {
+            panic!("unexpected response type")
+        };
         assert_eq!(answer.api_keys.is_empty(), answer.error_code != 0);
         error(answer.error_code)
     };
@@ -133,7 +135,7 @@ fn a_client_hears_that_it_is_at_another_broker_than_it_means() {
     assert_eq!(means(5, Some(&this), 2), ErrorCode::None);
     assert_eq!(means(5, Some(&this), 1), ErrorCode::RebootstrapRequired);
     assert_eq!(means(5, Some("another"), 2), ErrorCode::RebootstrapRequired);
-    // Both, or neither.
+    // The cluster ID and node ID must be both set or both unset.
     assert_eq!(means(5, Some(&this), -1), ErrorCode::InvalidRequest);
     assert_eq!(means(5, None, 2), ErrorCode::InvalidRequest);
 }
@@ -152,15 +154,24 @@ fn deleted_records_are_out_of_range_everywhere() {
             DeleteRecordsTopic::default().with_name(topic_name("t")).with_partitions(vec![partition]),
         ])
     };
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(2)) else { panic!("another answer") };
+    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(2)) else {
+        panic!("unexpected response type")
+    };
     let result = &answer.topics[0].partitions[0];
     assert_eq!((error(result.error_code), result.low_watermark), (ErrorCode::None, 2));
-    assert!(c.status("t", 0).logs.values().all(|log| log.log_start == 2), "answered when all have done it");
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(9)) else { panic!("another answer") };
+    assert!(
+        c.status("t", 0).logs.values().all(|log| log.log_start == 2),
+        "the response waits for all replicas"
+    );
+    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(9)) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(error(answer.topics[0].partitions[0].error_code), ErrorCode::OffsetOutOfRange);
     let sent = c.send(leader, 12, fetch("t", 0, 1, 0));
     assert_eq!(c.fetched(sent).topics[0].partitions[0].error_code, ErrorCode::OffsetOutOfRange);
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(-1)) else { panic!("another answer") };
+    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(-1)) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(answer.topics[0].partitions[0].low_watermark, 3);
 }
 
@@ -173,7 +184,7 @@ fn describe(c: &mut Cluster, kind: i8, name: &'static str, keys: &[&'static str]
         DescribeConfigsRequest::default().with_resources(vec![resource]).with_include_synonyms(true);
     match c.ask(1, 4, request) {
         ResponseKind::DescribeConfigs(mut answer) => answer.results.remove(0),
-        other => panic!("another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
@@ -187,7 +198,7 @@ fn alter(c: &mut Cluster, kind: i8, name: &'static str, key: &'static str, value
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
     let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
 }
@@ -230,7 +241,7 @@ fn topic_partitions_come_in_pages() {
             .with_response_partition_limit(2)
             .with_cursor(cursor.clone());
         let ResponseKind::DescribeTopicPartitions(answer) = c.ask(1, 0, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         let page = answer.topics.iter().flat_map(|t| {
             t.partitions.iter().map(|p| format!("{}-{}", &*t.name.as_ref().unwrap().0, p.partition_index))
@@ -253,12 +264,14 @@ fn api_versions_checks_the_clients_name() {
             .with_client_software_version(StrBytes::from_static_str("1.0"))
     };
     let ResponseKind::ApiVersions(answer) = c.ask(1, 4, request("test-client")) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.error_code, 0);
     assert!(answer.api_keys.iter().any(|key| key.api_key == 0 && key.min_version == 0));
     assert!(answer.finalized_features.iter().any(|f| &*f.name == "metadata.version"));
-    let ResponseKind::ApiVersions(answer) = c.ask(1, 4, request("-bad-")) else { panic!("another answer") };
+    let ResponseKind::ApiVersions(answer) = c.ask(1, 4, request("-bad-")) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(error(answer.error_code), ErrorCode::InvalidRequest);
 }
 
@@ -273,7 +286,7 @@ fn producer_ids_are_unique_across_brokers() {
                 .with_producer_id((-1).into())
                 .with_producer_epoch(-1);
             let ResponseKind::InitProducerId(answer) = c.ask(broker, 4, request) else {
-                panic!("another answer")
+                panic!("unexpected response type")
             };
             assert_eq!((answer.error_code, answer.producer_epoch), (0, 0));
             assert!(ids.insert(answer.producer_id.0));
@@ -289,20 +302,20 @@ fn the_cluster_and_its_log_directories_are_described() {
     let ResponseKind::DescribeCluster(answer) =
         c.ask(1, 1, DescribeClusterRequest::default().with_endpoint_type(1))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.brokers.len(), 3);
     assert!((1..=3).contains(&answer.controller_id.0));
     let ResponseKind::DescribeCluster(answer) =
         c.ask(1, 1, DescribeClusterRequest::default().with_endpoint_type(2))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(error(answer.error_code), ErrorCode::MismatchedEndpointType);
     let ResponseKind::DescribeLogDirs(answer) =
         c.ask(1, 4, DescribeLogDirsRequest::default().with_topics(None))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let sizes: Vec<i64> = answer.results[0].topics[0].partitions.iter().map(|p| p.partition_size).collect();
     assert_eq!(sizes.len(), 2);

@@ -1,4 +1,4 @@
-//! Replicas that move from one log directory to another.
+//! Moving replicas between log directories.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::failing_disk::{Breaker, Failing, FailingDisk};
 
 const THROTTLE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-/// Three brokers with the directories /d0, /d1 and /d2 each. The metadata is in /d0.
+/// Starts three brokers, each with the directories /d0, /d1 and /d2. The metadata log is in /d0.
 fn three_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>) {
     let (mut disks, mut breakers) = (SortedMap::new(), SortedMap::new());
     for id in 1..=3 {
@@ -38,15 +38,17 @@ fn alter(c: &mut Cluster, broker: i32, topic: &'static str, partition: i32, path
         AlterReplicaLogDir::default().with_path(StrBytes::from(path.to_owned())).with_topics(vec![topic]);
     let request = AlterReplicaLogDirsRequest::default().with_dirs(vec![dir]);
     let ResponseKind::AlterReplicaLogDirs(answer) = c.ask(broker, 2, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     ErrorCode::from_code(answer.results[0].partitions[0].error_code).expect("a known error")
 }
 
-/// Where a broker has a partition: (directory, size, lag, whether it is a future log).
+/// Returns a broker's logs of a partition as (directory, size, lag, is future log).
 fn places(c: &mut Cluster, broker: i32, topic: &str, partition: i32) -> Vec<(String, i64, i64, bool)> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+        panic!("unexpected response type")
+    };
     let mut places = Vec::new();
     for dir in &answer.results {
         for found in dir.topics.iter().filter(|t| &*t.name.0 == topic).flat_map(|t| &t.partitions) {
@@ -60,7 +62,7 @@ fn places(c: &mut Cluster, broker: i32, topic: &str, partition: i32) -> Vec<(Str
     places
 }
 
-/// A topic whose leader's replica is in /d1, with records in it. The leader.
+/// Creates a topic with records whose leader replica is in /d1. Returns the leader.
 fn in_d1(c: &mut Cluster, records: usize) -> i32 {
     c.create_topic("t", 1, 3, &[]);
     let leader = c.leader("t", 0);
@@ -99,7 +101,7 @@ fn a_replica_moves_and_serves_on() {
     throttle(&mut c, "0");
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::None);
     c.run(Duration::from_secs(3));
-    // One piece was let through before there was a rate that could exceed it; the rest waits.
+    // One chunk was copied before there was a rate to exceed the quota. The rest is throttled.
     c.produce("t", 0, "while it moves");
     c.run(Duration::from_secs(3));
     let found = places(&mut c, leader, "t", 0);
@@ -114,12 +116,12 @@ fn a_replica_moves_and_serves_on() {
     assert_eq!(
         (c.leader("t", 0), c.status("t", 0).leader_epoch),
         (leader, epoch),
-        "nobody had to be elected"
+        "the move causes no election"
     );
     assert_eq!(c.produce("t", 0, "after"), 21);
     let sent = c.send(leader, 12, fetch("t", 0, 0, 0));
     assert_eq!(c.fetched(sent).topics[0].partitions[0].error_code, ErrorCode::None);
-    // The old files go after file.delete.delay.ms, and a restart finds the new ones.
+    // The old files are removed after file.delete.delay.ms, and a restart finds the new ones.
     c.run(Duration::from_secs(61));
     c.command(Command::Crash(NodeId(leader)));
     c.command(Command::Start(NodeId(leader)));
@@ -140,7 +142,7 @@ fn a_follower_moves_too_and_the_records_of_the_meantime_with_it() {
     }
     c.run(Duration::from_secs(2));
     assert_moved(&mut c, follower, to, 20);
-    // It is a replica like any other: it may lead.
+    // The moved replica can become leader like any other.
     c.command(Command::Crash(NodeId(leader)));
     let other = (1..=3).find(|id| *id != leader && *id != follower).unwrap();
     c.wait_for("another leader", Duration::from_secs(30), |c| {
@@ -157,14 +159,14 @@ fn what_cannot_be_is_refused_and_the_way_back_ends_a_move() {
     let leader = in_d1(&mut c, 5);
     assert_eq!(alter(&mut c, leader, "t", 0, "/nowhere"), ErrorCode::LogDirNotFound);
     assert_eq!(alter(&mut c, leader, "t", 7, "/d2"), ErrorCode::ReplicaNotAvailable);
-    assert_eq!(alter(&mut c, leader, "t", 0, "/d1"), ErrorCode::None, "it is there already");
+    assert_eq!(alter(&mut c, leader, "t", 0, "/d1"), ErrorCode::None, "the replica is already there");
     assert_eq!(places(&mut c, leader, "t", 0).len(), 1);
     throttle(&mut c, "0");
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::None);
     c.run(Duration::from_secs(1));
     c.produce("t", 0, "y");
     assert_eq!(places(&mut c, leader, "t", 0).len(), 2);
-    // To another directory, and back to where it is.
+    // Redirect the move to another directory, then back to the current one.
     assert_eq!(alter(&mut c, leader, "t", 0, "/d0"), ErrorCode::None);
     let found = places(&mut c, leader, "t", 0);
     assert!(matches!(&found[..], [_, (path, .., true)] if path == "/d0"), "{found:?}");
@@ -174,8 +176,12 @@ fn what_cannot_be_is_refused_and_the_way_back_ends_a_move() {
     assert_moved(&mut c, leader, "/d1", 6);
     breakers[&leader].fail("d2/", Failing::Writes);
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::KafkaStorageError);
-    assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::KafkaStorageError, "offline by now");
-    assert_eq!(c.produce("t", 0, "z"), 6, "the replica does not notice");
+    assert_eq!(
+        alter(&mut c, leader, "t", 0, "/d2"),
+        ErrorCode::KafkaStorageError,
+        "the directory is now offline"
+    );
+    assert_eq!(c.produce("t", 0, "z"), 6, "the current replica is unaffected");
 }
 
 #[test]
@@ -203,10 +209,10 @@ fn a_move_ends_with_its_target_and_a_replica_with_its_source() {
     c.run(Duration::from_secs(1));
     breakers[&other].fail(&format!("{}/", &from[1..]), Failing::Writes);
     c.send_produce(leader, "t", 0, -1, "lost there");
-    c.wait_for("the ISR without it", Duration::from_secs(60), |c| {
+    c.wait_for("the follower to leave the ISR", Duration::from_secs(60), |c| {
         !c.status("t", 0).isr.contains(&NodeId(other))
     });
-    assert!(places(&mut c, other, "t", 0).iter().all(|place| !place.3), "the copy went with it");
+    assert!(places(&mut c, other, "t", 0).iter().all(|place| !place.3), "the future log is dropped too");
 }
 
 #[test]
@@ -234,7 +240,7 @@ fn records_that_are_deleted_meanwhile_are_deleted_there_too() {
     c.produce("t", 0, "y");
     let sent = c.send_delete_records("t", 0, 7);
     c.run(Duration::from_secs(2));
-    assert_eq!(c.outcome(sent), None, "the copy begins before");
+    assert_eq!(c.outcome(sent), None, "the future log still starts earlier");
     throttle(&mut c, "1000000");
     c.run(Duration::from_secs(20));
     assert_eq!(c.deleted(sent), (7, 0));

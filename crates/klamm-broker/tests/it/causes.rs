@@ -1,4 +1,4 @@
-//! The trace knows what followed from what, across nodes.
+//! The trace links events to their causes, across nodes.
 
 use std::time::Duration;
 
@@ -7,10 +7,11 @@ use klamm_world::Command;
 
 use crate::cluster::Cluster;
 
-/// The newest event of a kind, and what led to it: who decided, and what, without times.
+/// Returns the causal chain of the latest matching event, as node and description without
+/// timestamps.
 fn why(c: &Cluster, is_it: impl Fn(&TraceEvent) -> bool) -> Vec<String> {
     let trace = c.world.trace();
-    let event = trace.events().rev().find(|event| is_it(event)).expect("it happened");
+    let event = trace.events().rev().find(|event| is_it(event)).expect("a matching event");
     let told = |event: &&TraceEvent| {
         let text = event.to_string();
         text.split_once(' ').map(|(_, rest)| rest.to_owned()).unwrap_or(text)
@@ -42,7 +43,11 @@ fn a_broker_leads_because_the_controller_fenced_its_predecessor() {
     let chain = why(&c, |event| matches!(event.kind, TraceKind::BecameLeader { epoch: 1, .. }));
     assert!(chain.len() > 2 && chain[0].ends_with("t-0 leads epoch 1 from offset 0"), "{chain:?}");
     assert_eq!(chain[1], format!("[100] broker {leader} fenced: session timed out"));
-    assert_eq!(chain.last().unwrap(), &format!("[{leader}] started"), "whose heartbeats ended: {chain:?}");
+    assert_eq!(
+        chain.last().unwrap(),
+        &format!("[{leader}] started"),
+        "the chain starts at the broker whose heartbeats stopped: {chain:?}"
+    );
 }
 
 #[test]
@@ -54,8 +59,8 @@ fn what_a_deadline_sets_off_follows_from_the_step_that_set_it() {
     c.run(Duration::from_secs(5));
     c.produce("t", 0, "a");
     let before = c.world.trace().recorded();
-    // The follower falls out of the ISR, comes back, is fenced, and starts again: all of that by
-    // deadlines and messages.
+    // The follower leaves the ISR, is fenced, restarts and rejoins, all driven by timers and
+    // messages.
     c.command(Command::Crash(NodeId(follower)));
     c.run(Duration::from_secs(60));
     c.command(Command::Start(NodeId(follower)));
@@ -67,10 +72,10 @@ fn what_a_deadline_sets_off_follows_from_the_step_that_set_it() {
             && !matches!(event.kind, TraceKind::NodeStarted | TraceKind::NodeStopped { .. })
     };
     let found: Vec<_> = trace.events().filter(of_its_own).map(ToString::to_string).collect();
-    assert!(found.is_empty(), "nobody outside did anything: {found:#?}");
-    assert!(trace.recorded() > before + 10, "and a lot was decided");
+    assert!(found.is_empty(), "events without a cause: {found:#?}");
+    assert!(trace.recorded() > before + 10, "too few events were recorded");
     assert!(
         trace.events().all(|event| event.cause.is_none_or(|cause| cause < event.id)),
-        "causes come first"
+        "a cause must precede its effect"
     );
 }

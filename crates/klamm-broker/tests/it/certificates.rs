@@ -1,4 +1,4 @@
-//! Clients who are known by their certificates (`SslPrincipalMapper`).
+//! Client authentication with TLS certificates (`SslPrincipalMapper`).
 
 use klamm_node::config::STANDARD_AUTHORIZER;
 use klamm_wire::ErrorCode;
@@ -33,12 +33,12 @@ fn rights_are_those_of_whom_the_certificate_names() {
             .with_operation(1)
             .with_permission_type(1);
         let sent = c.send_over(connection, 3, request);
-        let ResponseKind::DescribeAcls(answer) = c.answer(sent) else { panic!("another answer") };
+        let ResponseKind::DescribeAcls(answer) = c.answer(sent) else { panic!("unexpected response type") };
         let code = ErrorCode::from_code(answer.error_code);
         c.input(Input::Disconnect { connection });
         code
     };
     assert_eq!(asked("CN=Alice,OU=Ops"), Some(ErrorCode::None));
     assert_eq!(asked("CN=bob"), Some(ErrorCode::ClusterAuthorizationFailed));
-    assert_eq!(asked("CN=nobody"), None, "the listener's own rules have nothing for it");
+    assert_eq!(asked("CN=nobody"), None, "no rule of the listener matches");
 }

@@ -1,4 +1,4 @@
-//! Random histories: whatever crashes and however slow the network is, what was acknowledged stays.
+//! Randomized histories: acknowledged writes survive any crashes and network delays.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, Outcome, Sent, fetch};
 
 const PARTITIONS: i32 = 2;
 
-/// Every value in a replica's log below its high watermark, with its offset.
+/// Returns every value below the high watermark, with its offsets.
 fn read_all(c: &mut Cluster, partition: i32) -> SortedMap<String, Vec<i64>> {
     let mut values: SortedMap<String, Vec<i64>> = SortedMap::new();
     let mut offset = 0;
@@ -27,7 +27,7 @@ fn read_all(c: &mut Cluster, partition: i32) -> SortedMap<String, Vec<i64>> {
         let mut bytes = BytesMut::new();
         answer.records.iter().for_each(|slice| bytes.extend_from_slice(slice));
         for batch in BatchIter::new(bytes.freeze()) {
-            let batch = batch.expect("a whole batch");
+            let batch = batch.expect("a complete batch");
             let records = batch.records(1 << 20).expect("records");
             for record in &records {
                 let record = record.expect("a record");
@@ -81,7 +81,7 @@ fn history(seed: u64) {
                 };
                 let acks = if rng.chance(0.3) { 1 } else { -1 };
                 let value = format!("{step}");
-                // Not one after the other on one connection: an answer may be long in coming.
+                // Use a new connection for each request, because a response may take a long time.
                 c.connect(leader.0);
                 let request = c.send_produce(leader.0, "t", partition, acks, &value);
                 sent.push((request, partition, value, acks));

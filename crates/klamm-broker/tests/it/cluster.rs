@@ -1,4 +1,4 @@
-//! A simulated cluster and a client that speaks to it in requests.
+//! A simulated cluster, and a test client that sends requests to it.
 
 use std::time::Duration;
 
@@ -27,14 +27,14 @@ use klamm_world::{
     BrokerSpec, ClientRequest, Command, Input, LinkSettings, Output, PartitionStatus, World, WorldSettings,
 };
 
-/// A request that was sent.
+/// A handle to a request that was sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Sent {
     connection: ConnectionId,
     correlation_id: i32,
 }
 
-/// What became of a request.
+/// The outcome of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Outcome {
     Answered(Response),
@@ -47,11 +47,11 @@ pub(crate) struct Cluster {
     pub(crate) now: Timestamp,
     next_connection: u64,
     next_correlation: i32,
-    /// `timeout_ms` of what is produced.
+    /// The `timeout_ms` of produce requests.
     pub(crate) produce_timeout_ms: i32,
-    /// The topic that a test is about, where it does not say.
+    /// The default topic for helpers that take no topic.
     pub(crate) topic: &'static str,
-    /// The `client.id` of what is sent.
+    /// The `client.id` of requests.
     pub(crate) client_id: &'static str,
     connections: SortedMap<i32, ConnectionId>,
     outcomes: SortedMap<Sent, Outcome>,
@@ -147,8 +147,8 @@ impl Cluster {
             }
             Output::NodeFailed { node, message } => panic!("node {node} failed: {message}"),
             Output::Stalled(stall) => panic!("stalled: {stall:?}"),
-            Output::FaultRefused { id, error } => panic!("fault {id} refused: {error}"),
-            Output::Damaged { .. } => panic!("no fault damages frames here"),
+            Output::FaultRefused { id, error } => panic!("fault {id} was rejected: {error}"),
+            Output::Damaged { .. } => panic!("unexpected corrupted frame: no such fault was injected"),
             Output::NodeStarted { .. }
             | Output::NodeStopped { .. }
             | Output::LoginRefused { .. }
@@ -156,7 +156,7 @@ impl Cluster {
         }
     }
 
-    /// Lets time pass, event by event.
+    /// Advances simulated time, running each event.
     pub(crate) fn run(&mut self, time: Duration) {
         let end = self.now + time;
         while let Some(at) = self.world.next_deadline().filter(|at| *at <= end) {
@@ -176,13 +176,13 @@ impl Cluster {
                 }
                 None => {
                     let trace: Vec<String> = self.world.trace().events().map(ToString::to_string).collect();
-                    panic!("waited in vain for {what} until {}:\n{}", self.now, trace.join("\n"));
+                    panic!("timed out waiting for {what} at {}:\n{}", self.now, trace.join("\n"));
                 }
             }
         }
     }
 
-    /// Starts a node, which must fail; what it says.
+    /// Starts a node that is expected to fail, and returns its error message.
     pub(crate) fn start_fails(&mut self, node: i32) -> String {
         let mut out = Vec::new();
         self.world.handle(self.now, Input::Command(Command::Start(NodeId(node))), &mut out);
@@ -190,14 +190,14 @@ impl Cluster {
             Output::NodeFailed { message, .. } => Some(message),
             _ => None,
         });
-        failed.expect("a start that fails")
+        failed.expect("the start fails")
     }
 
     pub(crate) fn command(&mut self, command: Command) {
         self.input(Input::Command(command));
     }
 
-    /// Sends a request over the cluster's one connection to a broker.
+    /// Sends a request over the default connection to a broker.
     pub(crate) fn send(&mut self, broker: i32, version: i16, request: impl Into<Request>) -> Sent {
         let connection = match self.connections.get(&broker) {
             Some(connection) => *connection,
@@ -206,17 +206,17 @@ impl Cluster {
         self.send_over(connection, version, request)
     }
 
-    /// Opens a connection of its own.
+    /// Opens a new connection, which becomes the default for the broker.
     pub(crate) fn connect(&mut self, broker: i32) -> ConnectionId {
         self.connect_as(broker, "127.0.0.1", None)
     }
 
-    /// As [`connect`](Self::connect), from a host.
+    /// Like [`connect`](Self::connect), from the given host.
     pub(crate) fn connect_from(&mut self, broker: i32, host: impl Into<Source>) -> ConnectionId {
         self.connect_as(broker, host, None)
     }
 
-    /// Opens a connection by a listener where clients log in.
+    /// Opens a connection on a SASL listener.
     pub(crate) fn connect_by(&mut self, broker: i32, login: Option<StrBytes>) -> ConnectionId {
         self.connect_as(broker, "127.0.0.1", login)
     }
@@ -252,23 +252,23 @@ impl Cluster {
         sent
     }
 
-    /// What became of a request, so far.
+    /// Returns a request's outcome, if it has one yet.
     pub(crate) fn outcome(&self, sent: Sent) -> Option<&Outcome> {
         self.outcomes.get(&sent)
     }
 
-    /// The answer to a request, which must have come.
+    /// Returns the response to a request. Panics if there is none.
     pub(crate) fn answer(&self, sent: Sent) -> &ResponseKind {
         match self.outcome(sent) {
             Some(Outcome::Answered(Response::Other(kind))) => kind,
-            other => panic!("no answer: {other:?}"),
+            other => panic!("no response: {other:?}"),
         }
     }
 
-    /// Sends a request and lets time pass until it is answered.
+    /// Sends a request and advances time until its response arrives.
     pub(crate) fn ask(&mut self, broker: i32, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.send(broker, version, request);
-        self.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+        self.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
         self.answer(sent).clone()
     }
 
@@ -302,13 +302,13 @@ impl Cluster {
             .with_configs(configs.collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
         let ResponseKind::CreateTopics(answer) = self.ask(broker, 7, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.topics[0].error_code, 0, "{:?}", answer.topics[0].error_message);
         self.wait_for("the topic", Duration::from_secs(10), |c| c.world.is_topic_ready(name));
     }
 
-    /// A topic of one partition with these replicas, the preferred leader first.
+    /// Creates a single-partition topic with these replicas, preferred leader first.
     pub(crate) fn create_assigned(
         &mut self,
         name: &'static str,
@@ -331,13 +331,14 @@ impl Cluster {
             .with_configs(configs.collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
         let ResponseKind::CreateTopics(answer) = self.ask(replicas[0], 7, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.topics[0].error_code, 0, "{:?}", answer.topics[0].error_message);
         self.wait_for("the topic", Duration::from_secs(10), |c| c.world.is_topic_ready(name));
     }
 
-    /// Sets or deletes a key of a topic, a broker, or (with an empty name) of all brokers.
+    /// Sets or deletes a configuration key of a topic, a broker, or all brokers (with an empty
+    /// name).
     pub(crate) fn alter_config(
         &mut self,
         kind: i8,
@@ -354,16 +355,16 @@ impl Cluster {
             .with_resource_name(StrBytes::from_static_str(name))
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        // A broker is told of its own keys itself.
+        // Per-broker configuration must be sent to that broker.
         let any = || (1..).find(|id| self.world.is_up(NodeId(*id))).expect("a broker is up");
         let to = name.parse().ok().filter(|_| kind == 4).unwrap_or_else(any);
         let ResponseKind::IncrementalAlterConfigs(answer) = self.ask(to, 1, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
     }
 
-    /// Asks for an election in partition 0 of a topic: 0 preferred, 1 unclean.
+    /// Requests an election for partition 0 of a topic: 0 for preferred, 1 for unclean.
     pub(crate) fn elect(&mut self, broker: i32, topic: &'static str, election_type: i8) -> ErrorCode {
         let asked = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(vec![0]);
         let request = ElectLeadersRequest::default()
@@ -371,14 +372,14 @@ impl Cluster {
             .with_topic_partitions(Some(vec![asked]))
             .with_timeout_ms(10_000);
         let ResponseKind::ElectLeaders(answer) = self.ask(broker, 2, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.error_code, 0);
         let code = answer.replica_election_results[0].partition_result[0].error_code;
-        ErrorCode::from_code(code).expect("a code of Kafka's")
+        ErrorCode::from_code(code).expect("a known error code")
     }
 
-    /// Moves partition 0 of a topic to `replicas`, or cancels its move.
+    /// Reassigns partition 0 of a topic to `replicas`, or cancels its reassignment.
     pub(crate) fn reassign(
         &mut self,
         broker: i32,
@@ -392,14 +393,14 @@ impl Cluster {
         let request =
             AlterPartitionReassignmentsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
         let ResponseKind::AlterPartitionReassignments(answer) = self.ask(broker, 1, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.error_code, 0);
-        ErrorCode::from_code(answer.responses[0].partitions[0].error_code).expect("a code of Kafka's")
+        ErrorCode::from_code(answer.responses[0].partitions[0].error_code).expect("a known error code")
     }
 
-    /// Partition 0 of a topic as one line: leader, epochs, ISR, ELR, replicas, and what is not
-    /// always there.
+    /// Formats partition 0 of a topic as one line: leader, epochs, ISR, ELR, replicas and any
+    /// optional fields.
     pub(crate) fn tuple(&self, topic: &str) -> String {
         let p = self.status(topic, 0);
         let ids = |list: &[NodeId]| -> Vec<i32> { list.iter().map(|id| id.0).collect() };
@@ -425,21 +426,21 @@ impl Cluster {
         line
     }
 
-    /// Lets time pass until partition 0 of a topic is as [`tuple`](Self::tuple) shows it.
+    /// Advances time until [`summary`](Self::summary) of partition 0 equals the given line.
     pub(crate) fn wait_for_tuple(&mut self, topic: &str, seconds: u64, tuple: &str) {
         self.wait_for(tuple, Duration::from_secs(seconds), |c| c.tuple(topic) == tuple);
     }
 
-    /// Log start, log end and high watermark of a replica.
+    /// Returns a replica's log start offset, log end offset and high watermark.
     pub(crate) fn log(&self, topic: &str, broker: i32) -> Option<(i64, i64, i64)> {
         let log = *self.status(topic, 0).logs.get(&NodeId(broker))?;
         Some((log.log_start, log.log_end, log.high_watermark))
     }
 
-    /// Moves a partition's log start.
+    /// Advances a partition's log start offset.
     pub(crate) fn delete_records(&mut self, topic: &'static str, partition: i32, offset: i64) {
         let sent = self.send_delete_records(topic, partition, offset);
-        self.wait_for("records deleted", Duration::from_secs(10), |c| c.outcome(sent).is_some());
+        self.wait_for("the records to be deleted", Duration::from_secs(10), |c| c.outcome(sent).is_some());
         assert_eq!(self.deleted(sent).1, 0);
     }
 
@@ -451,9 +452,11 @@ impl Cluster {
         self.send(leader, 2, request)
     }
 
-    /// The low watermark and the error of a DeleteRecords.
+    /// Returns the low watermark and error code of a DeleteRecords response.
     pub(crate) fn deleted(&self, sent: Sent) -> (i64, i16) {
-        let ResponseKind::DeleteRecords(answer) = self.answer(sent) else { panic!("another answer") };
+        let ResponseKind::DeleteRecords(answer) = self.answer(sent) else {
+            panic!("unexpected response type")
+        };
         let partition = &answer.topics[0].partitions[0];
         (partition.low_watermark, partition.error_code)
     }
@@ -466,7 +469,7 @@ impl Cluster {
         let request =
             DeleteTopicsRequest::default().with_topic_names(vec![topic_name(name)]).with_timeout_ms(10_000);
         let ResponseKind::DeleteTopics(answer) = self.ask(broker, 5, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
     }
@@ -538,7 +541,7 @@ impl Cluster {
     }
 
     pub(crate) fn produced(&self, sent: Sent) -> PartitionProduceResponse {
-        let ResponseKind::Produce(answer) = self.answer(sent) else { panic!("another answer") };
+        let ResponseKind::Produce(answer) = self.answer(sent) else { panic!("unexpected response type") };
         answer.responses[0].partition_responses[0].clone()
     }
 
@@ -555,7 +558,7 @@ impl Cluster {
     pub(crate) fn fetched(&self, sent: Sent) -> &FetchResponse {
         match self.outcome(sent) {
             Some(Outcome::Answered(Response::Fetch(response))) => response,
-            other => panic!("no fetch answer: {other:?}"),
+            other => panic!("no fetch response: {other:?}"),
         }
     }
 }
@@ -564,7 +567,7 @@ pub(crate) fn topic_name(name: &'static str) -> TopicName {
     TopicName(StrBytes::from_static_str(name))
 }
 
-/// A fetch by name (version 12) of one partition.
+/// Builds a fetch of one partition by topic name (version 12).
 pub(crate) fn fetch(topic: &'static str, partition: i32, offset: i64, max_wait_ms: i32) -> FetchRequest {
     let asked = FetchPartition::default()
         .with_partition(partition)

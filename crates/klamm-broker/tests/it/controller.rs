@@ -1,4 +1,4 @@
-//! The controller goes away and comes back under a running cluster.
+//! The controller stops and restarts while the cluster is running.
 
 use std::time::Duration;
 
@@ -30,11 +30,11 @@ fn the_data_path_does_not_need_the_controller() {
         c.wait_for("an ack", Duration::from_secs(1), |c| c.outcome(sent).is_some());
         assert_eq!(c.produced(sent).error_code, 0);
 
-        // Longer than a session: a new controller gives every broker a fresh one.
+        // Wait longer than a broker session. A new controller gives every broker a fresh one.
         c.run(Duration::from_secs(15));
         c.command(Command::Start(CONTROLLER));
         c.run(Duration::from_secs(15));
-        assert_eq!(epochs(&c), before, "nobody had to register again");
+        assert_eq!(epochs(&c), before, "no broker had to register again");
         assert_eq!(c.leader("t", 0), leader);
         assert_eq!(c.status("t", 0).isr.len(), 3);
     }
@@ -76,9 +76,9 @@ fn a_topic_asked_for_without_a_controller_is_an_error_or_made_later() {
     let sent = c.send(1, 7, request);
     c.run(Duration::from_secs(1));
     c.command(Command::Start(CONTROLLER));
-    c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("another answer") };
-    let code = ErrorCode::from_code(answer.topics[0].error_code).expect("a code of Kafka's");
+    c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
+    let code = ErrorCode::from_code(answer.topics[0].error_code).expect("a known error code");
     let exists = c.world.metadata().is_some_and(|image| image.topics.id("t").is_some());
     assert_eq!(code == ErrorCode::None, exists, "{code}");
 }
@@ -96,7 +96,7 @@ fn a_whole_cluster_stops_at_once() {
     c.wait_for("every broker to stop", Duration::from_secs(10), |c| {
         (1..=3).all(|id| !c.world.is_up(NodeId(id)))
     });
-    // Nobody waits for a broker that is on its way down to learn who leads.
+    // No broker waits for another broker that is shutting down to learn the new leaders.
     let took = c.now.since(asked);
     assert!(took < Duration::from_millis(100), "{took:?}");
 }

@@ -1,4 +1,4 @@
-//! Log directories that get no new replicas (KIP-1066).
+//! Cordoned log directories, which receive no new replicas (KIP-1066).
 
 use std::time::Duration;
 
@@ -27,7 +27,8 @@ fn cordon(c: &mut Cluster, broker: &'static str, dirs: &str) {
     c.run(Duration::from_secs(1));
 }
 
-/// What becomes of a new topic: one partition on some broker, or on these.
+/// Creates a single-partition topic, on any brokers or on those in `on`, and returns the error
+/// code.
 fn create(c: &mut Cluster, name: &'static str, replicas: i16, on: &[i32]) -> ErrorCode {
     let assignment = CreatableReplicaAssignment::default()
         .with_partition_index(0)
@@ -38,15 +39,17 @@ fn create(c: &mut Cluster, name: &'static str, replicas: i16, on: &[i32]) -> Err
         _ => topic.with_num_partitions(-1).with_replication_factor(-1).with_assignments(vec![assignment]),
     };
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("another answer") };
+    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("unexpected response type") };
     c.run(Duration::from_secs(1));
     error(answer.topics[0].error_code)
 }
 
-/// A broker's directories: whether they are cordoned, and the topics in them.
+/// Returns each of a broker's directories: whether it is cordoned, and the topics in it.
 fn dirs(c: &mut Cluster, broker: i32) -> Vec<(bool, Vec<String>)> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 5, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 5, request) else {
+        panic!("unexpected response type")
+    };
     let dirs = answer.results.iter().map(|dir| {
         let topics = dir.topics.iter().map(|topic| topic.name.to_string());
         (dir.is_cordoned, topics.filter(|name| !name.starts_with("__")).collect())
@@ -60,7 +63,7 @@ fn move_to(c: &mut Cluster, broker: i32, topic: &'static str, dir: &'static str)
         AlterReplicaLogDir::default().with_path(StrBytes::from_static_str(dir)).with_topics(vec![topic]);
     let request = AlterReplicaLogDirsRequest::default().with_dirs(vec![dir]);
     let ResponseKind::AlterReplicaLogDirs(answer) = c.ask(broker, 2, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     error(answer.results[0].partitions[0].error_code)
 }
@@ -74,7 +77,7 @@ fn new_replicas_go_where_nothing_is_cordoned() {
         .enumerate()
         .find(|(_, dir)| !dir.1.is_empty())
         .map(|(at, dir)| (at, dir.clone()))
-        .expect("it is somewhere");
+        .expect("the replica is in some directory");
     let (its, other) = if old == 0 { ("/one", "/two") } else { ("/two", "/one") };
     cordon(&mut c, "1", other);
     for name in ["a", "b", "c"] {
@@ -84,9 +87,10 @@ fn new_replicas_go_where_nothing_is_cordoned() {
     let now = dirs(&mut c, 1);
     assert_eq!((&now[old], &now[1 - old]), (&(false, all), &(true, vec![])));
     assert_eq!(move_to(&mut c, 1, "a", other), ErrorCode::InvalidReplicaAssignment);
-    assert_eq!(dirs(&mut c, 2), [(false, vec![]), (false, vec![])], "another broker's are its own");
+    assert_eq!(dirs(&mut c, 2), [(false, vec![]), (false, vec![])], "the other broker is unaffected");
 
-    // With all of them cordoned a broker gets nothing new, and serves what it has.
+    // With all directories cordoned, a broker gets no new replicas but keeps serving its existing
+    // ones.
     cordon(&mut c, "1", "*");
     for name in ["d", "e", "f"] {
         assert_eq!(create(&mut c, name, 1, &[]), ErrorCode::None);
@@ -96,7 +100,7 @@ fn new_replicas_go_where_nothing_is_cordoned() {
     assert_eq!(create(&mut c, "there", 1, &[1]), ErrorCode::InvalidReplicaAssignment);
     c.produce("old", 0, "a");
 
-    // The next process says so before it is given anything.
+    // After a restart, the broker reports its cordons before any replica is assigned to it.
     c.command(Command::Crash(NodeId(1)));
     c.run(Duration::from_secs(15));
     c.command(Command::Start(NodeId(1)));
@@ -115,7 +119,11 @@ fn new_replicas_go_where_nothing_is_cordoned() {
 #[test]
 fn only_log_directories_are_cordoned_and_each_broker_has_its_own() {
     let mut c = Cluster::start(1, &[("log.dirs", "/one,/two"), (KEY, "/two")]);
-    assert_eq!(dirs(&mut c, 1).iter().map(|dir| dir.0).collect::<Vec<_>>(), [false, true], "from the start");
+    assert_eq!(
+        dirs(&mut c, 1).iter().map(|dir| dir.0).collect::<Vec<_>>(),
+        [false, true],
+        "cordoned by static configuration"
+    );
     for (broker, value, part) in [
         ("1", "/one,/three,/four", "Missing entries : /three, /four"),
         ("1", "*,/one", "must not contain other values"),
@@ -130,7 +138,7 @@ fn only_log_directories_are_cordoned_and_each_broker_has_its_own() {
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
         let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         let answer = &answer.responses[0];
         assert_eq!(error(answer.error_code), ErrorCode::InvalidRequest, "{value}");

@@ -1,4 +1,4 @@
-//! Disks that fail under a broker: one log directory of several, the last one, at the start.
+//! Disk failures on a broker: one of several log directories, the last one, and at startup.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ use klamm_world::{Command, LinkSettings, WorldSettings};
 use crate::cluster::{Cluster, Outcome, fetch, topic_name};
 use crate::failing_disk::{Breaker, Failing, FailingDisk};
 
-/// Three brokers, each on a disk with the directories /d0 and /d1, and the breakers of the disks.
+/// Starts three brokers, each with the directories /d0 and /d1. Also returns the disks' fault
+/// controls.
 fn two_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>) {
     with_directories(&[&[("log.dirs", "/d0,/d1")], config].concat())
 }
@@ -32,12 +33,12 @@ fn with_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker
     (Cluster::with_disks(3, config, disks), breakers)
 }
 
-/// What a broker says of its directories: path, error, and the partitions of `topic` in it.
+/// Returns each of a broker's directories: path, error code, and the partitions of `topic` in it.
 fn log_dirs(c: &mut Cluster, broker: i32, topic: &str) -> Vec<(String, i16, Vec<i32>)> {
     let ResponseKind::DescribeLogDirs(answer) =
         c.ask(broker, 4, DescribeLogDirsRequest::default().with_topics(None))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let of_topic = |dir: &DescribeLogDirsResult| {
         let topics = dir.topics.iter().filter(|t| &*t.name.0 == topic);
@@ -46,8 +47,8 @@ fn log_dirs(c: &mut Cluster, broker: i32, topic: &str) -> Vec<(String, i16, Vec<
     answer.results.iter().map(|dir| (dir.log_dir.to_string(), dir.error_code, of_topic(dir))).collect()
 }
 
-/// The directories that the controller knows of a broker, and the one of its replica of a
-/// partition.
+/// Returns a broker's directories, and the directory of its replica of a partition, as the
+/// controller knows them.
 fn known_to_controller(c: &Cluster, broker: i32, topic: &str, partition: i32) -> (Vec<Uuid>, Option<Uuid>) {
     let image = c.world.metadata().expect("a controller");
     let dirs = image.cluster.broker(NodeId(broker)).map(|b| b.log_dirs.clone()).unwrap_or_default();
@@ -61,12 +62,14 @@ fn isr(c: &Cluster, topic: &str, partition: i32) -> Vec<i32> {
     isr
 }
 
-/// The offline replicas of each partition, by Metadata and by DescribeTopicPartitions, which say
-/// the same.
+/// Returns each partition's offline replicas, checking that Metadata and DescribeTopicPartitions
+/// agree.
 fn offline_replicas(c: &mut Cluster, broker: i32, topic: &'static str) -> Vec<Vec<i32>> {
     let ids = |list: &[BrokerId]| list.iter().map(|id| id.0).collect::<Vec<_>>();
     let request = MetadataRequest::default().with_topics(None);
-    let ResponseKind::Metadata(answer) = c.ask(broker, 13, request) else { panic!("another answer") };
+    let ResponseKind::Metadata(answer) = c.ask(broker, 13, request) else {
+        panic!("unexpected response type")
+    };
     let found = answer.topics.iter().find(|t| t.name == Some(topic_name(topic))).expect("the topic");
     let offline: Vec<_> = found.partitions.iter().map(|p| ids(&p.offline_replicas)).collect();
 
@@ -74,17 +77,17 @@ fn offline_replicas(c: &mut Cluster, broker: i32, topic: &'static str) -> Vec<Ve
         .with_topics(vec![TopicRequest::default().with_name(topic_name(topic))])
         .with_response_partition_limit(100);
     let ResponseKind::DescribeTopicPartitions(answer) = c.ask(broker, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let described = answer.topics[0].partitions.iter().map(|p| ids(&p.offline_replicas));
     assert_eq!(described.collect::<Vec<_>>(), offline);
     offline
 }
 
-/// What producing one value straight to a broker is answered.
+/// Produces one value directly to a broker and returns the error code.
 fn produce_error(c: &mut Cluster, broker: i32, topic: &'static str, partition: i32) -> ErrorCode {
     let sent = c.send_produce(broker, topic, partition, -1, "x");
-    c.wait_for("an answer", Duration::from_secs(10), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(10), |c| c.outcome(sent).is_some());
     ErrorCode::from_code(c.produced(sent).error_code).expect("a known error")
 }
 
@@ -97,11 +100,14 @@ fn is_up(c: &Cluster, node: i32) -> bool {
     c.world.nodes().iter().any(|status| status.node == NodeId(node) && status.up)
 }
 
-/// A partition that `broker` leads and keeps in the directory `path`.
+/// Returns a partition that `broker` leads and stores in the directory `path`.
 fn led_in(c: &mut Cluster, broker: i32, topic: &str, path: &str) -> i32 {
     let dirs = log_dirs(c, broker, topic);
     let (_, _, partitions) = dirs.iter().find(|(dir, ..)| dir == path).expect("the directory");
-    *partitions.iter().find(|p| c.leader(topic, **p) == broker).expect("a partition that it leads there")
+    *partitions
+        .iter()
+        .find(|p| c.leader(topic, **p) == broker)
+        .expect("a partition that the broker leads in that directory")
 }
 
 #[test]
@@ -118,7 +124,7 @@ fn new_replicas_go_to_the_directory_with_the_fewest_and_the_controller_is_told()
         let mut counts: Vec<usize> = dirs.iter().map(|(.., partitions)| partitions.len()).collect();
         counts.sort_unstable();
         assert_eq!(counts, [2, 3], "broker {broker}: {dirs:?}");
-        // In the metadata each replica has its directory, which the broker picked and told.
+        // The metadata has the directory that the broker chose and reported for each replica.
         for (at, (_, _, partitions)) in dirs.iter().enumerate() {
             for partition in partitions {
                 let (known, replica) = known_to_controller(&c, broker, "t", *partition);
@@ -144,8 +150,7 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
 
     assert_eq!(produce_error(&mut c, broker, "t", lost), ErrorCode::KafkaStorageError);
     assert_eq!(fetch_error(&mut c, broker, "t", lost), ErrorCode::KafkaStorageError);
-    // The controller hears of it with the next heartbeat, which goes out at once: no session has to
-    // run out.
+    // The broker reports the failure with an immediate heartbeat, so no session has to expire.
     let after = c.status("t", lost);
     assert_ne!(after.leader, Some(NodeId(broker)));
     assert_eq!(after.leader_epoch, before.leader_epoch + 1);
@@ -153,13 +158,13 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
     assert_eq!(isr(&c, "t", lost), (1..=3).filter(|id| *id != broker).collect::<Vec<_>>());
     assert_eq!(known_to_controller(&c, broker, "t", lost).0, dirs[..1]);
     assert_eq!(c.produce("t", lost, "b"), 1);
-    // Clients are told that the replica is offline, though its broker is not.
+    // Clients see the replica as offline, although its broker is not.
     c.run(Duration::from_secs(1));
     for asked in 1..=3 {
         let offline = offline_replicas(&mut c, asked, "t");
         assert_eq!((&offline[lost as usize][..], &offline[kept as usize][..]), (&[broker][..], &[][..]));
     }
-    // What lies in the other directory does not notice.
+    // Partitions in the other directory are unaffected.
     assert_eq!(c.status("t", kept).leader_epoch, kept_before.leader_epoch);
     assert_eq!(produce_error(&mut c, broker, "t", kept), ErrorCode::None);
     assert_eq!(isr(&c, "t", kept), [1, 2, 3]);
@@ -168,16 +173,16 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
     assert!(described[1].2.is_empty(), "{described:?}");
     let offline = |event: &klamm_node::TraceEvent| matches!(&event.kind, TraceKind::LogDirectoryOffline { directory, .. } if directory == "/d1");
     assert_eq!(c.world.trace().events().filter(|e| offline(e)).count(), 1);
-    // New topics go where there is still a disk.
+    // New topics go to the remaining directory.
     c.create_topic("later", 2, 3, &[]);
     c.run(Duration::from_secs(1));
     assert_eq!(log_dirs(&mut c, broker, "later")[0].2, [0, 1]);
 
-    // With a new start on a disk that works again, the broker comes back with all it had.
+    // After a restart on a repaired disk, the broker recovers all of its replicas.
     breakers[&broker].heal();
     c.command(Command::Crash(NodeId(broker)));
     c.command(Command::Start(NodeId(broker)));
-    c.wait_for("the whole ISR", Duration::from_secs(30), |c| (0..6).all(|p| isr(c, "t", p) == [1, 2, 3]));
+    c.wait_for("the full ISR", Duration::from_secs(30), |c| (0..6).all(|p| isr(c, "t", p) == [1, 2, 3]));
     let status = c.status("t", lost);
     assert_eq!(status.logs.values().map(|log| log.log_end).collect::<Vec<_>>(), [2, 2, 2]);
     assert_eq!(known_to_controller(&c, broker, "t", lost).0, dirs);
@@ -188,7 +193,7 @@ fn a_follower_whose_directory_fails_leaves_the_isr_at_once_and_the_high_watermar
     let (mut c, breakers) = two_directories(&[("min.insync.replicas", "2")]);
     c.create_topic("t", 4, 3, &[]);
     c.run(Duration::from_secs(1));
-    // A partition, and a follower that keeps it in the second directory.
+    // Find a partition with a follower that stores it in the second directory.
     let (mut follower, mut p) = (0, 0);
     for id in 1..=3 {
         for partition in log_dirs(&mut c, id, "t")[1].2.clone() {
@@ -209,10 +214,10 @@ fn a_follower_whose_directory_fails_leaves_the_isr_at_once_and_the_high_watermar
         (before.leader_epoch, before.partition_epoch + 1)
     );
     assert_eq!((after.logs[&NodeId(leader)].log_end, after.logs[&NodeId(leader)].high_watermark), (1, 0));
-    // It was caught up a moment ago and is not fenced, so it might join again at any time. Kafka
-    // waits for it, too (`Partition.maybeIncrementLeaderHW`), until replica.lag.time.max.ms has
-    // passed and somebody appends.
-    c.wait_for("an answer", Duration::from_secs(10), |c| c.outcome(sent).is_some());
+    // The follower was caught up recently and is not fenced, so it could rejoin at any time. Kafka
+    // also waits for it (`Partition.maybeIncrementLeaderHW`), until replica.lag.time.max.ms has
+    // elapsed and a record is appended.
+    c.wait_for("a response", Duration::from_secs(10), |c| c.outcome(sent).is_some());
     assert_eq!(ErrorCode::from_code(c.produced(sent).error_code), Some(ErrorCode::RequestTimedOut));
     c.run(Duration::from_secs(26));
     assert_eq!(c.produce("t", p, "b"), 1);
@@ -251,15 +256,15 @@ fn the_last_directory_or_that_of_the_metadata_log_takes_the_broker_along() {
         let sent = c.send_produce(leader, "t", 0, -1, "b");
         assert!(matches!(c.outcome(sent), Some(Outcome::Closed)), "{:?}", c.outcome(sent));
         assert!(!is_up(&c, leader));
-        // Nobody told the controller: the session has to run out.
+        // The controller was not notified, so the session has to expire.
         c.wait_for("another leader", Duration::from_secs(12), |c| {
             c.status("t", 0).leader.is_some_and(|now| now != NodeId(leader))
         });
         assert_eq!(c.produce("t", 0, "c"), 1);
-        // The disk works again: what was written is there, and the broker catches up.
+        // Once the disk is repaired, the written data is intact and the broker catches up.
         breakers[&leader].heal();
         c.command(Command::Start(NodeId(leader)));
-        c.wait_for("the whole ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
+        c.wait_for("the full ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
     }
 }
 
@@ -297,9 +302,9 @@ fn a_directory_that_fails_at_the_start_is_left_out() {
     breakers[&broker].fail("d1", Failing::Reads);
     c.command(Command::Start(NodeId(broker)));
     let others: Vec<i32> = (1..=3).filter(|id| *id != broker).collect();
-    // It can register again when the session of its earlier life has run out.
+    // The broker can register again once its previous incarnation's session has expired.
     c.run(Duration::from_secs(12));
-    c.wait_for("what is in the other directory", Duration::from_secs(30), |c| {
+    c.wait_for("the partitions in the other directory to be in sync", Duration::from_secs(30), |c| {
         (0..6).filter(|p| !in_d1.contains(p)).all(|p| isr(c, "t", p) == [1, 2, 3])
     });
     c.run(Duration::from_secs(5));
@@ -307,7 +312,7 @@ fn a_directory_that_fails_at_the_start_is_left_out() {
         assert_eq!(isr(&c, "t", *partition), others);
         assert_eq!(fetch_error(&mut c, broker, "t", *partition), ErrorCode::KafkaStorageError);
     }
-    // No second log of theirs is begun elsewhere.
+    // The offline replicas are not recreated in another directory.
     let dirs = log_dirs(&mut c, broker, "t");
     assert!(dirs[0].2.iter().all(|p| !in_d1.contains(p)), "{dirs:?}");
     assert_eq!(dirs[1].1, ErrorCode::KafkaStorageError.code());
@@ -325,7 +330,7 @@ fn a_broker_that_does_not_start_can_be_started_when_its_disk_works_again() {
     assert!(failed.contains("input/output error"), "{failed}");
     breakers[&broker].heal();
     c.command(Command::Start(NodeId(broker)));
-    c.wait_for("the whole ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
+    c.wait_for("the full ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
     assert_eq!(c.status("t", 0).logs[&NodeId(broker)].log_end, 1);
 }
 
@@ -335,7 +340,9 @@ fn groups_whose_partition_is_in_a_failed_directory_are_found_elsewhere() {
     let groups: Vec<StrBytes> = (0..30).map(|n| StrBytes::from(format!("g{n}"))).collect();
     let find = |c: &mut Cluster| -> Vec<i32> {
         let keys = FindCoordinatorRequest::default().with_coordinator_keys(groups.clone());
-        let ResponseKind::FindCoordinator(answer) = c.ask(3, 4, keys) else { panic!("another answer") };
+        let ResponseKind::FindCoordinator(answer) = c.ask(3, 4, keys) else {
+            panic!("unexpected response type")
+        };
         assert!(answer.coordinators.iter().all(|found| found.error_code == 0), "{answer:?}");
         answer.coordinators.iter().map(|found| found.node_id.0).collect()
     };
@@ -343,7 +350,9 @@ fn groups_whose_partition_is_in_a_failed_directory_are_found_elsewhere() {
         let request = HeartbeatRequest::default()
             .with_group_id(group.clone().into())
             .with_member_id(StrBytes::from_static_str("m"));
-        let ResponseKind::Heartbeat(answer) = c.ask(broker, 4, request) else { panic!("another answer") };
+        let ResponseKind::Heartbeat(answer) = c.ask(broker, 4, request) else {
+            panic!("unexpected response type")
+        };
         ErrorCode::from_code(answer.error_code).expect("a known error")
     };
     let mine: Vec<StrBytes> =
@@ -351,7 +360,7 @@ fn groups_whose_partition_is_in_a_failed_directory_are_found_elsewhere() {
     for group in &mine {
         assert_eq!(beat(&mut c, 1, group), ErrorCode::UnknownMemberId);
     }
-    // Written to once a minute, if not before.
+    // The directory is written to at least once a minute, which detects the failure.
     breakers[&1].fail("d1/", Failing::Writes);
     c.run(Duration::from_secs(61));
     let (mut lost, mut kept) = (0, 0);

@@ -1,5 +1,5 @@
-//! Who leads, in whole clusters: clean and unclean elections, eligible leader replicas, controlled
-//! shutdown.
+//! Leader election in full clusters: clean and unclean elections, eligible leader replicas, and
+//! controlled shutdown.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ fn write(c: &mut Cluster, broker: i32, count: usize) {
     }
 }
 
-/// How `broker` cut its log: (from, to), oldest first.
+/// Returns `broker`'s log truncations as (from, to), oldest first.
 fn truncations(c: &Cluster, broker: i32) -> Vec<(i64, i64)> {
     let events = c.world.trace().events().filter(|event| event.node == Some(NodeId(broker)));
     let cuts = events.filter_map(|event| match &event.kind {
@@ -43,7 +43,7 @@ fn a_leader_that_crashes_is_replaced_when_its_session_ends() {
     let crashed = c.now;
     c.command(Command::Crash(NodeId(1)));
     c.wait_for_tuple("t", 20, "L=2 e=1 pe=1 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
-    // The last heartbeat was up to 2 s ago, and the controller looks every 1,125 ms.
+    // The last heartbeat was up to 2 s ago, and the controller checks every 1,125 ms.
     let took = c.now - crashed;
     assert!((Duration::from_secs(7)..=Duration::from_millis(10_200)).contains(&took), "{took:?}");
     assert_eq!(c.produce("t", 0, "b"), 1);
@@ -58,7 +58,7 @@ fn a_controlled_shutdown_moves_leadership_first() {
     assert_eq!(c.tuple("t"), "L=2 e=1 pe=1 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
     assert_eq!(c.produce("t", 0, "b"), 1);
     c.wait_for("the broker to stop", Duration::from_secs(5), |c| !c.world.is_up(NodeId(1)));
-    // Fencing it takes nothing from the partition that it had not given up already.
+    // Fencing the broker does not change the partition, which it has already left.
     assert_eq!(c.tuple("t"), "L=2 e=1 pe=1 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
 }
 
@@ -72,14 +72,14 @@ fn a_broker_may_go_only_when_every_other_knows_who_leads_now() {
     c.command(Command::Stop(NodeId(1)));
     assert_eq!(c.leader("t", 0), 2);
     let knows = |c: &Cluster| c.status("t", 0).logs[&NodeId(3)].leader_epoch == 1;
-    c.wait_for("the last broker to know", Duration::from_secs(10), knows);
-    assert!(c.world.is_up(NodeId(1)), "it waits for broker 3");
+    c.wait_for("the last broker to learn the new leader", Duration::from_secs(10), knows);
+    assert!(c.world.is_up(NodeId(1)), "the shutdown waits for broker 3");
     c.wait_for("the broker to stop", Duration::from_secs(20), |c| !c.world.is_up(NodeId(1)));
     assert!(c.now - asked > Duration::from_millis(1_500));
 }
 
-/// Broker 2 has six records, broker 1 ten, of which the last four were committed while it was in
-/// sync alone.
+/// Sets up broker 2 with six records and broker 1 with ten, the last four committed while it was
+/// the only ISR member.
 fn leader_ahead(unclean: &'static str) -> Cluster {
     let mut c = Cluster::start(2, &[]);
     c.create_assigned("t", &[1, 2], &[("unclean.leader.election.enable", unclean)]);
@@ -104,8 +104,8 @@ fn an_unclean_election_loses_what_the_new_leader_does_not_have() {
     write(&mut c, 2, 2);
     c.command(Command::SetLink { from: NodeId(1), to: NodeId(2), link: LinkSettings::default() });
     c.command(Command::Start(NodeId(1)));
-    // With its first follower the leader also says that it has recovered. (Messages on one link
-    // keep their order.)
+    // The leader reports that it has recovered when it adds its first follower. (A link delivers
+    // messages in order.)
     c.wait_for_tuple("t", 120, "L=2 e=1 pe=3 isr=[2, 1] elr=[] replicas=[1, 2]");
     assert_eq!(truncations(&c, 1), [(10, 6)]);
     c.run(Duration::from_secs(1));
@@ -117,8 +117,8 @@ fn a_flag_that_is_flipped_later_is_seen_by_the_next_sweep() {
     let mut c = leader_ahead("false");
     c.command(Command::Crash(NodeId(1)));
     let leaderless = "L=-1 e=1 pe=2 isr=[] elr=[1] replicas=[1, 2] last=[1]";
-    // With KIP-966 the last in-sync replica leaves the ISR and stays eligible: min.insync.replicas
-    // is 1.
+    // With KIP-966 the last in-sync replica leaves the ISR but stays eligible, since
+    // min.insync.replicas is 1.
     c.wait_for_tuple("t", 20, leaderless);
     c.alter_config(2, "t", "unclean.leader.election.enable", Some("true"));
     let since = c.now;
@@ -145,7 +145,7 @@ fn without_elr() -> Eras {
     Eras::NEWEST.with_old(Era::Elr)
 }
 
-/// Stops brokers 3, 2 and 1 in order, and returns what the partition looked like after each.
+/// Crashes brokers 3, 2 and 1 in turn, and returns the partition's state after each.
 fn one_after_another(c: &mut Cluster) -> Vec<String> {
     [3, 2, 1]
         .map(|broker| {
@@ -182,7 +182,7 @@ fn with_nobody_left_the_last_in_the_isr_is_waited_for() {
 #[test]
 fn with_eligible_leader_replicas_the_last_two_are_as_good() {
     for (returning, expected) in [
-        // A crash is not a clean shutdown: who comes back from one is not eligible any more.
+        // A crash is an unclean shutdown, so the returning broker is no longer eligible.
         (2, "L=-1 e=1 pe=4 isr=[] elr=[1] replicas=[1, 2, 3] last=[1]"),
         (1, "L=-1 e=1 pe=4 isr=[] elr=[2] replicas=[1, 2, 3] last=[1]"),
     ] {
@@ -225,8 +225,8 @@ fn without_anybody_eligible_the_last_leader_is_elected_though_unclean_elections_
     assert_eq!(c.produce("t", 0, "b"), 1);
 }
 
-/// Six records are on broker 1's platter, ten in its memory; all ten on brokers 2 and 3, which stop
-/// in order, the third first. Then broker 1 takes one more with acks=1 and loses power.
+/// Broker 1 has flushed six records and has ten in memory. Brokers 2 and 3 have all ten, and shut
+/// down gracefully, broker 3 first. Broker 1 then accepts one more with acks=1 and loses power.
 fn last_replica_standing(eras: Eras) -> Cluster {
     let mut c = Cluster::with_eras(3, &[("min.insync.replicas", "2")], eras);
     c.create_assigned("t", &[1, 2, 3], &[("flush.messages", "6")]);
@@ -254,7 +254,7 @@ fn a_last_replica_that_lost_power_makes_everybody_lose_without_eligible_leader_r
     c.command(Command::Start(NodeId(2)));
     c.wait_for_tuple("t", 20, "L=1 e=2 pe=5 isr=[1, 2] elr=[] replicas=[1, 2, 3]");
     assert_eq!(truncations(&c, 2), [(10, 6)]);
-    // Four records that were acknowledged with acks=all by two replicas and more are gone.
+    // Four records that at least two replicas acknowledged with acks=all are lost.
     assert_eq!(c.status("t", 0).log_end(), Some(6));
 }
 
@@ -288,7 +288,7 @@ fn leadership_goes_back_to_a_preferred_replica_by_itself_or_when_asked() {
         assert_eq!(c.elect(2, "t", 0), ErrorCode::PreferredLeaderNotAvailable);
         c.command(Command::Start(NodeId(1)));
         c.wait_for_tuple("t", 20, "L=2 e=1 pe=2 isr=[2, 3, 1] elr=[] replicas=[1, 2, 3]");
-        // What waits for an acknowledgement when leadership moves is not acknowledged.
+        // A produce that is still waiting when leadership moves is not acknowledged.
         for follower in [1, 3] {
             c.command(Command::SetLink { from: NodeId(follower), to: NodeId(2), link: slow(5_000) });
         }
@@ -299,7 +299,7 @@ fn leadership_goes_back_to_a_preferred_replica_by_itself_or_when_asked() {
         }
         c.wait_for_tuple("t", 300, "L=1 e=2 pe=3 isr=[2, 3, 1] elr=[] replicas=[1, 2, 3]");
         if asked {
-            c.wait_for("an answer", Duration::from_secs(1), |c| c.outcome(waiting).is_some());
+            c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(waiting).is_some());
             let error = ErrorCode::from_code(c.produced(waiting).error_code);
             assert_eq!(error, Some(ErrorCode::NotLeaderOrFollower));
         } else {

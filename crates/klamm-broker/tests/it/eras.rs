@@ -1,4 +1,4 @@
-//! Each era switch: the same steps under the newest rule and under the old one.
+//! Each legacy behavior switch: the same steps under the current rule and under the old one.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use klamm_world::{Command, LinkSettings};
 
 use crate::cluster::{Cluster, fetch, topic_name};
 
-/// Longer than any of these tests runs.
+/// A link delay longer than any of these tests.
 const CUT: LinkSettings = LinkSettings { latency: Duration::from_secs(1_000_000), jitter: Duration::ZERO };
 const CONTROLLER: i32 = 100;
 const SECOND: Duration = Duration::from_secs(1);
@@ -35,11 +35,11 @@ fn ids(ids: &[i32]) -> Vec<NodeId> {
 }
 
 impl Cluster {
-    /// A cluster of three brokers with the topic `t` of one partition, led by broker 1 in epoch 0;
-    /// each broker's log holds `records` records, all committed and known to be.
+    /// Starts three brokers with a single-partition topic led by broker 1 in epoch 0. Every replica
+    /// has `records` records and knows that they are committed.
     fn led_by_1(eras: Eras, min_isr: &'static str, records: i64) -> Self {
         let mut c = Self::with_eras(3, &[], eras);
-        // Placement is drawn from the seed: ask until broker 1 is the first replica.
+        // Placement is random, so create topics until the replicas are 1, 2, 3.
         for name in ["t", "t2", "t3", "t4", "t5", "t6"] {
             c.create_topic(name, 1, 3, &[("min.insync.replicas", min_isr)]);
             if c.status(name, 0).replicas == ids(&[1, 2, 3]) {
@@ -91,7 +91,7 @@ impl Cluster {
         });
     }
 
-    /// Gives the partition's replicas another order, and has the first of them elected.
+    /// Reorders the partition's replicas and elects the first one.
     fn prefer(&mut self, replicas: &[i32]) {
         let ids = replicas.iter().map(|id| (*id).into()).collect();
         let partition = ReassignablePartition::default().with_replicas(Some(ids));
@@ -100,7 +100,7 @@ impl Cluster {
         let request =
             AlterPartitionReassignmentsRequest::default().with_timeout_ms(5_000).with_topics(vec![topic]);
         let ResponseKind::AlterPartitionReassignments(answer) = self.ask(1, 0, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.responses[0].partitions[0].error_code, 0, "{answer:?}");
         let topic = TopicPartitions::default().with_topic(topic_name(self.topic)).with_partitions(vec![0]);
@@ -117,14 +117,14 @@ impl Cluster {
         self.status(self.topic, 0).logs[&NodeId(broker)].high_watermark
     }
 
-    /// The error of one produce to a broker.
+    /// Produces one value to a broker and returns the error code.
     fn produce_to(&mut self, broker: i32, acks: i16, value: &str) -> ErrorCode {
         let sent = self.send_produce(broker, self.topic, 0, acks, value);
-        self.wait_for("an answer", 100 * SECOND, |c| c.outcome(sent).is_some());
+        self.wait_for("a response", 100 * SECOND, |c| c.outcome(sent).is_some());
         error(self.produced(sent).error_code)
     }
 
-    /// Every value that a consumer reads from the leader.
+    /// Returns every value that a consumer reads from the leader.
     fn consume(&mut self) -> Vec<String> {
         let leader = self.leader(self.topic, 0);
         let sent = self.send(leader, 12, fetch(self.topic, 0, 0, 0));
@@ -172,7 +172,7 @@ fn strict_min_isr_decides_how_a_produce_ends_whose_isr_shrank_under_it() {
     }
 }
 
-/// The epoch arithmetic of KAFKA-15021.
+/// The leader epoch bumps of KAFKA-15021.
 #[test]
 fn epoch_bump_on_shrink_counts_an_epoch_for_each_replica_that_leaves_the_isr() {
     for (eras, epoch) in [(Eras::NEWEST, 0), (old(Era::EpochBumpOnShrink), 1)] {
@@ -181,14 +181,14 @@ fn epoch_bump_on_shrink_counts_an_epoch_for_each_replica_that_leaves_the_isr() {
         c.wait_for_isr(&[1, 2]);
         let status = c.status(c.topic, 0);
         assert_eq!((status.leader_epoch, status.partition_epoch), (epoch, 1), "{eras}");
-        // Broker 3 rejoins without either.
+        // Broker 3 rejoins without an epoch bump under either rule.
         c.boot(3);
         c.wait_for_isr(&[1, 2, 3]);
         assert_eq!(c.status(c.topic, 0).leader_epoch, epoch);
     }
 }
 
-/// EPO-01, with the epoch bump that a shrink once was as what makes broker 2 follow anew.
+/// EPO-01. The legacy epoch bump on ISR shrink is what makes broker 2 become a follower again.
 #[test]
 fn truncate_to_hw_loses_what_a_follower_does_not_know_to_be_committed() {
     let both = old(Era::TruncateToHw).with_old(Era::EpochBumpOnShrink);
@@ -197,8 +197,12 @@ fn truncate_to_hw_loses_what_a_follower_does_not_know_to_be_committed() {
     {
         let mut c = Cluster::led_by_1(eras, "1", 1);
         assert_eq!(c.produce_to(1, -1, "m2"), ErrorCode::None);
-        assert_eq!((c.log_end(2), c.high_watermark_of(2)), (2, 1), "broker 2 has m2 and does not know");
-        // Nothing that broker 1 says reaches broker 2 before broker 1 is gone.
+        assert_eq!(
+            (c.log_end(2), c.high_watermark_of(2)),
+            (2, 1),
+            "broker 2 has m2 but does not know that it is committed"
+        );
+        // Nothing from broker 1 reaches broker 2 before broker 1 crashes.
         c.link(1, 2, LinkSettings { latency: 25 * SECOND, jitter: Duration::ZERO });
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
@@ -227,8 +231,10 @@ fn kip101_only_leaves_logs_that_differ_after_two_quick_elections() {
         assert_eq!(c.produce_to(first, -1, "a"), ErrorCode::None);
         let lead = |c: &mut Cluster, down: i32, up: i32, values: &[&str]| {
             c.crash(down);
-            // The end of its session is noticed before the other comes.
-            c.wait_for("the fence", 20 * SECOND, |c| c.status("t", 0).leader != Some(NodeId(down)));
+            // Wait for the broker's session to expire before starting the other one.
+            c.wait_for("the broker to be fenced", 20 * SECOND, |c| {
+                c.status("t", 0).leader != Some(NodeId(down))
+            });
             c.boot(up);
             c.wait_for_leader(up);
             for value in values {
@@ -249,13 +255,13 @@ fn kip101_only_leaves_logs_that_differ_after_two_quick_elections() {
     }
 }
 
-/// A follower whose metadata is two elections old, with a record that its leader had in the first
-/// of its epochs and has lost in the second. EPO-05.
+/// A follower's metadata is two elections old. It has a record that its leader had in the first of
+/// those epochs and lost in the second. EPO-05.
 #[test]
 fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
     for (eras, committed) in [(Eras::NEWEST, false), (old(Era::NoFetchFencing), true)] {
         let mut c = Cluster::led_by_1(eras, "1", 10);
-        // Broker 3 hears of everything six seconds late.
+        // Broker 3 receives all metadata six seconds late.
         c.link(CONTROLLER, 3, LinkSettings { latency: 6 * SECOND, jitter: Duration::ZERO });
         // Broker 2 does not get this record in time; broker 3 does.
         c.link(1, 2, LinkSettings { latency: SECOND / 2, jitter: Duration::ZERO });
@@ -270,13 +276,13 @@ fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
         assert_eq!(c.status(c.topic, 0).leader_epoch, 2);
         c.run(2 * SECOND);
         let zombie = c.status(c.topic, 0).logs[&NodeId(3)];
-        assert_eq!((zombie.leader_epoch, zombie.log_end), (0, 11), "broker 3 has not heard of it");
+        assert_eq!((zombie.leader_epoch, zombie.log_end), (0, 11), "broker 3 has not seen the elections");
         assert_eq!(c.high_watermark_of(1) == 11, committed, "{eras}");
     }
 }
 
-/// Broker 2 leads with a high watermark of 5, while everything up to 10 was committed before.
-/// ISR-02.
+/// Makes broker 2 the leader with a high watermark of 5, although offsets up to 10 were already
+/// committed. ISR-02.
 fn behind_its_predecessor(eras: Eras) -> Cluster {
     let mut c = Cluster::led_by_1(eras, "2", 5);
     for (from, to) in [(1, 3), (3, 1)] {
@@ -285,15 +291,15 @@ fn behind_its_predecessor(eras: Eras) -> Cluster {
     for _ in 0..5 {
         assert_eq!(c.produce_to(1, 1, "known to 1 and 2"), ErrorCode::None);
     }
-    // Broker 2 has them all; that they are committed does not reach it.
+    // Broker 2 has all records, but does not learn that they are committed.
     c.cut(1, 2);
     c.wait_for_isr(&[1, 2]);
     assert_eq!((c.high_watermark_of(1), c.log_end(2), c.high_watermark_of(2)), (10, 10, 5));
-    // Broker 3 asks broker 2, whose answers take a while.
+    // Broker 3 fetches from broker 2, whose responses are slow.
     c.link(2, 3, LinkSettings { latency: 20 * SECOND, jitter: Duration::ZERO });
     c.crash(1);
     c.wait_for_leader(2);
-    // Its first fetch may come before broker 2 knows that it leads.
+    // Broker 3's first fetch may arrive before broker 2 knows that it is the leader.
     c.run(15 * SECOND);
     assert_eq!(c.log_end(3), 5);
     c
@@ -317,14 +323,16 @@ fn no_offset_guard_shows_an_end_offset_that_has_gone_back() {
         let latest = ListOffsetsPartition::default().with_current_leader_epoch(-1).with_timestamp(-1);
         let topic = ListOffsetsTopic::default().with_name(topic_name(c.topic)).with_partitions(vec![latest]);
         let request = ListOffsetsRequest::default().with_replica_id((-1).into()).with_topics(vec![topic]);
-        let ResponseKind::ListOffsets(told) = c.ask(2, 8, request) else { panic!("another answer") };
+        let ResponseKind::ListOffsets(told) = c.ask(2, 8, request) else {
+            panic!("unexpected response type")
+        };
         let told = &told.topics[0].partitions[0];
         assert_eq!((error(told.error_code), told.offset), answer, "{eras}");
     }
 }
 
-/// NET-01 with followers that are cut off too: the leader shrinks its ISR, and nobody hears of it.
-/// ISR-03.
+/// NET-01 with the followers also partitioned: the leader shrinks its ISR without any other node
+/// knowing. ISR-03.
 #[test]
 fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
     for (eras, outcome) in
@@ -337,7 +345,7 @@ fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
             c.cut(other, 1);
         }
         assert_eq!(c.produce_to(1, -1, "acknowledged by a zombie"), outcome, "{eras}");
-        assert_eq!((c.leader(c.topic, 0), c.log_end(2)), (2, 10), "the cluster has gone on without it");
+        assert_eq!((c.leader(c.topic, 0), c.log_end(2)), (2, 10), "the cluster has elected a new leader");
     }
 }
 
@@ -360,7 +368,7 @@ fn no_isr_fencing_lets_a_fenced_broker_into_the_isr() {
 fn no_broker_epoch_lets_a_late_fetch_vouch_for_a_broker_that_lost_records() {
     for (eras, isr) in [(Eras::NEWEST, [1, 2].as_slice()), (old(Era::NoBrokerEpoch), &[1, 2, 3])] {
         let mut c = Cluster::led_by_1(eras, "1", 9);
-        // The fetch that says that broker 3 has ten records is on its way for half a minute.
+        // The fetch that reports ten records on broker 3 is delayed by half a minute.
         c.link(3, 1, LinkSettings { latency: 30 * SECOND, jitter: Duration::ZERO });
         assert_eq!(c.produce_to(1, 1, "r9"), ErrorCode::None);
         assert_eq!(c.log_end(3), 10);
@@ -369,7 +377,7 @@ fn no_broker_epoch_lets_a_late_fetch_vouch_for_a_broker_that_lost_records() {
         c.boot(3);
         c.wait_for_isr(&[1, 2]);
         c.run(40 * SECOND);
-        assert!(c.log_end(3) < 10, "the power loss took records");
+        assert!(c.log_end(3) < 10, "the power loss discarded records");
         assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{eras}");
     }
 }
@@ -381,17 +389,18 @@ fn elr_elects_who_has_everything_instead_of_who_was_last() {
         let mut c = Cluster::led_by_1(eras, "2", 10);
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
-        // In order, so that broker 2 is known to have everything when it returns.
+        // Shut down gracefully, so that broker 2 is known to have all committed records when it
+        // returns.
         c.command(Command::Stop(NodeId(2)));
         c.wait_for_isr(&[1]);
-        c.wait_for("the end of broker 2", 20 * SECOND, |c| !c.world.is_up(NodeId(2)));
+        c.wait_for("broker 2 to stop", 20 * SECOND, |c| !c.world.is_up(NodeId(2)));
         let elr = |c: &Cluster| c.status(c.topic, 0).elr;
         assert_eq!(elr(&c), if lost { ids(&[]) } else { ids(&[2]) }, "{eras}");
         assert_eq!(c.produce_to(1, 1, "@10"), ErrorCode::None);
         assert_eq!((c.log_end(1), c.high_watermark_of(1)), (11, 10));
         c.command(Command::PowerLoss(NodeId(1)));
         let topic = c.topic;
-        c.wait_for("the fence", 20 * SECOND, |c| c.status(topic, 0).leader.is_none());
+        c.wait_for("the broker to be fenced", 20 * SECOND, |c| c.status(topic, 0).leader.is_none());
         let status = c.status(topic, 0);
         assert_eq!((status.leader_epoch, status.partition_epoch), (1, 3));
         if lost {
@@ -403,7 +412,7 @@ fn elr_elects_who_has_everything_instead_of_who_was_last() {
         c.run(20 * SECOND);
         assert_eq!(c.status(topic, 0).leader, lost.then_some(NodeId(1)));
         let kept = c.log_end(1);
-        assert!(kept < 10, "the power loss took records");
+        assert!(kept < 10, "the power loss discarded records");
         c.boot(2);
         c.wait_for_leader(if lost { 1 } else { 2 });
         assert_eq!(c.status(topic, 0).leader_epoch, 2);
@@ -415,7 +424,7 @@ fn elr_elects_who_has_everything_instead_of_who_was_last() {
     }
 }
 
-/// A topic is allowed unclean elections while it has no leader. ELE-02.
+/// Unclean election is enabled on a topic while it has no leader. ELE-02.
 #[test]
 fn unclean_sweep_finds_a_leader_for_a_topic_that_was_allowed_one_late() {
     for (eras, leader) in [(Eras::NEWEST, Some(NodeId(2))), (old(Era::UncleanSweep), None)] {
@@ -439,7 +448,7 @@ fn unclean_sweep_finds_a_leader_for_a_topic_that_was_allowed_one_late() {
             .with_configs(vec![key]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
         let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(2, 1, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.responses[0].error_code, 0);
         c.run(301 * SECOND);

@@ -1,4 +1,4 @@
-//! A disk that can be made to fail below a path.
+//! A test disk with injectable failures, selected by path prefix.
 
 use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,44 +8,45 @@ use klamm_log::disk::{DirEntry, DiskErrorKind, FileKind, FlushJob, FlushOutcome,
 use klamm_log::{Disk, DiskError, FileId, MemoryDisk};
 use klamm_sorted::SortedMap;
 
-/// What fails.
+/// The operations that can fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Failing {
-    /// Writing: the disk is full.
+    /// Writes fail because the disk is full.
     Writes,
-    /// Reading of log segments, indexes and small files.
+    /// Reads of log segments, indexes and small files fail.
     Reads,
-    /// Making durable.
+    /// Flushes fail.
     Flushes,
 }
 
 #[derive(Debug, Default)]
 struct State {
     failing: Vec<(String, Failing)>,
-    /// How many bytes of the log segments below a path outlive a power loss.
+    /// The number of unflushed bytes of the log segments under a path that survive a power loss.
     keep: Option<(String, u64)>,
-    /// A byte of a log segment that reads differently.
+    /// A corrupted byte in the log segments under a path.
     rotten: Option<(String, u64)>,
-    /// How often bytes of a log segment were read for somebody.
+    /// The number of log segment reads.
     reads: u64,
 }
 
-/// Says what fails on a disk from now on, by path.
+/// A handle that controls the failures of a disk.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Breaker(Arc<Mutex<State>>);
 
 impl Breaker {
-    /// From now on `what` fails below `path`; an empty path is the whole disk.
+    /// Makes `what` fail under `path`. An empty path means the whole disk.
     pub(crate) fn fail(&self, path: &str, what: Failing) {
         self.state().failing.push((path.to_owned(), what));
     }
 
-    /// Everything works again.
+    /// Clears all failures.
     pub(crate) fn heal(&self) {
         *self.state() = State::default();
     }
 
-    /// Of the log segments below `path`, a power loss leaves what was flushed and `bytes` more.
+    /// Makes a power loss keep the flushed data plus `bytes` more, for the log segments under
+    /// `path`.
     pub(crate) fn keep(&self, path: &str, bytes: u64) {
         self.state().keep = Some((path.to_owned(), bytes));
     }
@@ -55,7 +56,7 @@ impl Breaker {
         self.state().rotten = Some((path.to_owned(), byte));
     }
 
-    /// How often bytes of a log segment were read for somebody, so far.
+    /// Returns the number of log segment reads so far.
     pub(crate) fn reads(&self) -> u64 {
         self.state().reads
     }
@@ -64,7 +65,7 @@ impl Breaker {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The bytes of a segment as they are now.
+    /// Counts a segment read and applies any corruption to its bytes.
     fn read(&self, path: &str, position: u64, bytes: Bytes) -> Bytes {
         let mut state = self.state();
         state.reads += 1;
@@ -99,7 +100,7 @@ impl Breaker {
     }
 }
 
-/// A memory disk with a [`Breaker`].
+/// A memory disk controlled by [`DiskFaults`].
 #[derive(Debug, Default)]
 pub(crate) struct FailingDisk {
     disk: MemoryDisk,
@@ -238,7 +239,7 @@ impl Disk for FailingDisk {
         });
     }
     fn is_real(&self) -> bool {
-        // What is read may not be what was written.
+        // Reads may return corrupted data, so enable CRC checks.
         true
     }
     fn fork(&self) -> Option<Box<dyn Disk>> {

@@ -1,4 +1,4 @@
-//! The levels of features, and how an administrator changes them.
+//! Feature levels, and how an administrator changes them.
 
 use klamm_node::NodeId;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
@@ -10,7 +10,7 @@ use crate::cluster::Cluster;
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 
-/// Asks for a level: the error, and what is said of it.
+/// Requests a feature level. On failure, returns the error message.
 pub(crate) fn update(
     c: &mut Cluster,
     feature: &'static str,
@@ -26,23 +26,25 @@ pub(crate) fn update(
         .with_timeout_ms(10_000)
         .with_feature_updates(vec![key])
         .with_validate_only(validate_only);
-    let ResponseKind::UpdateFeatures(answer) = c.ask(1, 2, request) else { panic!("another answer") };
+    let ResponseKind::UpdateFeatures(answer) = c.ask(1, 2, request) else {
+        panic!("unexpected response type")
+    };
     match ErrorCode::from_code(answer.error_code) {
         Some(ErrorCode::None) => Ok(()),
         Some(ErrorCode::InvalidUpdateVersion) => {
             let prefix = "The update failed for all features since the following feature had an error: ";
-            let message = answer.error_message.expect("a reason").to_string();
-            Err(message.strip_prefix(prefix).expect("Kafka's words").to_owned())
+            let message = answer.error_message.expect("an error message").to_string();
+            Err(message.strip_prefix(prefix).expect("Kafka's message prefix").to_owned())
         }
         other => panic!("{other:?}"),
     }
 }
 
-/// Sets `transaction.version`, and waits until every broker has heard of it.
+/// Sets `transaction.version` and waits until every broker has the new level.
 pub(crate) fn set_transaction_version(c: &mut Cluster, level: i16) {
     let before = level_at(c, 1, "transaction.version");
     let upgrade_type = if level < before { SAFE_DOWNGRADE } else { UPGRADE };
-    update(c, "transaction.version", level, upgrade_type, false).expect("a level that is supported");
+    update(c, "transaction.version", level, upgrade_type, false).expect("a supported level");
     let brokers: Vec<i32> = (1..).take_while(|id| c.world.is_up(NodeId(*id))).collect();
     for broker in brokers {
         while level_at(c, broker, "transaction.version") != level {
@@ -51,12 +53,14 @@ pub(crate) fn set_transaction_version(c: &mut Cluster, level: i16) {
     }
 }
 
-/// A finalized feature's level, as a broker tells it.
+/// Returns a finalized feature's level, as reported by a broker.
 fn level_at(c: &mut Cluster, broker: i32, feature: &str) -> i16 {
     let request = ApiVersionsRequest::default()
         .with_client_software_name(StrBytes::from_static_str("test"))
         .with_client_software_version(StrBytes::from_static_str("1"));
-    let ResponseKind::ApiVersions(answer) = c.ask(broker, 4, request) else { panic!("another answer") };
+    let ResponseKind::ApiVersions(answer) = c.ask(broker, 4, request) else {
+        panic!("unexpected response type")
+    };
     let feature = answer.finalized_features.iter().find(|f| &*f.name == feature);
     feature.map_or(0, |feature| feature.max_version_level)
 }
@@ -90,7 +94,7 @@ fn levels_go_up_and_down_as_they_are_asked_to() {
         update(&mut c, "nonsense", 1, UPGRADE, false),
         refused("1 for feature nonsense. Local controller 100 does not support this feature.")
     );
-    assert_eq!(update(&mut c, tv, 0, SAFE_DOWNGRADE, true), Ok(()), "only looked at");
+    assert_eq!(update(&mut c, tv, 0, SAFE_DOWNGRADE, true), Ok(()), "validation only");
     assert_eq!(level_at(&mut c, 2, tv), 2);
     set_transaction_version(&mut c, 0);
     assert_eq!(level_at(&mut c, 3, tv), 0);

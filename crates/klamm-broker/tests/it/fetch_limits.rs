@@ -1,4 +1,4 @@
-//! Where an answer to a fetch ends: at its byte limit, in the middle of a batch.
+//! Fetch responses end at their byte limit, even in the middle of a batch.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use klamm_world::Command;
 use crate::cluster::{Cluster, fetch, topic_name};
 use klamm_wire::messages::fetch_request::FetchPartition as Asked;
 
-/// The size of a batch that holds the value "0123456789".
+/// The size of a batch that contains the value "0123456789".
 const BATCH: i32 = 79;
 
-/// Two partitions with four batches each.
+/// Starts a cluster with two partitions of four batches each.
 fn cluster() -> Cluster {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 2, 1, &[]);
@@ -26,7 +26,8 @@ fn cluster() -> Cluster {
     c
 }
 
-/// What both partitions give from `offset` on, to a fetch of `max` bytes, `of_one` a partition.
+/// Fetches both partitions from `offset`, with limits of `max` bytes in total and `partition_max`
+/// per partition.
 fn read(c: &mut Cluster, offset: i64, max: i32, of_one: i32) -> Vec<(Vec<i64>, i32)> {
     let mut request = fetch("t", 0, offset, 0);
     let asked = |partition| {
@@ -47,12 +48,13 @@ fn partitions(answer: &FetchResponse) -> impl Iterator<Item = &FetchPartition> {
     answer.topics.iter().flat_map(|topic| &topic.partitions)
 }
 
-/// The whole batches in an answer, by their offsets, and how many bytes of another are behind them.
+/// Returns the offsets of a partition's complete batches, and the number of trailing bytes of an
+/// incomplete one.
 fn found(partition: &FetchPartition) -> (Vec<i64>, i32) {
     assert_eq!(partition.error_code, ErrorCode::None);
     let bytes: Bytes = partition.records.concat().into();
     let mut batches = BatchIter::new(bytes);
-    let offsets = batches.by_ref().map(|batch| batch.expect("it is whole").header.base_offset).collect();
+    let offsets = batches.by_ref().map(|batch| batch.expect("a complete batch").header.base_offset).collect();
     (offsets, batches.rest().len() as i32)
 }
 
@@ -61,7 +63,11 @@ fn an_answer_ends_where_its_limit_does() {
     let mut c = cluster();
     let whole = read(&mut c, 0, 1 << 20, 1 << 20);
     assert_eq!(whole, [(vec![0, 1, 2, 3], 0), (vec![0, 1, 2, 3], 0)]);
-    assert_eq!(read(&mut c, 3, 1 << 20, BATCH), [(vec![3], 0), (vec![3], 0)], "that is its size");
+    assert_eq!(
+        read(&mut c, 3, 1 << 20, BATCH),
+        [(vec![3], 0), (vec![3], 0)],
+        "the limit is exactly one batch"
+    );
 
     assert_eq!(read(&mut c, 0, 1 << 20, 2 * BATCH + 7), [(vec![0, 1], 7), (vec![0, 1], 7)]);
     assert_eq!(read(&mut c, 1, 3 * BATCH + 70, 1 << 20), [(vec![1, 2, 3], 0), (vec![], 0)]);
@@ -71,7 +77,8 @@ fn an_answer_ends_where_its_limit_does() {
 #[test]
 fn the_first_batch_of_a_partition_is_whole_or_not_there() {
     let mut c = cluster();
-    // The first of an answer comes, however large it is; after it, what does not fit is left out.
+    // The first batch of a response is returned regardless of its size. After it, a partition's
+    // first batch is omitted if it does not fit.
     assert_eq!(read(&mut c, 0, 1, 1 << 20), [(vec![0], 0), (vec![], 0)]);
     assert_eq!(read(&mut c, 0, 1 << 20, BATCH - 1), [(vec![0], 0), (vec![], 0)]);
     assert_eq!(read(&mut c, 0, 5 * BATCH - 1, 1 << 20), [(vec![0, 1, 2, 3], 0), (vec![], 0)]);
@@ -84,7 +91,7 @@ fn a_follower_reads_on_from_a_batch_that_was_cut() {
     c.create_topic("t", 2, 3, &[]);
     let down = (1..=3).find(|id| (0..2).all(|partition| c.leader("t", partition) != *id)).unwrap();
     c.command(Command::Stop(NodeId(down)));
-    c.wait_for("ISRs without it", Duration::from_secs(20), |c| {
+    c.wait_for("the broker to leave the ISRs", Duration::from_secs(20), |c| {
         (0..2).all(|partition| c.status("t", partition).isr.len() == 2)
     });
     for _ in 0..20 {
@@ -92,7 +99,7 @@ fn a_follower_reads_on_from_a_batch_that_was_cut() {
         c.produce("t", 1, "0123456789");
     }
     c.command(Command::Start(NodeId(down)));
-    c.wait_for("it in the ISRs", Duration::from_secs(20), |c| {
+    c.wait_for("the broker to rejoin the ISRs", Duration::from_secs(20), |c| {
         (0..2).all(|partition| c.status("t", partition).isr.len() == 3)
     });
     for partition in 0..2 {

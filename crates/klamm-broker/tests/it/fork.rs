@@ -1,4 +1,4 @@
-//! Two futures of one moment, and what a snapshot shows of them.
+//! Forking a world, and comparing snapshots of the two copies.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ fn crash(world: &mut World, node: NodeId) {
     world.handle(now, Input::Command(Command::Crash(node)), &mut Vec::new());
 }
 
-/// Twenty seconds, at the end of which whoever crashed is fenced.
+/// Advances twenty seconds, after which any crashed broker is fenced.
 fn wait(world: &mut World) {
     let end = world.now() + Duration::from_secs(20);
     world.run_until(end, |_, _| {});
@@ -59,10 +59,10 @@ fn what_happens_in_a_fork_does_not_happen_in_its_original() {
     wait(&mut fork);
     assert!(c.world.snapshot().diff(&before).is_empty());
     assert_eq!(c.world.trace().hash(), hash);
-    // The original goes on, records and all.
+    // The original continues with all of its records.
     assert_eq!(c.produce("t", 0, "d"), 3);
     assert_eq!(c.status("t", 0).leader, Some(leader));
-    assert!(fork.partition("t", 0).is_none(), "no controller runs there");
+    assert!(fork.partition("t", 0).is_none(), "the fork has no running controller");
 }
 
 #[test]

@@ -1,5 +1,4 @@
-//! Groups on a real cluster: their topic, their coordinator, and what becomes of both when brokers
-//! come and go.
+//! Groups on a full cluster: the offsets topic, the coordinator, and coordinator failover.
 
 use std::time::Duration;
 
@@ -36,7 +35,7 @@ fn group_id(group: &str) -> GroupId {
 }
 
 fn error(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).expect("the codes are Kafka's")
+    ErrorCode::from_code(code).expect("a known error code")
 }
 
 fn send_find(c: &mut Cluster, broker: i32, groups: &[&str]) -> Sent {
@@ -44,12 +43,14 @@ fn send_find(c: &mut Cluster, broker: i32, groups: &[&str]) -> Sent {
     c.send(broker, 6, FindCoordinatorRequest::default().with_coordinator_keys(keys))
 }
 
-/// Where a group's coordinator is, once one is known.
+/// Returns a group's coordinator, retrying until one is available.
 fn coordinator(c: &mut Cluster, ask: i32, group: &str) -> i32 {
     for _ in 0..200 {
         let sent = send_find(c, ask, &[group]);
-        c.wait_for("an answer", Duration::from_secs(5), |c| c.outcome(sent).is_some());
-        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else { panic!("another answer") };
+        c.wait_for("a response", Duration::from_secs(5), |c| c.outcome(sent).is_some());
+        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else {
+            panic!("unexpected response type")
+        };
         let found = &answer.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
@@ -57,7 +58,7 @@ fn coordinator(c: &mut Cluster, ask: i32, group: &str) -> i32 {
         assert_eq!(error(found.error_code), ErrorCode::CoordinatorNotAvailable);
         c.run(Duration::from_millis(100));
     }
-    panic!("no coordinator of {group}");
+    panic!("no coordinator for {group}");
 }
 
 fn join_request(group: &str, member: &str) -> JoinGroupRequest {
@@ -110,16 +111,16 @@ fn fetch_request(group: &str, topic: &'static str) -> OffsetFetchRequest {
     OffsetFetchRequest::default().with_groups(vec![group])
 }
 
-/// A stable group of one member. Returns its id and the generation.
+/// Creates a stable group with one member. Returns the member ID and the generation.
 fn stable_group(c: &mut Cluster, coordinator: i32, group: &str) -> (StrBytes, i32) {
     let ResponseKind::JoinGroup(joined) = c.ask(coordinator, 3, join_request(group, "")) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(error(joined.error_code), ErrorCode::None);
     let (member, generation) = (joined.member_id, joined.generation_id);
     let ResponseKind::SyncGroup(synced) = c.ask(coordinator, 3, sync_request(group, generation, &member))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!((error(synced.error_code), synced.assignment), (ErrorCode::None, member.clone().into_bytes()));
     (member, generation)
@@ -171,7 +172,7 @@ fn the_first_find_makes_the_topic_and_is_answered_in_the_same_step() {
     let at = c.now;
     let sent = send_find(&mut c, 1, &["g", "h"]);
     let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.answer(sent) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(coordinators.len(), 2);
     for found in coordinators {
@@ -180,7 +181,7 @@ fn the_first_find_makes_the_topic_and_is_answered_in_the_same_step() {
     }
     assert_eq!(c.now, at);
     let image = c.world.metadata().expect("there is a controller");
-    let topic = image.topics.by_name(OFFSETS).expect("it was made");
+    let topic = image.topics.by_name(OFFSETS).expect("the topic was created");
     assert_eq!(topic.partitions.len(), 50);
     assert_eq!(c.status(OFFSETS, 0).replicas.len(), 3);
 }
@@ -201,7 +202,7 @@ fn a_find_that_waits_in_vain_is_answered_after_a_second() {
     c.run(Duration::from_millis(999));
     assert!(c.outcome(sent).is_none());
     c.run(Duration::from_millis(1));
-    let ResponseKind::FindCoordinator(answer) = c.answer(sent) else { panic!("another answer") };
+    let ResponseKind::FindCoordinator(answer) = c.answer(sent) else { panic!("unexpected response type") };
     assert_eq!(error(answer.coordinators[0].error_code), ErrorCode::CoordinatorNotAvailable);
 }
 
@@ -211,7 +212,9 @@ fn a_coordinator_that_is_none_is_refused_with_a_reason() {
     for key_type in [-1, 3] {
         let request =
             FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![s("x")]);
-        let ResponseKind::FindCoordinator(answer) = c.ask(1, 6, request) else { panic!("another answer") };
+        let ResponseKind::FindCoordinator(answer) = c.ask(1, 6, request) else {
+            panic!("unexpected response type")
+        };
         let found = &answer.coordinators[0];
         assert_eq!(error(found.error_code), ErrorCode::InvalidRequest);
         assert!(found.error_message.as_ref().is_some_and(|m| !m.is_empty()));
@@ -244,7 +247,9 @@ fn partitions_that_do_not_exist_are_refused_beside_those_that_do() {
         .partitions
         .push(OffsetCommitRequestPartition::default().with_partition_index(1).with_committed_offset(1));
     request.topics.extend(commit_request("g", -1, "", "nope", 1).topics);
-    let ResponseKind::OffsetCommit(answer) = c.ask(home, 8, request) else { panic!("another answer") };
+    let ResponseKind::OffsetCommit(answer) = c.ask(home, 8, request) else {
+        panic!("unexpected response type")
+    };
     let mut errors: Vec<_> = answer
         .topics
         .iter()
@@ -278,7 +283,7 @@ fn a_group_survives_the_crash_of_its_coordinator() {
     assert_eq!(heartbeat(&mut c, next, "g", &member, generation), ErrorCode::None);
     assert_eq!(fetch(&mut c, next, "g", "t"), Ok(5));
     assert_eq!(commit(&mut c, next, "g", (&member, generation), "t", 6), ErrorCode::None);
-    // The old one comes back as a follower and knows that it is no coordinator.
+    // The old coordinator returns as a follower and knows that it is no longer the coordinator.
     c.command(Command::Start(NodeId(home)));
     c.run(Duration::from_secs(5));
     assert_eq!(heartbeat(&mut c, home, "g", &member, generation), ErrorCode::NotCoordinator);
@@ -317,18 +322,18 @@ fn whoever_waits_at_a_coordinator_that_stops_leading_is_sent_on() {
     c.run(Duration::from_secs(12));
     let interim = coordinator(&mut c, survivor, "g");
     let (member, generation) = stable_group(&mut c, interim, "g");
-    // A newcomer waits for the member, which stays away.
+    // A new member waits for the existing one, which does not rejoin.
     let connection = c.connect(interim);
     let waiting = c.send_over(connection, 3, join_request("g", ""));
     c.command(Command::Start(NodeId(home)));
     // The preferred leader gets its partitions back.
-    c.wait_for("an answer", Duration::from_secs(50), |c| c.outcome(waiting).is_some());
+    c.wait_for("a response", Duration::from_secs(50), |c| c.outcome(waiting).is_some());
     let ResponseKind::JoinGroup(JoinGroupResponse { error_code, .. }) = c.answer(waiting) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(error(*error_code), ErrorCode::NotCoordinator);
     assert_eq!(coordinator(&mut c, survivor, "g"), home);
-    // The interim rebalance left no record: the member is still what it was.
+    // The interim rebalance wrote no record, so the member is unchanged.
     assert_eq!(heartbeat(&mut c, home, "g", &member, generation), ErrorCode::None);
 }
 
@@ -373,7 +378,7 @@ fn a_deleted_topic_takes_its_offsets_along() {
     assert_eq!(fetch(&mut c, home, "g", "u"), Ok(1));
 }
 
-/// Every group request, as a client of `version` could send it.
+/// Returns every group request, as a client would send it in `version`.
 fn every_request(version: i16, group: &str, member: &str) -> Vec<Request> {
     let fetch = if version >= 8 {
         fetch_request(group, "t")
@@ -439,7 +444,7 @@ fn every_answer_can_be_written_in_every_version() {
                 }
             }
             let ResponseKind::ListGroups(listed) = c.ask(home, 5, ListGroupsRequest::default()) else {
-                panic!("another answer")
+                panic!("unexpected response type")
             };
             for group in listed.groups {
                 let request = DescribeGroupsRequest::default().with_groups(vec![group.group_id.clone()]);
@@ -458,8 +463,8 @@ fn every_answer_can_be_written_in_every_version() {
     }
 }
 
-/// A new member of a consumer group is heard of in the next target, which waits for the assignment
-/// interval.
+/// A new consumer group member is included in the next target assignment, which waits for the
+/// assignment interval.
 #[test]
 fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
     const BROKER: i8 = 4;
@@ -475,14 +480,14 @@ fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
             .with_subscribed_topic_names(Some(vec![topic_name("t")]))
             .with_topic_partitions(Some(Vec::new()));
         let ResponseKind::ConsumerGroupHeartbeat(joined) = c.ask(home, 1, beat) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(joined.error_code, 0, "{joined:?}");
         joined.member_epoch
     };
     assert_eq!([join(&mut c, "a"), join(&mut c, "b")], [2, 2], "b waits for a second");
     c.alter_config(BROKER, "", KEY, Some("0"));
-    assert_eq!([join(&mut c, "c"), join(&mut c, "d")], [4, 5], "nobody waits");
+    assert_eq!([join(&mut c, "c"), join(&mut c, "d")], [4, 5], "no member waits");
     c.alter_config(BROKER, "", KEY, None);
     assert_eq!(join(&mut c, "e"), 5, "e waits again");
 
@@ -490,7 +495,7 @@ fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
     let resource = AlterConfigsResource::default().with_resource_type(BROKER).with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
     let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(home, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(error(answer.responses[0].error_code), ErrorCode::InvalidRequest);
     assert_eq!(

@@ -1,4 +1,5 @@
-//! Clients log in (KIP-12, KIP-43, KIP-84, KIP-152, KIP-368), and cannot do anything else before.
+//! SASL authentication (KIP-12, KIP-43, KIP-84, KIP-152, KIP-368), which must precede all other
+//! requests.
 
 use std::time::Duration;
 
@@ -43,13 +44,13 @@ pub(crate) fn token(token: impl Into<Vec<u8>>) -> SaslAuthenticateRequest {
     SaslAuthenticateRequest::default().with_auth_bytes(Bytes::from(token.into()))
 }
 
-/// The code of an answer to SaslHandshake, and the mechanisms that it names.
+/// Sends SaslHandshake, and returns the response's error code and mechanisms.
 pub(crate) fn choose(c: &mut Cluster, connection: ConnectionId, mechanism: &str) -> (ErrorCode, Vec<String>) {
     let sent = c.send_over(connection, 1, handshake(mechanism));
     c.run(Duration::from_secs(1));
     let ResponseKind::SaslHandshake(SaslHandshakeResponse { error_code, mechanisms, .. }) = c.answer(sent)
     else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     (ErrorCode::from_code(*error_code).unwrap(), mechanisms.iter().map(ToString::to_string).collect())
 }
@@ -57,11 +58,12 @@ pub(crate) fn choose(c: &mut Cluster, connection: ConnectionId, mechanism: &str)
 pub(crate) fn authenticated(c: &Cluster, sent: Sent) -> &SaslAuthenticateResponse {
     match c.answer(sent) {
         ResponseKind::SaslAuthenticate(answer) => answer,
-        other => panic!("another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
-/// Sends a token, and waits as long as anybody must; what is said of it.
+/// Sends a token and waits out the authentication failure delay. Returns the server's bytes and the
+/// session lifetime, or the error message.
 pub(crate) fn say(
     c: &mut Cluster,
     connection: ConnectionId,
@@ -85,7 +87,7 @@ pub(crate) fn log_in(c: &mut Cluster, connection: ConnectionId, bytes: &str) -> 
     })
 }
 
-/// Whether a request over this connection is answered; otherwise the connection is closed.
+/// Whether a request on this connection gets a response, rather than closing the connection.
 pub(crate) fn is_served(c: &mut Cluster, connection: ConnectionId) -> bool {
     let sent = c.send_over(connection, 12, MetadataRequest::default());
     c.run(Duration::from_secs(1));
@@ -104,7 +106,7 @@ fn a_client_logs_in_and_is_served() {
     assert!(matches!(c.answer(versions), ResponseKind::ApiVersions(_)));
     assert_eq!(log_in(&mut c, connection, "\0alice\0se cret"), Ok(0));
     assert!(is_served(&mut c, connection));
-    // It is known for good, and cannot log in again.
+    // The session never expires, so the client cannot re-authenticate.
     assert_eq!(choose(&mut c, connection, "PLAIN"), (ErrorCode::IllegalSaslState, vec![]));
     let sent = c.send_over(connection, 2, token("\0alice\0se cret"));
     assert_eq!(authenticated(&c, sent).error_code, ErrorCode::IllegalSaslState.code());
@@ -120,21 +122,21 @@ fn nothing_else_is_served_before() {
     assert!(!is_served(&mut c, connection));
     let connection = connect(&mut c);
     let sent = c.send_over(connection, 2, token("\0alice\0se cret"));
-    assert_eq!(c.outcome(sent), Some(&Outcome::Closed), "no mechanism was named");
-    // Versions are told once.
+    assert_eq!(c.outcome(sent), Some(&Outcome::Closed), "no mechanism was selected");
+    // ApiVersions is allowed only once.
     let connection = connect(&mut c);
     c.send_over(connection, 0, ApiVersionsRequest::default());
     let again = c.send_over(connection, 0, ApiVersionsRequest::default());
     assert_eq!(c.outcome(again), Some(&Outcome::Closed));
-    // Where a token is due, another request is refused in its own words.
+    // While a token is expected, any other request gets its own error response.
     let connection = connect(&mut c);
     assert_eq!(choose(&mut c, connection, "PLAIN").0, ErrorCode::None);
     let sent = c.send_over(connection, 1, handshake("PLAIN"));
     c.run(Duration::from_secs(1));
-    let ResponseKind::SaslHandshake(answer) = c.answer(sent) else { panic!("another answer") };
+    let ResponseKind::SaslHandshake(answer) = c.answer(sent) else { panic!("unexpected response type") };
     assert_eq!(answer.error_code, ErrorCode::IllegalSaslState.code());
     assert!(!is_served(&mut c, connection));
-    // Other listeners are as they were.
+    // Other listeners are unaffected.
     let plain = c.connect(1);
     assert!(is_served(&mut c, plain));
     assert_eq!(choose(&mut c, plain, "PLAIN"), (ErrorCode::IllegalSaslState, vec![]));
@@ -168,7 +170,7 @@ fn a_thousand_wrong_passwords_open_nothing() {
         let sent = c.send_over(connection, 2, token(format!("\0alice\0se cret{guess}")));
         assert_eq!(authenticated(&c, sent).error_code, ErrorCode::SaslAuthenticationFailed.code());
     }
-    assert_eq!(c.world.connections(), 0, "each is closed");
+    assert_eq!(c.world.connections(), 0, "every connection is closed");
     let connection = connect(&mut c);
     log_in(&mut c, connection, "\0alice\0se cret").unwrap();
 }
@@ -221,7 +223,7 @@ fn tokens_may_come_bare() {
     say(&mut c, connection, "\0bob\0hidden").unwrap();
     assert_eq!(c.world.login_stage(connection), LoginStage::Over);
     assert!(is_served(&mut c, connection));
-    // Whoever fails hears nothing.
+    // A client that fails gets no response.
     let connection = connect(&mut c);
     c.send_over(connection, 0, handshake("PLAIN"));
     let sent = c.send_over(connection, 0, token("\0bob\0hid"));
@@ -235,13 +237,13 @@ fn a_session_ends_unless_its_client_logs_in_again() {
     let mut c = start(&[("listener.name.outside.plain.connections.max.reauth.ms", "5000")]);
     let connection = connect(&mut c);
     assert_eq!(log_in(&mut c, connection, "\0alice\0se cret"), Ok(5000));
-    // Again, as the same user, whenever it likes but not twice within a second.
+    // The client may re-authenticate as the same user at any time, but at most once per second.
     c.run(Duration::from_secs(2));
     assert_eq!(log_in(&mut c, connection, "\0alice\0se cret"), Ok(5000));
     c.run(Duration::from_secs(4));
-    assert!(is_served(&mut c, connection), "the second login counts");
+    assert!(is_served(&mut c, connection), "re-authentication extended the session");
     c.run(Duration::from_secs(1));
-    assert!(!is_served(&mut c, connection), "nobody may ask any more");
+    assert!(!is_served(&mut c, connection), "the session has expired");
 
     let connection = connect(&mut c);
     log_in(&mut c, connection, "\0alice\0se cret").unwrap();
@@ -260,13 +262,13 @@ fn a_session_ends_unless_its_client_logs_in_again() {
     c.send_over(connection, 1, handshake("PLAIN"));
     c.send_over(connection, 2, token("\0alice\0se cret"));
     let sent = c.send_over(connection, 1, handshake("PLAIN"));
-    let ResponseKind::SaslHandshake(answer) = c.answer(sent) else { panic!("another answer") };
-    assert_eq!(answer.error_code, ErrorCode::IllegalSaslState.code(), "once a second");
+    let ResponseKind::SaslHandshake(answer) = c.answer(sent) else { panic!("unexpected response type") };
+    assert_eq!(answer.error_code, ErrorCode::IllegalSaslState.code(), "at most once per second");
 }
 
 fn alter(c: &mut Cluster, request: AlterUserScramCredentialsRequest) -> Vec<(String, ErrorCode)> {
     let ResponseKind::AlterUserScramCredentials(answer) = c.ask(1, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let results = answer.results.iter();
     results.map(|user| (user.user.to_string(), ErrorCode::from_code(user.error_code).unwrap())).collect()
@@ -288,7 +290,7 @@ fn upsert(c: &mut Cluster, user: &str, mechanism: ScramMechanism, password: &str
     c.run(Duration::from_secs(1));
 }
 
-/// A client's proof that it has a password, after the broker's challenge.
+/// Builds the client's final SCRAM message, which proves the password, from the broker's challenge.
 pub(crate) fn prove(mechanism: ScramMechanism, password: &str, first: &str, challenge: &str) -> String {
     let parts: Vec<&str> = challenge.split(',').collect();
     let salt = STANDARD.decode(&parts[1][2..]).unwrap();
@@ -300,7 +302,7 @@ pub(crate) fn prove(mechanism: ScramMechanism, password: &str, first: &str, chal
     format!("{last},p={}", STANDARD.encode(proof))
 }
 
-/// Begins to log in with SCRAM; the broker's challenge.
+/// Starts a SCRAM authentication and returns the broker's challenge.
 fn challenge(c: &mut Cluster, mechanism: ScramMechanism, first: &str) -> (ConnectionId, String) {
     let connection = connect(c);
     assert_eq!(choose(c, connection, mechanism.name()).0, ErrorCode::None);
@@ -321,7 +323,7 @@ fn a_password_is_proved_without_being_shown() {
         assert!(answer.starts_with(b"v="));
         assert!(is_served(&mut c, connection));
 
-        // The same words again, cut ones, and another's are worth nothing.
+        // A replayed proof, a truncated proof, a wrong password and an unknown user all fail.
         let vague = format!(
             "Authentication failed during authentication due to invalid credentials with SASL mechanism {}",
             mechanism.name()
@@ -350,7 +352,7 @@ fn credentials_are_kept_and_forgotten() {
     let described = |c: &mut Cluster| {
         let request = Request::from(DescribeUserScramCredentialsRequest::default());
         let ResponseKind::DescribeUserScramCredentials(answer) = c.ask(1, 0, request) else {
-            panic!("another answer");
+            panic!("unexpected response type");
         };
         let infos = |user: &klamm_wire::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult| {
             user.credential_infos.iter().map(|info| (info.mechanism, info.iterations)).collect::<Vec<_>>()

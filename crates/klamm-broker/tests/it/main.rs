@@ -1,5 +1,5 @@
-//! The data path, seen from outside: whole clusters in simulated time, spoken to with requests.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Integration tests of the broker: full clusters in simulated time, driven by requests.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod acls;
 mod admin;

@@ -1,4 +1,4 @@
-//! Clients log in with tokens (KIP-255, KIP-342, KIP-368, KIP-768).
+//! OAUTHBEARER authentication (KIP-255, KIP-342, KIP-368, KIP-768).
 
 use std::time::Duration;
 
@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 use crate::cluster::{Cluster, Outcome};
 use crate::login::{authenticated, choose, connect, is_served, say, token, trace};
 
-/// When these clusters begin, in seconds.
+/// The start time of the test clusters, in seconds.
 const NOW: i64 = 1_700_000_000;
 const URL: &str = "http://127.0.0.1/keys";
 const INVALID: &str = r#"{"status":"invalid_token"}"#;
-/// Of everybody whose token is signed.
+/// The configuration for validating signed tokens.
 const SIGNED: [(&str, &str); 5] = [
     MECHANISM,
     (
@@ -38,7 +38,7 @@ fn unsecured(claims: &Value) -> String {
     format!("{}.{}.", part(&json!({ "alg": "none" })), part(claims))
 }
 
-/// What an authority signs with.
+/// An issuer's signing key.
 struct Signer(Ed25519KeyPair);
 
 impl Signer {
@@ -62,13 +62,13 @@ impl Signer {
     }
 }
 
-/// Claims that are good for an hour, with others over them. What is null is left out.
+/// Returns claims that are valid for an hour, overridden by `others`. Null values remove a claim.
 fn claims(others: Value) -> Value {
     let mut claims = json!({
         "iss": "https://issuer.test", "aud": "klamm", "sub": "alice", "iat": NOW, "exp": NOW + 3600,
     });
     let members = claims.as_object_mut().unwrap();
-    let Value::Object(others) = others else { panic!("no object") };
+    let Value::Object(others) = others else { panic!("the claims must be an object") };
     members.extend(others);
     members.retain(|_, value| !value.is_null());
     claims
@@ -78,7 +78,7 @@ fn set_keys(c: &mut Cluster, keys: &str) {
     c.command(Command::SetKeys { url: URL.into(), keys: keys.to_owned().into() });
 }
 
-/// Logs in again, or for the first time: for how many milliseconds, or why not.
+/// Authenticates or re-authenticates. Returns the session lifetime in milliseconds, or the error.
 fn log_in_over(c: &mut Cluster, connection: ConnectionId, token: &str) -> Result<i64, String> {
     assert_eq!(choose(c, connection, "OAUTHBEARER").0, ErrorCode::None);
     let (answer, lifetime) = say(c, connection, format!("n,,\x01auth=Bearer {token}\x01\x01"))?;
@@ -87,7 +87,7 @@ fn log_in_over(c: &mut Cluster, connection: ConnectionId, token: &str) -> Result
     }
     let told = String::from_utf8(answer).unwrap();
     let again = say(c, connection, "\x01").unwrap_err();
-    assert_eq!(again, told, "the client is told the same when it has confirmed");
+    assert_eq!(again, told, "the error is repeated after the client acknowledges it");
     Err(told)
 }
 
@@ -108,7 +108,7 @@ fn a_token_that_nobody_has_signed_says_who_it_is() {
     assert!(is_served(&mut c, connection));
     let trace = trace(&c);
     assert!(trace.contains("client logged in as User:alice with OAUTHBEARER"), "{trace}");
-    assert!(!trace.contains(&good), "a token is a secret");
+    assert!(!trace.contains(&good), "the token must not appear in the trace");
 
     for wrong in [
         json!({ "sub": "alice" }),
@@ -140,7 +140,8 @@ fn a_listener_has_rules_for_unsecured_tokens() {
     let ask = |c: &mut Cluster, scope: Value| {
         log_in(c, &unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "iat": NOW - 9, "scope": scope })))
     };
-    // What has expired within the skew is good, but for no time.
+    // A token that expired within the allowed clock skew is accepted, with a session lifetime of
+    // zero.
     let connection = connect(&mut c);
     let late = unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "scope": ["write", " read "] }));
     assert_eq!(log_in_over(&mut c, connection, &late), Ok(0));
@@ -200,7 +201,7 @@ fn a_session_ends_with_its_token() {
     log_in_over(&mut c, connection, &token("alice", until)).unwrap();
     c.run(Duration::from_secs(50));
     assert!(is_served(&mut c, connection));
-    // Whoever renews its token in time stays, and loses the connection otherwise.
+    // A client that renews its token in time keeps its connection. Otherwise it is disconnected.
     log_in_over(&mut c, connection, &token("alice", until + 60)).unwrap();
     c.run(Duration::from_secs(50));
     assert!(is_served(&mut c, connection));
@@ -213,7 +214,7 @@ fn a_session_ends_with_its_token() {
     let why = log_in_over(&mut c, connection, &token("bob", until)).unwrap_err();
     assert_eq!(why, "Cannot change principals during re-authentication from User.alice: User.bob");
 
-    // The broker may want to see a token more often.
+    // The broker can require re-authentication before the token expires.
     let often = ("listener.name.outside.oauthbearer.connections.max.reauth.ms", "5000");
     let mut c = Cluster::start(1, &[MECHANISM, often]);
     assert_eq!(log_in(&mut c, &token("alice", NOW + 3600)), Ok(5000));
@@ -224,7 +225,7 @@ fn a_signed_token_is_checked() {
     let mut c = Cluster::start(1, &SIGNED);
     let (one, other) = (Signer::new(1), Signer::new(2));
     let good = one.sign(&claims(json!({})));
-    assert_eq!(log_in(&mut c, &good), Err(INVALID.to_owned()), "nobody knows a key yet");
+    assert_eq!(log_in(&mut c, &good), Err(INVALID.to_owned()), "no JWKS has been set yet");
     set_keys(&mut c, &one.keys("one"));
     log_in(&mut c, &good).unwrap();
 
@@ -277,7 +278,7 @@ fn a_signed_token_is_checked() {
     let unsigned = unsecured(&claims(json!({})));
     assert_eq!(log_in(&mut c, &unsigned), Err(INVALID.to_owned()));
 
-    // Whoever signs with another key from now on says so, also to a broker that starts later.
+    // A key rotation takes effect immediately, and also after a broker restart.
     set_keys(&mut c, &other.keys("one"));
     assert_eq!(log_in(&mut c, &good), Err(INVALID.to_owned()));
     let node = klamm_node::NodeId(1);
@@ -287,7 +288,7 @@ fn a_signed_token_is_checked() {
     log_in(&mut c, &other.sign(&claims(json!({})))).unwrap();
 }
 
-/// `oauth/` holds keys, and a token of each algorithm that was signed with OpenSSL.
+/// `oauth/` has keys, and a token for each algorithm that was signed with OpenSSL.
 #[test]
 fn what_others_have_signed_is_recognised() {
     let mut c = Cluster::start(1, &SIGNED);

@@ -1,4 +1,4 @@
-//! Networks cut in two: who leads, who is in sync, and what is left when they heal.
+//! Network partitions: their effect on leadership and the ISR, and recovery after they heal.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use crate::cluster::{Cluster, Sent};
 const SECOND: Duration = Duration::from_secs(1);
 const CONTROLLER: i32 = WorldSettings::FIRST_CONTROLLER;
 
-/// Three brokers and ten committed records in `t`; the leader, and the followers.
+/// Starts three brokers with ten committed records in `t`. Also returns the leader and the
+/// followers.
 fn ten_records() -> (Cluster, i32, Vec<i32>) {
     let mut c = Cluster::start(3, &[("min.insync.replicas", "2")]);
     c.create_topic("t", 1, 3, &[]);
@@ -24,8 +25,7 @@ fn ten_records() -> (Cluster, i32, Vec<i32>) {
 }
 
 fn link(c: &mut Cluster, from: i32, to: i32, cut: bool) {
-    // Messages of one link keep their order: what is sent after a heal waits for what was sent
-    // before it.
+    // A link delivers in order, so messages sent after a heal wait for those sent before it.
     let latency = if cut { 150 * SECOND } else { Duration::ZERO };
     let link = LinkSettings { latency, ..LinkSettings::default() };
     c.command(Command::SetLink { from: NodeId(from), to: NodeId(to), link });
@@ -42,14 +42,14 @@ fn isr(c: &Cluster) -> Vec<i32> {
     isr
 }
 
-/// Log end and high watermark of a broker's replica.
+/// Returns the log end offset and high watermark of a broker's replica.
 fn offsets(c: &Cluster, broker: i32) -> (i64, i64) {
     let log = c.status("t", 0).logs[&NodeId(broker)];
     (log.log_end, log.high_watermark)
 }
 
 fn result(c: &mut Cluster, sent: Sent) -> (ErrorCode, i64) {
-    c.wait_for("an answer", 40 * SECOND, |c| c.outcome(sent).is_some());
+    c.wait_for("a response", 40 * SECOND, |c| c.outcome(sent).is_some());
     let answer = c.produced(sent);
     (ErrorCode::from_code(answer.error_code).expect("a known error"), answer.base_offset)
 }
@@ -61,8 +61,8 @@ fn a_leader_cut_off_from_the_controller_alone_writes_for_nobody() {
     let epoch = |c: &Cluster| c.world.metadata().and_then(|m| m.cluster.epoch(NodeId(zombie)));
     let (registered, before) = (epoch(&c), c.status("t", 0));
     both_ways(&mut c, zombie, CONTROLLER, true);
-    // Its session of 9 s began with its last heartbeat, at most 2 s ago; the controller looks every
-    // 1,125 ms.
+    // Its 9 s session started with its last heartbeat, at most 2 s ago, and the controller checks
+    // every 1,125 ms.
     c.run(6 * SECOND);
     assert_eq!(c.leader("t", 0), zombie);
     c.wait_for("another leader", 5 * SECOND, |c| c.leader("t", 0) != zombie);
@@ -72,7 +72,7 @@ fn a_leader_cut_off_from_the_controller_alone_writes_for_nobody() {
         (before.leader_epoch + 1, before.partition_epoch + 1)
     );
     assert_eq!(isr(&c), followers);
-    // The old leader knows nothing of it.
+    // The old leader is unaware of the election.
     for at in 10..13 {
         let sent = c.send_produce(zombie, "t", 0, 1, "lost");
         assert_eq!(result(&mut c, sent), (ErrorCode::None, at));
@@ -83,13 +83,13 @@ fn a_leader_cut_off_from_the_controller_alone_writes_for_nobody() {
     for at in 10..12 {
         assert_eq!(c.produce("t", 0, "new"), at);
     }
-    // It would shrink the ISR after 30 to 45 s, and cannot.
+    // It tries to shrink the ISR after 30 to 45 s, but cannot reach the controller.
     c.run(50 * SECOND);
     assert_eq!(offsets(&c, zombie), (14, 10));
     both_ways(&mut c, zombie, CONTROLLER, false);
-    c.wait_for("the whole ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
+    c.wait_for("the full ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
     c.run(SECOND);
-    assert_eq!(epoch(&c), registered, "the same process goes on under its epoch");
+    assert_eq!(epoch(&c), registered, "the same incarnation keeps its broker epoch");
     for id in 1..=3 {
         assert_eq!(offsets(&c, id), (12, 12), "broker {id}");
     }
@@ -111,7 +111,7 @@ fn a_leader_cut_off_from_its_followers_alone_leads_on_by_itself() {
     let cut_at = c.now;
     let sent = c.send_produce(leader, "t", 0, -1, "waits");
     assert_eq!(result(&mut c, sent).0, ErrorCode::RequestTimedOut);
-    c.wait_for("the ISR of one", 45 * SECOND, |c| isr(c) == [leader]);
+    c.wait_for("the ISR to shrink to the leader", 45 * SECOND, |c| isr(c) == [leader]);
     let waited = c.now.as_millis() - cut_at.as_millis();
     assert!((29_000..=45_000).contains(&waited), "{waited} ms");
     let after = c.status("t", 0);
@@ -122,14 +122,14 @@ fn a_leader_cut_off_from_its_followers_alone_leads_on_by_itself() {
     assert_eq!(elr, followers);
     let sent = c.send_produce(leader, "t", 0, -1, "refused");
     assert_eq!(result(&mut c, sent).0, ErrorCode::NotEnoughReplicas);
-    // Below min ISR the high watermark stands still, whatever is appended.
+    // Below min ISR the high watermark does not advance, even though records are appended.
     let sent = c.send_produce(leader, "t", 0, 1, "unseen");
     assert_eq!(result(&mut c, sent), (ErrorCode::None, 11));
     assert_eq!(offsets(&c, leader), (12, 10));
     for follower in &followers {
         both_ways(&mut c, leader, *follower, false);
     }
-    c.wait_for("the whole ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
+    c.wait_for("the full ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
     c.run(SECOND);
     for id in 1..=3 {
         assert_eq!(offsets(&c, id), (12, 12), "broker {id}");
@@ -140,7 +140,7 @@ fn a_leader_cut_off_from_its_followers_alone_leads_on_by_itself() {
 
 #[test]
 fn a_follower_that_hears_no_answers_leaves_the_isr_once_something_is_written() {
-    // NET-03, ISR-01: in either direction, and never while nothing is written.
+    // NET-03, ISR-01: with the link cut in either direction, and never while nothing is written.
     for answers in [true, false] {
         let (mut c, leader, followers) = ten_records();
         let (deaf, other) = (followers[0], followers[1]);
@@ -153,18 +153,18 @@ fn a_follower_that_hears_no_answers_leaves_the_isr_once_something_is_written() {
         assert_eq!(result(&mut c, sent), (ErrorCode::None, 10));
         let written_at = c.now;
         c.wait_for("the follower to leave", 45 * SECOND, |c| isr(c).len() == 2);
-        // More than a minute without a fetch that counts are more than the 30 s that it may lag:
-        // the next look, every 15 s, ends it.
+        // Over a minute without a fetch exceeds the 30 s lag limit, so the next check (every 15 s)
+        // removes the follower.
         assert!(c.now.as_millis() - written_at.as_millis() <= 45_000);
         assert!(!isr(&c).contains(&deaf));
         c.run(SECOND);
         assert_eq!((offsets(&c, leader), offsets(&c, other)), ((11, 11), (11, 11)));
         assert_eq!(offsets(&c, deaf).0, 10);
-        // It was never fenced: its heartbeats arrive.
+        // The follower was never fenced, because its heartbeats still arrive.
         assert!(c.world.metadata().is_some_and(|m| m.cluster.is_unfenced(NodeId(deaf))));
         assert_eq!(c.status("t", 0).leader_epoch, before.leader_epoch);
         link(&mut c, from, to, false);
-        c.wait_for("the whole ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
+        c.wait_for("the full ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
         assert_eq!(offsets(&c, deaf).0, 11);
     }
 }

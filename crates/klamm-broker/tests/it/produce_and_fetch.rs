@@ -17,7 +17,7 @@ fn a_cluster_starts_and_acknowledges_without_the_clock() {
     c.create_topic("t", 1, 3, &[]);
     assert_eq!(c.produce("t", 0, "a"), 0);
     assert_eq!(c.produce("t", 0, "b"), 1);
-    assert_eq!(c.now.as_millis(), 0, "nothing on the way waits for a timer");
+    assert_eq!(c.now.as_millis(), 0, "no step waits for a timer");
     let status = c.status("t", 0);
     assert_eq!(status.high_watermark(), Some(2));
 }
@@ -81,12 +81,12 @@ fn a_follower_answers_consumers_of_kip_392_below_its_own_high_watermark() {
     let waiting = c.connect(follower);
     let sent = c.send_over(waiting, 11, fetch("t", 0, 0, 5_000));
     c.produce("t", 0, "a");
-    assert_eq!(c.outcome(sent), None, "the follower does not know yet that it is committed");
+    assert_eq!(c.outcome(sent), None, "the follower does not know yet that the record is committed");
     c.run(Duration::from_millis(500));
     let partition = &c.fetched(sent).topics[0].partitions[0];
     assert_eq!((partition.error_code, partition.high_watermark), (ErrorCode::None, 1));
     assert!(partition.records_len() > 0);
-    // An older consumer could not know that it reads from a follower.
+    // Before KIP-392 a consumer cannot fetch from a follower.
     let sent = c.send(follower, 10, fetch("t", 0, 0, 0));
     assert_eq!(c.fetched(sent).topics[0].partitions[0].error_code, ErrorCode::NotLeaderOrFollower);
 }
@@ -97,7 +97,7 @@ fn the_last_records_for_a_partition_named_twice_count() {
     c.create_topic("t", 2, 1, &[]);
     let sent = c.send_produce_of(1, "t", &[(0, "lost"), (1, "b"), (0, "kept")]);
     let answer = c.answer(sent).clone();
-    let ResponseKind::Produce(answer) = answer else { panic!("another answer") };
+    let ResponseKind::Produce(answer) = answer else { panic!("unexpected response type") };
     let partitions: Vec<i32> = answer.responses[0].partition_responses.iter().map(|p| p.index).collect();
     assert_eq!(partitions, [1, 0]);
     assert_eq!(c.status("t", 0).log_end(), Some(1));
@@ -115,7 +115,7 @@ fn a_fetch_that_waits_for_many_bytes_reads_them_once() {
         request.topics[0].partitions.push(second);
         let waiting = c.connect(1);
         if in_session {
-            // The first fetch makes the session, and is answered with all there is.
+            // The first fetch creates the session and returns all existing records.
             let first = c.send_over(waiting, 12, fetch("t", 0, 0, 0).with_session_epoch(0));
             let session = c.fetched(first).session_id;
             assert_ne!(session, 0);
@@ -124,7 +124,7 @@ fn a_fetch_that_waits_for_many_bytes_reads_them_once() {
         let sent = c.send_over(waiting, 12, request);
         let before = breaker.reads();
         c.connect(1);
-        // A batch is 70 bytes: with the one that was there, four are enough.
+        // A batch is 70 bytes, so four (including the existing one) are enough.
         for value in ["1", "2"] {
             c.produce("t", 0, value);
             assert!(c.outcome(sent).is_none());
@@ -144,7 +144,7 @@ fn a_fetch_in_an_older_segment_does_not_wait_for_more_bytes_than_that_has() {
     c.create_topic("t", 1, 1, &[("segment.bytes", "1048576"), ("max.message.bytes", "2000000")]);
     c.produce("t", 0, "small");
     c.produce("t", 0, &"x".repeat(1_048_500));
-    // Kafka's DelayedFetch completes at once, whatever fetch.min.bytes says.
+    // Kafka's DelayedFetch completes immediately, regardless of fetch.min.bytes.
     let sent = c.send(1, 12, fetch("t", 0, 0, 10_000).with_min_bytes(1_000_000));
     let size: usize = c.fetched(sent).topics[0].partitions[0].records.iter().map(Bytes::len).sum();
     assert_eq!(size, 74);

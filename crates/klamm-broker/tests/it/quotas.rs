@@ -1,5 +1,5 @@
-//! Client quotas (KIP-13, KIP-124, KIP-219, KIP-599): who is over one is served, told, and kept
-//! waiting.
+//! Client quotas (KIP-13, KIP-124, KIP-219, KIP-599): a client over its quota is served, sent the
+//! throttle time, and throttled.
 
 use std::time::Duration;
 
@@ -36,10 +36,12 @@ fn entry(parts: &[Part], key: &'static str, value: Option<f64>) -> EntryData {
     EntryData::default().with_entity(parts.collect()).with_ops(vec![op])
 }
 
-/// Sets or removes a quota; the error and what is said of it.
+/// Sets or removes a quota. Returns the error code and message.
 fn try_alter(c: &mut Cluster, parts: &[Part], key: &'static str, value: Option<f64>) -> (ErrorCode, String) {
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry(parts, key, value)]);
-    let ResponseKind::AlterClientQuotas(answer) = c.ask(1, 1, request) else { panic!("another answer") };
+    let ResponseKind::AlterClientQuotas(answer) = c.ask(1, 1, request) else {
+        panic!("unexpected response type")
+    };
     let entry = &answer.entries[0];
     let message = entry.error_message.as_deref().unwrap_or_default().to_owned();
     (ErrorCode::from_code(entry.error_code).expect("a known code"), message)
@@ -49,7 +51,8 @@ fn alter(c: &mut Cluster, parts: &[Part], key: &'static str, value: Option<f64>)
     assert_eq!(try_alter(c, parts, key, value), (ErrorCode::None, String::new()));
 }
 
-/// The quotas that a filter lets through: `user alice client-id <default>: producer_byte_rate=1`.
+/// Returns the quotas that match a filter, as `user alice client-id <default>:
+/// producer_byte_rate=1`.
 fn describe(
     c: &mut Cluster,
     broker: i32,
@@ -65,7 +68,7 @@ fn describe(
     let request =
         DescribeClientQuotasRequest::default().with_components(components.collect()).with_strict(strict);
     let ResponseKind::DescribeClientQuotas(answer) = c.ask(broker, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     if answer.error_code != 0 {
         return vec![format!("{} {}", answer.error_code, answer.error_message.unwrap_or_default())];
@@ -92,20 +95,20 @@ fn throttle_of(c: &Cluster, sent: Sent) -> i32 {
         ResponseKind::CreateTopics(answer) => answer.throttle_time_ms,
         ResponseKind::CreatePartitions(answer) => answer.throttle_time_ms,
         ResponseKind::DeleteTopics(answer) => answer.throttle_time_ms,
-        other => panic!("another answer: {other:?}"),
+        other => panic!("unexpected response: {other:?}"),
     }
 }
 
-/// Milliseconds until a request that was sent is done.
+/// Waits for a request to complete, and returns the elapsed milliseconds.
 fn until_done(c: &mut Cluster, sent: Sent) -> u128 {
     let from = c.now;
-    c.wait_for("an end", Duration::from_secs(100), |c| c.outcome(sent).is_some());
+    c.wait_for("the request to complete", Duration::from_secs(100), |c| c.outcome(sent).is_some());
     (c.now - from).as_millis()
 }
 
 const TEST: &[Part] = &[("client-id", Some("test"))];
 
-/// One broker, a topic, and a quota of a thousand bytes a second for the client `test`.
+/// Starts one broker with a topic and a quota of 1,000 bytes per second for the client `test`.
 fn cluster(key: &'static str) -> Cluster {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
@@ -113,8 +116,8 @@ fn cluster(key: &'static str) -> Cluster {
     c
 }
 
-/// What a Produce of the client `test` has beside a long value: 15 bytes of header, 20 of the
-/// request around its records, 61 of the batch's head and 12 around the value.
+/// The overhead of a Produce request from the client `test` with one long value: 15 bytes of
+/// request header, 20 of request body, 61 of batch header and 12 of record framing.
 const OVERHEAD: i32 = 108;
 
 #[test]
@@ -122,15 +125,15 @@ fn a_produce_over_quota_is_done_and_answered_at_once_and_the_next_one_waits() {
     let mut c = cluster("producer_byte_rate");
     let value = "v".repeat(15_000);
     let first = c.send_produce(1, "t", 0, -1, &value);
-    assert_eq!(c.produced(first).base_offset, 0, "answered in the same step");
-    // Ten seconds' worth is free; what is above takes a second a thousand bytes.
+    assert_eq!(c.produced(first).base_offset, 0, "the response is sent in the same step");
+    // The first ten seconds' worth is free. The excess costs one second per 1,000 bytes.
     assert_eq!(throttle_of(&c, first), 5_000 + OVERHEAD);
     let second = c.send_produce(1, "t", 0, -1, "v");
     assert_eq!(c.outcome(second), None, "the channel is muted");
     assert_eq!(until_done(&mut c, second), 5_000 + OVERHEAD as u128);
     assert_eq!(c.produced(second).base_offset, 1);
-    // Five seconds later the first one still counts, over ten seconds and what has passed of the
-    // present one.
+    // Five seconds later the first request still counts, over ten seconds plus the elapsed part of
+    // the current window.
     assert_eq!(throttle_of(&c, second), 15_000 + OVERHEAD + 104 - 10_108);
 }
 
@@ -207,8 +210,8 @@ fn a_fetch_over_quota_returns_nothing_and_is_not_counted() {
     assert_eq!(answer.error_code, ErrorCode::None);
     let third = c.send(1, 12, fetch("t", 0, 0, 0));
     assert_eq!(until_done(&mut c, third), (2 * size - 10_000) as u128);
-    // It was held back, not counted: the third runs into the first one only, which is forgotten in
-    // the end.
+    // The throttled fetch was not counted, so the third exceeds the quota only with the first,
+    // which eventually expires.
     let part_of_a_second = (2 * size - 10_000) % 1_000;
     assert_eq!(c.fetched(third).throttle_time_ms, 2 * size - 10_000 - part_of_a_second);
     let fourth = c.send(1, 12, fetch("t", 0, 0, 0));
@@ -243,8 +246,8 @@ fn no_fetch_asks_for_more_than_its_quota_ever_lets_through() {
     for _ in 0..5 {
         c.produce("t", 0, &"v".repeat(3_000));
     }
-    // The records are cut there; what the answer says besides takes it a little above the quota,
-    // for a little while.
+    // The records are cut off at the cap. The rest of the response exceeds the quota slightly, so
+    // it is throttled briefly.
     let first = c.send(1, 12, fetch("t", 0, 0, 0));
     assert!((1..100).contains(&c.fetched(first).throttle_time_ms));
     c.run(Duration::from_millis(100));
@@ -252,7 +255,7 @@ fn no_fetch_asks_for_more_than_its_quota_ever_lets_through() {
     let answer = c.fetched(second);
     assert_eq!(answer.throttle_time_ms, 0);
     let read: usize = answer.topics[0].partitions[0].records.iter().map(bytes::Bytes::len).sum();
-    assert_eq!(read, 10_000, "three of the five, and a part of the next");
+    assert_eq!(read, 10_000, "three of the five batches, and part of the fourth");
 }
 
 fn create(c: &mut Cluster, version: i16, name: &'static str, partitions: i32) -> (Sent, ErrorCode) {
@@ -262,8 +265,8 @@ fn create(c: &mut Cluster, version: i16, name: &'static str, partitions: i32) ->
         .with_replication_factor(1);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
     let sent = c.send(1, version, request);
-    c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("another answer") };
+    c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
     (sent, ErrorCode::from_code(answer.topics[0].error_code).expect("a known code"))
 }
 
@@ -271,7 +274,7 @@ fn create(c: &mut Cluster, version: i16, name: &'static str, partitions: i32) ->
 fn a_client_in_debt_of_partitions_is_refused_until_it_is_paid() {
     let mut c = Cluster::start(1, &[]);
     alter(&mut c, TEST, "controller_mutation_rate", Some(2.0));
-    // Eleven seconds' worth is saved up. Who has one permit left may go into debt.
+    // Eleven seconds' worth of permits accumulate. A client with any permit left may go into debt.
     let (sent, error) = create(&mut c, 7, "a", 30);
     assert_eq!((throttle_of(&c, sent), error), (0, ErrorCode::None));
     let (sent, error) = create(&mut c, 7, "b", 1);
@@ -285,17 +288,17 @@ fn a_client_in_debt_of_partitions_is_refused_until_it_is_paid() {
         CreatePartitionsTopic::default().with_name(topic_name("b")).with_count(3).with_assignments(None);
     let request = CreatePartitionsRequest::default().with_topics(vec![grown]).with_timeout_ms(10_000);
     let sent = c.send(1, 3, request);
-    let ResponseKind::CreatePartitions(answer) = c.answer(sent) else { panic!("another answer") };
+    let ResponseKind::CreatePartitions(answer) = c.answer(sent) else { panic!("unexpected response type") };
     assert_eq!(answer.results[0].error_code, ErrorCode::ThrottlingQuotaExceeded.code());
     assert_eq!(throttle_of(&c, sent), 500);
     let request =
         DeleteTopicsRequest::default().with_topic_names(vec![topic_name("a")]).with_timeout_ms(10_000);
     let sent = c.send(1, 5, request.clone());
     assert_eq!(until_done(&mut c, sent), 500);
-    let ResponseKind::DeleteTopics(answer) = c.answer(sent) else { panic!("another answer") };
+    let ResponseKind::DeleteTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
     assert_eq!(answer.responses[0].error_code, 0);
     let (_, error) = create(&mut c, 7, "c", 1);
-    assert_eq!(error, ErrorCode::ThrottlingQuotaExceeded, "thirty more partitions in debt");
+    assert_eq!(error, ErrorCode::ThrottlingQuotaExceeded, "the deletion added thirty partitions of debt");
 }
 
 #[test]
@@ -386,13 +389,13 @@ fn what_is_no_quota_is_refused() {
         assert_eq!(try_alter(&mut c, parts, key, Some(value)), invalid(said));
     }
     assert_eq!(describe(&mut c, 1, &[], false), [""; 0]);
-    // An entity that is named twice is answered once; what was said first of it holds.
+    // A duplicate entity gets one result, and its first entry is applied.
     let twice =
         vec![entry(user, "producer_byte_rate", Some(5.0)), entry(user, "producer_byte_rate", Some(6.0))];
     let request = AlterClientQuotasRequest::default().with_entries(twice);
     let ResponseKind::AlterClientQuotas(answer) = c.ask(1, 1, request.clone().with_validate_only(true))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let message = "Ignoring duplicate entity ClientQuotaEntity(entries={user=u})";
     assert_eq!((answer.entries.len(), answer.entries[0].error_message.as_deref()), (1, Some(message)));
@@ -401,11 +404,11 @@ fn what_is_no_quota_is_refused() {
     assert_eq!(describe(&mut c, 1, &[], false), ["user u: producer_byte_rate=5"]);
 }
 
-/// A broker, and the controller.
+/// A broker and the controller.
 const NODES: [i32; 2] = [1, WorldSettings::FIRST_CONTROLLER];
 
-/// Sends a request over each of so many new connections; after how many milliseconds each was
-/// answered, `None` where the connection was closed instead.
+/// Sends a request on each of `count` new connections. Returns the milliseconds until each
+/// response, or `None` if the connection was closed.
 fn connect(c: &mut Cluster, node: i32, count: usize) -> Vec<Option<u128>> {
     let from = c.now;
     let sent: Vec<Sent> = (0..count)
@@ -415,7 +418,7 @@ fn connect(c: &mut Cluster, node: i32, count: usize) -> Vec<Option<u128>> {
         })
         .collect();
     let outcome = |sent| {
-        c.wait_for("an end", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+        c.wait_for("the request to complete", Duration::from_secs(60), |c| c.outcome(sent).is_some());
         let took = (c.now - from).as_millis();
         matches!(c.outcome(sent), Some(Outcome::Answered(_))).then_some(took)
     };
@@ -428,7 +431,7 @@ fn an_address_that_connects_too_often_is_turned_away() {
     alter(&mut c, &[("ip", Some("127.0.0.1"))], "connection_creation_rate", Some(1.0));
     c.run(Duration::from_secs(1));
     for node in NODES {
-        // Ten seconds' worth at once is allowed.
+        // A burst of ten seconds' worth is allowed.
         let outcomes = connect(&mut c, node, 12);
         assert_eq!(outcomes[..10], [Some(0); 10]);
         assert_eq!(outcomes[10..], [None, None], "{:?}", c.world.trace().events().last());
@@ -449,7 +452,7 @@ fn a_node_accepts_connections_one_after_the_other_when_too_many_come() {
     for node in NODES {
         let outcomes = connect(&mut c, node, 13);
         assert_eq!(outcomes[..10], [Some(0); 10]);
-        let late = outcomes[10..].iter().map(|took| took.expect("nobody is turned away"));
+        let late = outcomes[10..].iter().map(|took| took.expect("no connection is closed"));
         let late: Vec<u128> = late.collect();
         assert!(late[0] > 0 && late.windows(2).all(|pair| pair[0] < pair[1]), "{late:?}");
     }
@@ -467,14 +470,16 @@ fn the_time_that_a_slow_broker_takes_counts() {
     c.world
         .inject(now, Fault::Node { node: NodeId(1), fault: slow }, &mut Vec::new())
         .expect("a slow broker");
-    // 200 ms are 20 percent of a second; ten of them within ten seconds are one percent too many
-    // and more.
+    // 200 ms is 20 percent of a second, which exceeds a one percent quota even over a ten-second
+    // window.
     let version = ApiVersionsRequest::default;
     let throttled = |c: &mut Cluster| {
-        let ResponseKind::ApiVersions(answer) = c.ask(1, 1, version()) else { panic!("another answer") };
+        let ResponseKind::ApiVersions(answer) = c.ask(1, 1, version()) else {
+            panic!("unexpected response type")
+        };
         answer.throttle_time_ms
     };
-    assert_eq!(throttled(&mut c), 1_000, "it is bound by a window");
+    assert_eq!(throttled(&mut c), 1_000, "the throttle time is capped at one window");
     let next = c.send(1, 1, version());
-    assert!(until_done(&mut c, next) >= 1_000, "and the next request waits so long");
+    assert!(until_done(&mut c, next) >= 1_000, "the next request waits for the throttle time");
 }

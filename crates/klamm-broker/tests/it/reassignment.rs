@@ -1,4 +1,4 @@
-//! Replicas move between brokers of a whole cluster (KIP-455).
+//! Partition reassignment in a full cluster (KIP-455).
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn slow(millis: u64) -> LinkSettings {
     LinkSettings { latency: Duration::from_millis(millis), jitter: Duration::ZERO }
 }
 
-/// Four brokers, a topic on the first three, five records in it.
+/// Starts four brokers, with a topic of five records on the first three.
 fn cluster(config: &[(&str, &str)]) -> Cluster {
     let mut c = Cluster::start(4, config);
     c.create_assigned("t", &[1, 2, 3], &[]);
@@ -26,22 +26,24 @@ fn cluster(config: &[(&str, &str)]) -> Cluster {
     c
 }
 
-/// What the leader sends to broker 4 takes this long from now on, so that a move has a middle.
+/// Delays the leader's messages to broker 4, so that a reassignment can be observed in progress.
 fn slow_target(c: &mut Cluster, millis: u64) {
     c.command(Command::SetLink { from: NodeId(1), to: NodeId(4), link: slow(millis) });
 }
 
-/// Whether a broker's disk holds a replica of the topic, deleted ones included.
+/// Whether DescribeLogDirs lists a replica of the topic on the broker.
 fn on_disk(c: &mut Cluster, broker: i32) -> bool {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+        panic!("unexpected response type")
+    };
     answer.results[0].topics.iter().any(|topic| &*topic.name.0 == "t")
 }
 
 fn reassigning(c: &mut Cluster) -> usize {
     let request = ListPartitionReassignmentsRequest::default().with_topics(None);
     let ResponseKind::ListPartitionReassignments(answer) = c.ask(3, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     answer.topics.iter().map(|topic| topic.partitions.len()).sum()
 }
@@ -54,7 +56,7 @@ fn a_replica_moves_in_two_steps_and_the_one_it_replaces_is_deleted() {
     let under_way = "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
     assert_eq!(c.tuple("t"), under_way);
     assert_eq!(reassigning(&mut c), 1);
-    assert!(!c.status("t", 0).is_under_replicated(), "replicas that are added do not count yet");
+    assert!(!c.status("t", 0).is_under_replicated(), "adding replicas are not counted yet");
     assert!(on_disk(&mut c, 3));
     c.wait_for_tuple("t", 5, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
     assert_eq!(reassigning(&mut c), 0);
@@ -62,7 +64,7 @@ fn a_replica_moves_in_two_steps_and_the_one_it_replaces_is_deleted() {
     assert_eq!(c.log("t", 3), None);
     assert!(!on_disk(&mut c, 3));
     assert_eq!(c.log("t", 4), Some((0, 5, 5)));
-    // Whoever asks the replica that is gone is sent away.
+    // A fetch from the removed replica is rejected.
     let sent = c.send(3, 12, fetch("t", 0, 0, 0));
     let answer = &c.fetched(sent).topics[0].partitions[0];
     assert_eq!(answer.error_code, ErrorCode::NotLeaderOrFollower);
@@ -81,7 +83,7 @@ fn a_target_whose_leader_does_not_know_it_yet_tries_again() {
         event.node == Some(NodeId(4))
             && matches!(&event.kind, TraceKind::FetchRefused { error: "UNKNOWN_LEADER_EPOCH", .. })
     });
-    assert!(refused, "the leader refuses a replica that it does not know");
+    assert!(refused, "the leader rejects a replica that it does not know");
 }
 
 #[test]
@@ -100,11 +102,11 @@ fn a_leader_that_moves_away_is_told_and_its_waiting_produces_are_not_acknowledge
     let refused = c.world.trace().events().any(
         |event| matches!(&event.kind, TraceKind::IsrRefused { error, .. } if *error == "NEW_LEADER_ELECTED"),
     );
-    assert!(refused, "the old leader is told that there is another");
-    c.wait_for("an answer", Duration::from_secs(1), |c| c.outcome(sent).is_some());
+    assert!(refused, "the old leader gets NEW_LEADER_ELECTED");
+    c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     let error = ErrorCode::from_code(c.produced(sent).error_code);
     assert_eq!(error, Some(ErrorCode::NotLeaderOrFollower));
-    c.wait_for("the old leader to be gone", Duration::from_secs(1), |c| c.log("t", 1).is_none());
+    c.wait_for("the old leader's replica to be deleted", Duration::from_secs(1), |c| c.log("t", 1).is_none());
     c.produce("t", 0, "x");
 }
 
@@ -117,7 +119,7 @@ fn a_move_can_be_cancelled() {
     c.run(Duration::from_millis(100));
     assert!(on_disk(&mut c, 4));
     assert_eq!(c.reassign(2, "t", None), ErrorCode::None);
-    // Broker 4 leaves the replicas, so the epoch grows.
+    // Broker 4 is removed from the replicas, so the leader epoch increases.
     assert_eq!(c.tuple("t"), "L=1 e=1 pe=2 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3]");
     c.run(Duration::from_secs(5));
     assert_eq!(c.log("t", 4), None);
@@ -141,7 +143,7 @@ fn a_move_to_a_dead_broker_stays_open_and_a_leader_may_die_meanwhile() {
     assert_eq!(c.produce("t", 0, "w"), 5);
     assert_eq!(c.reassign(2, "t", None), ErrorCode::None);
     assert_eq!(c.tuple("t"), "L=2 e=2 pe=3 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
-    // A replica whose broker was down when its move was cancelled is a stray when it comes back.
+    // A replica whose broker was down during the cancellation is a stray when the broker returns.
     c.command(Command::Start(NodeId(4)));
     c.wait_for("the broker to be ready", Duration::from_secs(20), |c| {
         c.world.nodes().iter().any(|node| node.node == NodeId(4) && node.ready)

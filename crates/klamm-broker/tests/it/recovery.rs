@@ -1,5 +1,4 @@
-//! What a replica has after its process or its machine ended in disorder, and what the cluster
-//! makes of it.
+//! Replica recovery after a crash or power loss, and its effect on the cluster.
 
 use std::time::Duration;
 
@@ -16,8 +15,8 @@ use crate::failing_disk::{Breaker, FailingDisk};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Three brokers with disks that do as they are told, and `t` with one partition on each, of ten
-/// records in a batch each. Also the size of one of its batches, in bytes.
+/// Starts three brokers with controllable disks, and the single-partition topic `t` replicated to
+/// all, with ten single-record batches. Also returns the size of one batch in bytes.
 fn ten_records(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>, u64) {
     let (mut disks, mut breakers) = (SortedMap::new(), SortedMap::new());
     for id in 1..=3 {
@@ -30,17 +29,19 @@ fn ten_records(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>, u6
     for value in 0..10 {
         assert_eq!(c.produce("t", 0, &value.to_string()), value);
     }
-    // High watermarks reach the followers within 500 ms, and the disks within 5 s.
+    // High watermarks reach the followers within 500 ms, and are checkpointed within 5 s.
     c.run(6 * SECOND);
     let size = log_size(&mut c, 1);
     assert_eq!(size % 10, 0);
     (c, breakers, size / 10)
 }
 
-/// The size of a broker's replica of `t`, in bytes.
+/// Returns the size of a broker's replica of `t`, in bytes.
 fn log_size(c: &mut Cluster, broker: i32) -> u64 {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+        panic!("unexpected response type")
+    };
     let topics = answer.results.iter().flat_map(|dir| &dir.topics).filter(|topic| &*topic.name.0 == "t");
     topics.flat_map(|topic| &topic.partitions).map(|p| p.partition_size.unsigned_abs()).sum()
 }
@@ -57,7 +58,7 @@ fn isr(c: &Cluster) -> Vec<i32> {
     isr
 }
 
-/// Log end and high watermark of a broker's replica.
+/// Returns the log end offset and high watermark of a broker's replica.
 fn offsets(c: &Cluster, broker: i32) -> (i64, i64) {
     let log = c.status("t", 0).logs[&NodeId(broker)];
     (log.log_end, log.high_watermark)
@@ -75,7 +76,10 @@ fn refusals(c: &Cluster, broker: i32) -> usize {
 }
 
 fn broker_epoch(c: &Cluster, broker: i32) -> i64 {
-    c.world.metadata().and_then(|image| image.cluster.epoch(NodeId(broker))).expect("it is registered")
+    c.world
+        .metadata()
+        .and_then(|image| image.cluster.epoch(NodeId(broker)))
+        .expect("the broker is registered")
 }
 
 fn cut(c: &mut Cluster, a: i32, b: i32) {
@@ -86,7 +90,7 @@ fn cut(c: &mut Cluster, a: i32, b: i32) {
 
 #[test]
 fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
-    // Five batches, and half of the sixth: STO-01, STO-05.
+    // Five batches survive, with and without a torn sixth: STO-01, STO-05.
     for torn in [0, 20] {
         let (mut c, breakers, batch) = ten_records(&[]);
         let (follower, other) = followers(&c);
@@ -95,11 +99,10 @@ fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
         breakers[&follower].keep("logs/t-0/", 5 * batch + torn);
         c.command(Command::PowerLoss(NodeId(follower)));
         c.command(Command::Start(NodeId(follower)));
-        // The log is cut at the first batch that is not whole; of the high watermark that was
-        // written down so much is left.
+        // The log is truncated at the first incomplete batch, and the checkpointed high watermark
+        // is capped there.
         assert_eq!(offsets(&c, follower), (5, 5));
-        // As long as the session of its earlier life is valid, the broker may not come back
-        // (NET-05).
+        // The broker cannot register while its previous incarnation's session is valid (NET-05).
         assert_eq!((refusals(&c, follower), broker_epoch(&c, follower)), (1, epoch));
         assert_eq!(isr(&c), [1, 2, 3]);
         c.run(6 * SECOND);
@@ -110,7 +113,7 @@ fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
         assert_eq!(isr(&c), [1, 2, 3]);
         let after = c.status("t", 0);
         assert_eq!((after.leader, after.leader_epoch), (Some(NodeId(leader)), before.leader_epoch));
-        // Out of the ISR when it was fenced or registered anew, and in again.
+        // The follower left the ISR when it was fenced or re-registered, and then rejoined.
         assert_eq!(after.partition_epoch, before.partition_epoch + 2);
         assert_eq!(offsets(&c, other), (10, 10));
     }
@@ -118,7 +121,8 @@ fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
 
 #[test]
 fn a_power_loss_of_all_replicas_loses_what_the_last_leader_had_not_flushed() {
-    // STO-02: the log ends are 5, 9 and 7, and the last to be fenced becomes the last known leader.
+    // STO-02: the log end offsets are 5, 9 and 7, and the last broker to be fenced becomes the last
+    // known leader.
     let (mut c, breakers, batch) = ten_records(&[]);
     for (id, kept) in [(1, 5), (2, 9), (3, 7)] {
         breakers[&id].keep("logs/t-0/", kept * batch);
@@ -131,7 +135,7 @@ fn a_power_loss_of_all_replicas_loses_what_the_last_leader_had_not_flushed() {
     for id in 1..=3 {
         c.command(Command::Start(NodeId(id)));
     }
-    c.wait_for("the whole ISR", 5 * SECOND, |c| isr(c) == [1, 2, 3]);
+    c.wait_for("the full ISR", 5 * SECOND, |c| isr(c) == [1, 2, 3]);
     c.run(SECOND);
     assert_eq!(c.leader("t", 0), 3);
     for id in 1..=3 {
@@ -141,7 +145,7 @@ fn a_power_loss_of_all_replicas_loses_what_the_last_leader_had_not_flushed() {
 
 #[test]
 fn flushing_each_batch_outlives_a_power_loss_of_all_replicas() {
-    // STO-07, with the broker's key and with the topic's.
+    // STO-07, with the broker-level flush setting.
     let (mut c, breakers, _) = ten_records(&[("log.flush.interval.messages", "1")]);
     for id in 1..=3 {
         breakers[&id].keep("logs/", 0);
@@ -151,7 +155,7 @@ fn flushing_each_batch_outlives_a_power_loss_of_all_replicas() {
     for id in 1..=3 {
         c.command(Command::Start(NodeId(id)));
     }
-    c.wait_for("the whole ISR", 5 * SECOND, |c| isr(c) == [1, 2, 3]);
+    c.wait_for("the full ISR", 5 * SECOND, |c| isr(c) == [1, 2, 3]);
     c.run(SECOND);
     for id in 1..=3 {
         assert_eq!(offsets(&c, id), (10, 10), "broker {id}");
@@ -160,7 +164,7 @@ fn flushing_each_batch_outlives_a_power_loss_of_all_replicas() {
 
 #[test]
 fn a_killed_process_keeps_its_log_and_counts_as_unclean() {
-    // STO-03, beside a process that ended in order.
+    // STO-03, compared with a graceful shutdown.
     for (clean, elr_after) in [(false, vec![]), (true, vec![1])] {
         let (mut c, _, _) = ten_records(&[]);
         let (leader, (first, second)) = (c.leader("t", 0), followers(&c));
@@ -170,7 +174,8 @@ fn a_killed_process_keeps_its_log_and_counts_as_unclean() {
         c.command(stop(NodeId(first)));
         c.wait_for("ISR of one", 12 * SECOND, |c| isr(c) == [leader]);
         assert_eq!(c.status("t", 0).elr, [NodeId(first)]);
-        // It comes back where it cannot reach the leader, so that it does not join the ISR at once.
+        // The broker returns but cannot reach the leader, so it does not rejoin the ISR
+        // immediately.
         cut(&mut c, first, leader);
         let epoch = broker_epoch(&c, first);
         c.command(Command::Start(NodeId(first)));
@@ -187,27 +192,27 @@ fn a_rotten_batch_is_never_appended_by_a_follower_and_reaches_consumers_as_it_is
     let (leader, (follower, _)) = (c.leader("t", 0), followers(&c));
     breakers[&follower].keep("logs/t-0/", 3 * batch);
     c.command(Command::PowerLoss(NodeId(follower)));
-    // A byte of the value of record 6.
+    // Corrupt one byte of the value of record 6.
     breakers[&leader].rot("logs/t-0/", 6 * batch + batch - 2);
     c.command(Command::Start(NodeId(follower)));
     c.run(20 * SECOND);
-    // All of one answer is refused, also what comes before the rotten batch.
+    // The whole response is rejected, including the batches before the corrupt one.
     assert_eq!(offsets(&c, follower).0, 3);
     let refused = c.world.trace().events().filter(|e| {
         e.node == Some(NodeId(follower))
             && matches!(&e.kind, TraceKind::FetchNotAppended { cause, .. } if cause.contains("CORRUPT_MESSAGE"))
     });
-    // Again and again, replica.fetch.backoff.ms apart.
+    // The follower retries every replica.fetch.backoff.ms.
     assert!(refused.count() >= 5);
     assert_eq!(isr(&c).len(), 2);
-    // The broker does not check what it sends: the consumer does.
+    // The broker does not verify the CRC of what it sends. The consumer does.
     let sent = c.send(leader, 12, fetch("t", 0, 6, 0));
     let answer: &FetchPartition = &c.fetched(sent).topics[0].partitions[0];
     assert_eq!(answer.error_code, ErrorCode::None);
     let bytes: Vec<u8> = answer.records.iter().flat_map(|slice| slice.to_vec()).collect();
     let crcs: Vec<bool> = BatchIter::new(bytes.into()).map(|b| b.is_ok_and(|b| b.crc_holds())).collect();
     assert_eq!(crcs, [false, true, true, true]);
-    // What was read wrongly once may read well the next time.
+    // A read that was corrupt once may succeed on retry.
     breakers[&leader].heal();
     c.run(3 * SECOND);
     assert_eq!(offsets(&c, follower), (10, 10));
@@ -220,7 +225,7 @@ fn offsets_that_cannot_be_are_not_asked_for_again_before_another_leader() {
     let (leader, (follower, _)) = (c.leader("t", 0), followers(&c));
     breakers[&follower].keep("logs/t-0/", 3 * batch);
     c.command(Command::PowerLoss(NodeId(follower)));
-    // The offset of record 6, which no CRC covers.
+    // Corrupt the offset of record 6, which no CRC covers.
     breakers[&leader].rot("logs/t-0/", 6 * batch + 6);
     c.command(Command::Start(NodeId(follower)));
     c.run(20 * SECOND);
@@ -231,14 +236,17 @@ fn offsets_that_cannot_be_are_not_asked_for_again_before_another_leader() {
     assert_eq!(refused.count(), 1);
     breakers[&leader].heal();
     c.run(20 * SECOND);
-    assert_eq!(offsets(&c, follower).0, 3, "it is given up");
+    assert_eq!(offsets(&c, follower).0, 3, "the follower has stopped fetching");
     c.command(Command::Stop(NodeId(leader)));
-    c.wait_for("what the next leader has", 20 * SECOND, |c| offsets(c, follower) == (10, 10));
+    c.wait_for("the follower to catch up with the next leader", 20 * SECOND, |c| {
+        offsets(c, follower) == (10, 10)
+    });
 }
 
 #[test]
 fn the_log_start_is_written_down_once_a_minute_and_a_crash_may_bring_records_back() {
-    // LOG-11, on one replica, so that nobody else can tell.
+    // LOG-11, with a single replica so that no other replica can supply the log start offset. The
+    // checkpoint is written once a minute.
     for (wait, log_start) in [(50, 0), (61, 5)] {
         let (disk, _) = FailingDisk::new();
         let mut c = Cluster::with_disks(1, &[], [(NodeId(1), Box::new(disk) as Box<dyn Disk>)].into());
@@ -266,7 +274,7 @@ fn what_was_deleted_while_a_broker_was_down_is_deleted_when_it_is_up() {
     c.create_topic_through(other, "t", 1, 2, &[]);
     c.command(Command::Start(NodeId(follower)));
     c.run(2 * SECOND);
-    // Its namesake is on the two others only.
+    // The new topic of the same name is only on the other two brokers.
     assert_eq!(c.status("t", 0).replicas.len(), 2);
     assert!(!c.status("t", 0).logs.contains_key(&NodeId(follower)));
     assert_eq!(log_size(&mut c, follower), 0);

@@ -1,10 +1,10 @@
-//! What is refused leaves nothing behind: a cluster that was asked for something it refuses has the
-//! same future as one that was not.
+//! A rejected request has no side effects: a cluster that received one behaves identically to one
+//! that did not.
 //!
-//! The same cluster is made twice: with members of every kind of group, positions, acquired records
-//! and an open transaction. One of the two is sent a bad request over a connection of a stranger's.
-//! Then both are asked the same things, one after another, for three minutes; every answer must be
-//! the same in both, and so must what is on their disks.
+//! The same cluster is built twice, with members of every group type, committed offsets, acquired
+//! records and an open transaction. One of the two gets an invalid request on a separate
+//! connection. Both then get the same sequence of requests for three minutes. Every response must
+//! be identical, and so must the contents of their disks.
 
 use std::time::Duration;
 
@@ -46,15 +46,15 @@ const CLASSIC: &str = "classic";
 const MODERN: &str = "modern";
 const SHARE: &str = "share";
 const TXN: &str = "txn";
-/// The ids that members of the consumer and share protocols give themselves.
+/// The client-generated member ID for the consumer and share protocols.
 const MEMBER: &str = "Zk1lbWJlck9mR3JvdXBzAA";
-/// Another member of the share group, whose session nobody uses but who asks for what cannot be.
+/// A second member of the share group, whose session is used only for invalid requests.
 const OTHER: &str = "T3RoZXJNZW1iZXJPZkdyAA";
 
-/// A cluster and what everybody in it knows of themselves.
+/// A cluster, and the state of its test clients.
 struct Scene {
     c: Cluster,
-    /// The connection of who asks for what cannot be.
+    /// The connection for invalid requests.
     stranger: ConnectionId,
     good: ConnectionId,
     member: StrBytes,
@@ -73,11 +73,11 @@ fn tid() -> TransactionalId {
     TransactionalId(s(TXN))
 }
 
-/// Asks over a connection and waits.
+/// Sends a request on a connection and waits for its outcome.
 fn over(c: &mut Cluster, connection: ConnectionId, version: i16, request: impl Into<Request>) -> Outcome {
     let sent = c.send_over(connection, version, request);
-    c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    c.outcome(sent).cloned().expect("it was waited for")
+    c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+    c.outcome(sent).cloned().expect("the request has completed")
 }
 
 impl Scene {
@@ -119,7 +119,7 @@ impl Scene {
     fn ask(&mut self, version: i16, request: impl Into<Request>) -> ResponseKind {
         match over(&mut self.c, self.good, version, request) {
             Outcome::Answered(klamm_wire::Response::Other(kind)) => *kind,
-            other => panic!("no answer: {other:?}"),
+            other => panic!("no response: {other:?}"),
         }
     }
 
@@ -131,7 +131,7 @@ impl Scene {
             .with_rebalance_timeout_ms(30_000)
             .with_protocol_type(s("consumer"))
             .with_protocols(vec![protocol]);
-        let ResponseKind::JoinGroup(joined) = self.ask(3, join) else { panic!("another answer") };
+        let ResponseKind::JoinGroup(joined) = self.ask(3, join) else { panic!("unexpected response type") };
         (self.member, self.generation) = (joined.member_id, joined.generation_id);
         let assignment = SyncGroupRequestAssignment::default().with_member_id(self.member.clone());
         let sync = SyncGroupRequest::default()
@@ -153,7 +153,7 @@ impl Scene {
             .with_subscribed_topic_names(Some(vec![topic_name("t")]))
             .with_topic_partitions(Some(Vec::new()));
         let ResponseKind::ConsumerGroupHeartbeat(joined) = self.ask(1, beat) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(joined.error_code, 0, "{joined:?}");
         self.epoch = joined.member_epoch;
@@ -180,7 +180,7 @@ impl Scene {
                 let topics = (epoch == 0).then(|| vec![topic_name("t")]);
                 let beat = share_beat(member, epoch).with_subscribed_topic_names(topics);
                 let ResponseKind::ShareGroupHeartbeat(joined) = self.ask(1, beat) else {
-                    panic!("another answer")
+                    panic!("unexpected response type")
                 };
                 assert_eq!(joined.error_code, 0, "{joined:?}");
                 epoch = joined.member_epoch;
@@ -191,7 +191,7 @@ impl Scene {
                 self.share_epoch = epoch;
             }
         }
-        // The start of the group is the end of the log, so these are the first that it has.
+        // The group starts at the log end offset, so these are its first records.
         for (member, epoch) in [(MEMBER, 0), (OTHER, 0), (MEMBER, 1)] {
             if (member, epoch) == (MEMBER, 1) {
                 self.c.produce("t", 0, "d");
@@ -240,7 +240,9 @@ impl Scene {
             .with_transaction_timeout_ms(60_000)
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1);
-        let ResponseKind::InitProducerId(begun) = self.ask(4, init) else { panic!("another answer") };
+        let ResponseKind::InitProducerId(begun) = self.ask(4, init) else {
+            panic!("unexpected response type")
+        };
         assert_eq!(begun.error_code, 0, "{begun:?}");
         self.producer = (begun.producer_id, begun.producer_epoch);
         let add = self.add(TXN, self.producer);
@@ -325,13 +327,13 @@ impl Scene {
             .with_member_id(self.member.clone())
     }
 
-    /// Notes an answer.
+    /// Sends a request and records its outcome.
     fn hear(&mut self, version: i16, request: impl Into<Request>) {
         let answer = over(&mut self.c, self.good, version, request);
         self.said.push(format!("{answer:?}"));
     }
 
-    /// What there is to know, and what everybody does next.
+    /// Runs the follow-up requests of every client, recording the cluster's state along the way.
     fn go_on(&mut self) {
         self.look();
         self.hear(4, self.heartbeat(self.generation));
@@ -356,7 +358,7 @@ impl Scene {
         self.hear(3, self.end(self.producer));
         self.c.run(Duration::from_secs(5));
         self.look();
-        // Sessions, locks and transactions run out.
+        // Let sessions, locks and transactions expire.
         self.c.run(Duration::from_secs(170));
         self.look();
         let snapshot = self.c.world.snapshot();
@@ -402,7 +404,7 @@ fn share_beat(member: &str, epoch: i32) -> ShareGroupHeartbeatRequest {
 }
 
 fn produce(topic: &'static str, batch: BatchBuilder) -> ProduceRequest {
-    let records = batch.build().expect("it is not compressed").to_bytes();
+    let records = batch.build().expect("an uncompressed batch").to_bytes();
     let data = PartitionProduceData::default().with_index(0).with_records(Some(records));
     let topic = TopicProduceData::default().with_name(TopicName(s(topic))).with_partition_data(vec![data]);
     ProduceRequest::default()
@@ -412,34 +414,34 @@ fn produce(topic: &'static str, batch: BatchBuilder) -> ProduceRequest {
         .with_topic_data(vec![topic])
 }
 
-/// What is asked, and in which version.
+/// A function that builds a request and returns it with its version.
 type Asks = fn(&Scene) -> (i16, Request);
-/// What it is, how it is asked, and the error that it gets.
+/// A description, the request builder, and the expected error.
 type Refused = (&'static str, Asks, ErrorCode);
 
 const REFUSED: &[Refused] = &[
     (
-        "metadata that is too large",
+        "oversized offset metadata",
         |s| (8, s.commit(CLASSIC, LARGE).into()),
         ErrorCode::OffsetMetadataTooLarge,
     ),
     (
-        "metadata that is too large, by a member of the consumer protocol",
+        "oversized offset metadata, with the consumer protocol",
         |s| (9, s.commit(MODERN, LARGE).into()),
         ErrorCode::OffsetMetadataTooLarge,
     ),
     (
-        "metadata that is too large, in a transaction",
+        "oversized offset metadata, in a transaction",
         |s| (3, s.commit_in_transaction(LARGE, s.generation).into()),
         ErrorCode::OffsetMetadataTooLarge,
     ),
     (
-        "an assignor that nobody knows",
+        "an unknown assignor",
         |s| (1, s.beat(s.epoch).with_server_assignor(Some("best".into())).into()),
         ErrorCode::UnsupportedAssignor,
     ),
     (
-        "a regular expression that is none",
+        "an invalid regular expression",
         |s| (1, s.beat(s.epoch).with_subscribed_topic_regex(Some("t(".into())).into()),
         ErrorCode::InvalidRegularExpression,
     ),
@@ -477,19 +479,23 @@ const REFUSED: &[Refused] = &[
         },
         ErrorCode::InvalidTransactionTimeout,
     ),
-    ("a generation to come", |s| (4, s.heartbeat(s.generation + 1).into()), ErrorCode::IllegalGeneration),
     (
-        "a commit of a generation to come",
+        "a heartbeat with a future generation",
+        |s| (4, s.heartbeat(s.generation + 1).into()),
+        ErrorCode::IllegalGeneration,
+    ),
+    (
+        "a commit with a future generation",
         |s| (8, s.commit(CLASSIC, "").with_generation_id_or_member_epoch(s.generation + 1).into()),
         ErrorCode::IllegalGeneration,
     ),
     (
-        "a transaction's commit of a generation to come",
+        "a transactional commit with a future generation",
         |s| (3, s.commit_in_transaction("", s.generation + 1).into()),
         ErrorCode::IllegalGeneration,
     ),
     (
-        "somebody who leaves and was never there",
+        "LeaveGroup from an unknown member",
         |_| {
             let leave =
                 LeaveGroupRequest::default().with_group_id(group(CLASSIC)).with_member_id("who".into());
@@ -497,24 +503,28 @@ const REFUSED: &[Refused] = &[
         },
         ErrorCode::UnknownMemberId,
     ),
-    ("a member epoch to come", |s| (1, s.beat(s.epoch + 7).into()), ErrorCode::FencedMemberEpoch),
     (
-        "a commit of a member epoch to come",
+        "a heartbeat with a future member epoch",
+        |s| (1, s.beat(s.epoch + 7).into()),
+        ErrorCode::FencedMemberEpoch,
+    ),
+    (
+        "a commit with a future member epoch",
         |s| (9, s.commit(MODERN, "").with_generation_id_or_member_epoch(s.epoch + 7).into()),
         ErrorCode::StaleMemberEpoch,
     ),
     (
-        "a share member's epoch to come",
+        "a share heartbeat with a future member epoch",
         |s| (1, share_beat(MEMBER, s.share_epoch + 7).into()),
         ErrorCode::FencedMemberEpoch,
     ),
     (
-        "a share session's epoch to come",
+        "a future share session epoch",
         |s| (1, s.acknowledge(OTHER, 7, 3, 1).into()),
         ErrorCode::InvalidShareSessionEpoch,
     ),
     (
-        "a leader epoch to come",
+        "a future leader epoch",
         |_| {
             let partition = OffsetForLeaderPartition::default()
                 .with_partition(0)
@@ -533,52 +543,52 @@ const REFUSED: &[Refused] = &[
         ErrorCode::UnknownLeaderEpoch,
     ),
     (
-        "an acknowledgement of what another member holds",
+        "an acknowledgement of another member's record",
         |s| (1, s.acknowledge(OTHER, 1, 3, 1).into()),
         ErrorCode::InvalidRecordState,
     ),
     (
-        "an acknowledgement of what nobody ever acquired",
+        "an acknowledgement of a record that was never acquired",
         |s| (1, s.acknowledge(OTHER, 1, 1_000, 1).into()),
         ErrorCode::InvalidRequest,
     ),
     (
-        "an acknowledgement of no known kind",
+        "an unknown acknowledgement type",
         |s| (1, s.acknowledge(OTHER, 1, 3, 9).into()),
         ErrorCode::InvalidRequest,
     ),
     (
-        "the end of a transaction by another producer",
+        "EndTxn from another producer",
         |s| (3, s.end((ProducerId(s.producer.0.0 + 1), s.producer.1)).into()),
         ErrorCode::InvalidProducerIdMapping,
     ),
     (
-        "the end of a transaction in an epoch to come",
+        "EndTxn with a future epoch",
         |s| (3, s.end((s.producer.0, s.producer.1 + 1)).into()),
         ErrorCode::ProducerFenced,
     ),
     (
-        "a partition that another producer adds",
+        "AddPartitionsToTxn from another producer",
         |s| (3, s.add(TXN, (ProducerId(s.producer.0.0 + 1), s.producer.1)).into()),
         ErrorCode::InvalidProducerIdMapping,
     ),
     (
-        "a transactional id that nobody has",
+        "an unknown transactional ID",
         |s| (3, s.add("nobody", s.producer).into()),
         ErrorCode::InvalidProducerIdMapping,
     ),
     (
-        "records of a producer id that was never given out",
+        "records with an unallocated producer ID",
         |s| (9, s.transactional("forged", (ProducerId(s.producer.0.0 + 500), 0), 0).into()),
         ErrorCode::InvalidProducerIdMapping,
     ),
     (
-        "records with a sequence that cannot be next",
+        "records with an out-of-order sequence",
         |s| (9, s.transactional("forged", s.producer, 7).into()),
         ErrorCode::OutOfOrderSequenceNumber,
     ),
     (
-        "a record without a key, where keys are all that counts",
+        "a record without a key in a compacted topic",
         |_| {
             let mut batch = BatchBuilder::new();
             batch.push(1_700_000_000_000, None, Some(b"value"), &[]);
@@ -588,7 +598,7 @@ const REFUSED: &[Refused] = &[
     ),
 ];
 
-/// More than this cluster takes.
+/// Offset metadata that exceeds this cluster's limit.
 const LARGE: &str = "0123456789012345678901234567890123456789012345678901234567890123456789\
                      0123456789012345678901234567890123456789012345678901234567890123456789";
 
@@ -602,10 +612,10 @@ fn what_is_refused_leaves_nothing_behind() {
         let stranger = scene.stranger;
         let refused = format!("{:?}", over(&mut scene.c, stranger, version, request));
         let says = |end| refused.contains(&format!("error_code: {}{end}", error.code()));
-        assert!(says(',') || says(' '), "{what}: not {error}: {refused}");
+        assert!(says(',') || says(' '), "{what}: expected {error}, got {refused}");
         scene.go_on();
         for (at, (said, expected)) in scene.said.iter().zip(&untouched.said).enumerate() {
-            assert_eq!(said, expected, "{what}: answer {at}");
+            assert_eq!(said, expected, "{what}: response {at}");
         }
     }
 }

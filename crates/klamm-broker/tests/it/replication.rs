@@ -68,10 +68,10 @@ fn below_min_isr_nothing_is_appended() {
     let sent = c.send_produce(leader, "t", 0, -1, "b");
     assert_eq!(error(c.produced(sent).error_code), ErrorCode::NotEnoughReplicas);
     assert_eq!(c.status("t", 0).log_end(), Some(1));
-    // acks=1 does not ask.
+    // acks=1 does not check min.insync.replicas.
     let sent = c.send_produce(leader, "t", 0, 1, "c");
     assert_eq!(c.produced(sent).base_offset, 1);
-    // KAFKA-15583: it is not committed while the ISR is too small.
+    // KAFKA-15583: the record is not committed while the ISR is too small.
     assert_eq!(c.status("t", 0).high_watermark(), Some(1));
 }
 
@@ -85,7 +85,7 @@ fn records_appended_before_the_isr_became_too_small_are_reported() {
         c.command(Command::SetLink { from: NodeId(leader), to: NodeId(broker), link: slow(100_000) });
     }
     let sent = c.send_produce(leader, "t", 0, -1, "b");
-    c.wait_for("an answer", Duration::from_secs(10), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(10), |c| c.outcome(sent).is_some());
     assert_eq!(error(c.produced(sent).error_code), ErrorCode::RequestTimedOut);
     assert_eq!(c.produced(sent).base_offset, 1);
 }
@@ -108,7 +108,7 @@ fn a_slow_follower_leaves_the_isr_and_comes_back() {
     assert_eq!(c.status("t", 0).high_watermark(), Some(2));
     c.command(Command::SetLink { from: NodeId(leader), to: follower, link: LinkSettings::default() });
     c.wait_for("the ISR to grow", Duration::from_secs(200), |c| c.status("t", 0).isr.len() == 3);
-    c.wait_for("everybody to have everything", Duration::from_secs(5), |c| c.status("t", 0).is_settled());
+    c.wait_for("all replicas to catch up", Duration::from_secs(5), |c| c.status("t", 0).is_settled());
 }
 
 #[test]
@@ -117,8 +117,8 @@ fn an_idle_follower_stays_in_the_isr() {
     c.create_topic("t", 3, 3, &[]);
     c.produce("t", 0, "a");
     c.run(Duration::from_secs(60));
-    // The first record after a long silence finds followers whose partitions no fetch has named for
-    // a minute.
+    // This is the first record after a minute in which no incremental fetch included these
+    // partitions.
     for partition in 0..3 {
         c.produce("t", partition, "b");
         assert_eq!(c.status("t", partition).isr.len(), 3);
@@ -256,7 +256,7 @@ fn a_fetcher_whose_log_diverged_is_told_where() {
     assert_eq!(c.fetched(sent).topics[0].partitions[0].error_code, ErrorCode::OffsetOutOfRange);
 }
 
-/// One record of an idempotent producer.
+/// Builds one record from an idempotent producer.
 fn sequenced(producer: i64, epoch: i16, sequence: i32) -> bytes::Bytes {
     let mut batch = BatchBuilder::new().producer(producer, epoch, sequence);
     batch.push(1_700_000_000_000, None, Some(b"v"), &[]);
@@ -301,15 +301,15 @@ fn a_produce_that_waits_ends_when_its_leader_is_deposed() {
     c.produce_timeout_ms = 300_000;
     let sent = c.send_produce(leader, "t", 0, -1, "b");
     assert_eq!(c.outcome(sent), None);
-    // The controller hears nothing from it for too long. Nor does it hear from the controller until
-    // that is over.
+    // The controller gets no heartbeat for too long, and the old leader gets no metadata until the
+    // link recovers.
     c.command(Command::SetLink { from: NodeId(leader), to: NodeId(100), link: slow(30_000) });
     c.wait_for("another leader", Duration::from_secs(30), |c| {
         c.status("t", 0).leader.is_some_and(|now| now != NodeId(leader))
     });
     assert_eq!(c.outcome(sent), None);
     c.command(Command::SetLink { from: NodeId(leader), to: NodeId(100), link: LinkSettings::default() });
-    c.wait_for("an answer", Duration::from_secs(120), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(120), |c| c.outcome(sent).is_some());
     assert_eq!(error(c.produced(sent).error_code), ErrorCode::NotLeaderOrFollower);
 }
 
@@ -324,10 +324,15 @@ fn nothing_waits_when_the_load_has_stopped() {
     }
     c.input(klamm_world::Input::Disconnect { connection: waiting });
     c.run(Duration::from_secs(5));
-    // What is left is the long polls of each follower and of each broker's metadata.
+    // Only the long polls remain: each follower's fetch and each broker's metadata fetch.
     let pending = c.world.pending();
     c.run(Duration::from_secs(600));
-    assert!(c.world.pending() <= pending + 3, "{} then {}", pending, c.world.pending());
+    assert!(
+        c.world.pending() <= pending + 3,
+        "pending operations grew from {} to {}",
+        pending,
+        c.world.pending()
+    );
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! What each request asks that a broker answers itself: somebody who lacks one right after another,
-//! and what they hear. Everybody is `User:ANONYMOUS` here; the guest is told by their host.
+//! The permission that each broker-handled request requires, tested by denying one at a time. Every
+//! client is `User:ANONYMOUS` here, and the host identifies the unprivileged one.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ use crate::cluster::{Cluster, topic_name};
 use crate::share_coordinator::s;
 
 const GUEST: &str = "10.0.0.2";
-/// The name of a topic, a group and a transactional id.
+/// The name used for the topic, the group and the transactional ID.
 const NAME: &str = "t";
 const DENY: i8 = 2;
 const ALLOW: i8 = 3;
@@ -54,11 +54,11 @@ fn acl(host: &'static str, permission: i8, operation: AclOperation, resource: Re
 
 fn ask(c: &mut Cluster, over: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
     let sent = c.send_over(over, version, request);
-    c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
     c.answer(sent).clone()
 }
 
-/// Whether an answer has this error, wherever it has errors.
+/// Whether the response contains this error code anywhere.
 fn says(answer: &ResponseKind, error: ErrorCode) -> bool {
     format!("{answer:?}").contains(&format!("error_code: {},", error.code()))
 }
@@ -69,7 +69,7 @@ fn create(c: &mut Cluster, admin: ConnectionId, acls: Vec<AclCreation>) {
     c.run(Duration::from_millis(100));
 }
 
-/// A request in a version, and the right without which it is refused.
+/// A version and request, and the permission that it requires.
 type Row = (i16, Request, AclOperation, ResourceType);
 
 fn rows() -> Vec<Row> {
@@ -148,7 +148,7 @@ fn each_request_asks_for_its_right() {
         };
         create(&mut c, admin, vec![acl(GUEST, DENY, operation, resource)]);
         let refused = ask(&mut c, guest, version, request.clone());
-        assert!(says(&refused, error), "not refused: {what}: {refused:?}");
+        assert!(says(&refused, error), "not rejected: {what}: {refused:?}");
         let denials = DeleteAclsFilter::default()
             .with_resource_type_filter(ANY)
             .with_pattern_type_filter(ANY)
@@ -160,6 +160,6 @@ fn each_request_asks_for_its_right() {
         ask(&mut c, admin, 3, DeleteAclsRequest::default().with_filters(vec![denials]));
         c.run(Duration::from_millis(100));
         let answer = ask(&mut c, guest, version, request);
-        assert!(!says(&answer, error), "refused without a denial: {what}: {answer:?}");
+        assert!(!says(&answer, error), "rejected without a deny ACL: {what}: {answer:?}");
     }
 }

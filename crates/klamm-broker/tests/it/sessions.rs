@@ -1,4 +1,4 @@
-//! Incremental fetch sessions (KIP-227), seen by the client.
+//! Incremental fetch sessions (KIP-227), from the client's side.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use klamm_wire::{ErrorCode, FetchResponse, Uuid};
 
 use crate::cluster::{Cluster, topic_name};
 
-/// A fetch by name of these (partition, offset), in a session.
+/// Builds a session fetch of these (partition, offset) pairs, by topic name.
 fn request(session_id: i32, epoch: i32, partitions: &[(i32, i64)]) -> FetchRequest {
     let asked = partitions.iter().map(|(partition, offset)| {
         FetchPartition::default()
@@ -38,11 +38,11 @@ fn request(session_id: i32, epoch: i32, partitions: &[(i32, i64)]) -> FetchReque
 
 fn ask(c: &mut Cluster, request: FetchRequest) -> FetchResponse {
     let sent = c.send(1, 12, request);
-    c.wait_for("an answer", Duration::from_secs(1), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     c.fetched(sent).clone()
 }
 
-/// (partition, records in it, high watermark) of a response.
+/// Returns (partition, has records, high watermark) for each partition of a response.
 fn seen(response: &FetchResponse) -> Vec<(i32, bool, i64)> {
     let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|p| (p.partition, p.records_len() > 0, p.high_watermark)).collect()
@@ -59,13 +59,17 @@ fn an_incremental_fetch_tells_only_what_changed() {
     let mut c = cluster();
     let first = ask(&mut c, request(0, 0, &[(0, 0), (1, 0), (2, 0)]));
     assert_ne!(first.session_id, 0);
-    assert_eq!(seen(&first), [(0, false, 0), (1, false, 0), (2, false, 0)], "a full answer holds everything");
+    assert_eq!(
+        seen(&first),
+        [(0, false, 0), (1, false, 0), (2, false, 0)],
+        "a full response includes every partition"
+    );
     let id = first.session_id;
 
     c.produce("t", 1, "a");
     let second = ask(&mut c, request(id, 1, &[]));
     assert_eq!(seen(&second), [(1, true, 1)]);
-    // Not told where the fetcher is now, the broker sends the same again.
+    // The fetch offset was not updated, so the broker sends the same records again.
     let third = ask(&mut c, request(id, 2, &[]));
     assert_eq!(seen(&third), [(1, true, 1)]);
     let fourth = ask(&mut c, request(id, 3, &[(1, 1)]));
@@ -157,13 +161,13 @@ fn a_deleted_topic_is_not_confused_with_its_successor() {
     assert!(seen(&answer).contains(&(1, true, 1)));
 }
 
-/// A request by id, which is asked in version 13.
+/// Sends the request by topic ID, in version 13.
 fn by_id(c: &mut Cluster, id: Uuid, mut request: FetchRequest) -> FetchResponse {
     for topic in &mut request.topics {
         topic.topic_id = id;
     }
     let sent = c.send(1, 13, request);
-    c.wait_for("an answer", Duration::from_secs(1), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     c.fetched(sent).clone()
 }
 
@@ -183,7 +187,7 @@ fn a_topic_known_by_its_id_is_missed_by_its_name() {
         assert_eq!(errors(&by_id(&mut c, id, request(session, epoch, &[]))), gone);
     }
     let fresh = by_id(&mut c, id, request(0, -1, &[(0, 0)]));
-    assert_eq!(errors(&fresh), [(0, ErrorCode::UnknownTopicId)], "outside of the session nobody knows it");
+    assert_eq!(errors(&fresh), [(0, ErrorCode::UnknownTopicId)], "the ID is unknown outside the session");
     c.create_topic("t", 3, 1, &[]);
     let another = [(0, ErrorCode::InconsistentTopicId), (1, ErrorCode::InconsistentTopicId)];
     assert_eq!(errors(&by_id(&mut c, id, request(session, 3, &[]))), another);
@@ -213,9 +217,9 @@ fn each_eighth_of_the_cache_is_bounded_and_gives_no_session_to_newcomers_of_no_m
     for _ in 0..16 {
         assert_ne!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0);
     }
-    assert_eq!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "the other seven slots are nobody's");
+    assert_eq!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "the seven leftover slots are unused");
     c.run(Duration::from_secs(121));
-    assert_ne!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "a stale one goes");
+    assert_ne!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "a stale session is evicted");
 }
 
 #[test]
@@ -231,7 +235,7 @@ fn a_cache_of_fewer_than_eight_slots_has_none() {
 fn partitions_are_answered_in_the_order_of_the_session() {
     let mut c = cluster();
     let id = ask(&mut c, request(0, 0, &[(2, 0), (0, 0), (1, 0), (7, 0)])).session_id;
-    // Not in the order in which they change.
+    // Produce in a different order than the session's.
     for partition in [1, 0, 2] {
         c.produce("t", partition, "0123456789");
     }
@@ -260,7 +264,7 @@ fn unknown_topic_ids_are_told_before_unknown_partitions() {
     };
     let topics = [of(id, &[(9, 0), (1, 0)]), of(Uuid::from_u128(77), &[(0, 0)]), of(id, &[(0, 0)])].concat();
     let sent = c.send(1, 16, request(0, -1, &[]).with_topics(topics));
-    c.wait_for("an answer", Duration::from_secs(1), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     let told = errors(c.fetched(sent));
     let (known, unknown) = told.split_at(2);
     assert_eq!(known, [(1, ErrorCode::None), (0, ErrorCode::None)]);
@@ -291,19 +295,19 @@ fn partitions_take_turns_when_one_answer_cannot_hold_all() {
         next.max_bytes = 1;
         answer = ask(&mut c, next);
     }
-    // The first fetch of a session does not change its order; each after it does.
-    assert_eq!(turns[..7], [0, 0, 1, 2, 0, 1, 2], "each had its turn");
+    // The first fetch of a session does not rotate the order, but each later one does.
+    assert_eq!(turns[..7], [0, 0, 1, 2, 0, 1, 2], "every partition was served");
     assert_eq!(positions.iter().sum::<i64>(), 11);
     assert!(positions.iter().all(|p| (3..=4).contains(p)), "{positions:?}");
 }
 
-/// A consumer that keeps a session as Kafka's does: it names what changed on its side and believes
-/// what it is told.
+/// A consumer that maintains a session like Kafka's: it sends only its changes and trusts the
+/// responses.
 #[derive(Default)]
 struct Reader {
     id: i32,
     epoch: i32,
-    /// By partition: its position, and what the broker has been told of it.
+    /// For each partition: the position, and the position last sent to the broker.
     positions: SortedMap<i32, (i64, Option<i64>)>,
     forgotten: Vec<i32>,
     high_watermarks: SortedMap<i32, i64>,
@@ -344,8 +348,8 @@ impl Reader {
             let mut bytes = BytesMut::new();
             partition.records.iter().for_each(|slice| bytes.extend_from_slice(slice));
             for batch in BatchIter::new(bytes.freeze()) {
-                let header = batch.expect("a whole batch").header;
-                assert_eq!(header.base_offset, *position, "nothing is skipped, nothing comes twice");
+                let header = batch.expect("a complete batch").header;
+                assert_eq!(header.base_offset, *position, "no record is skipped or duplicated");
                 *position = header.next_offset();
             }
         }
@@ -371,7 +375,7 @@ fn a_session_tells_everything_in_the_end() {
             }
             let partition = rng.below(5) as i32;
             if rng.chance(0.2) && reader.epoch > 0 {
-                // Pausing forgets a partition, resuming names it again.
+                // Pausing forgets a partition, and resuming adds it again.
                 if let Some((position, told)) = reader.positions.get(&partition).copied() {
                     if told.is_some() && reader.positions.len() > 1 {
                         reader.positions.remove(&partition);

@@ -1,5 +1,5 @@
-//! Share consumers, spoken for in requests: who gets which records, how often, and what becomes of
-//! them when members, leaders and coordinators go away.
+//! Share consumers, driven by requests: record acquisition, redelivery, and the loss of members,
+//! leaders and coordinators.
 
 use std::time::Duration;
 
@@ -19,11 +19,11 @@ use klamm_world::{Command, Input};
 use crate::cluster::{Cluster, Sent};
 use crate::share_coordinator::{coordinator, initialize, read, s};
 
-/// Half a minute, as `group.share.record.lock.duration.ms` has it.
+/// The default of `group.share.record.lock.duration.ms`.
 const LOCK: Duration = Duration::from_secs(30);
 
 pub(crate) fn error(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).expect("the codes are Kafka's")
+    ErrorCode::from_code(code).expect("a known error code")
 }
 
 /// A member of the group `g` that reads partition 0 of a topic from one broker.
@@ -35,7 +35,7 @@ pub(crate) struct Member {
     epoch: i32,
 }
 
-/// What a member says of some records: first, last, types.
+/// An acknowledgement: first offset, last offset, types.
 pub(crate) type Said<'a> = (i64, i64, &'a [i8]);
 
 impl Member {
@@ -78,14 +78,15 @@ impl Member {
         fetched(c, sent)
     }
 
-    /// Fetches once: what it got, as first offset, last offset, delivery count.
+    /// Fetches once, and returns the acquired records as (first offset, last offset, delivery
+    /// count).
     pub(crate) fn fetch(&mut self, c: &mut Cluster) -> Vec<(i64, i64, i16)> {
         let response = self.fetch_saying(c, &[]);
         assert_eq!(error(response.error_code), ErrorCode::None);
         acquired(&response)
     }
 
-    /// Waits for the answer to a fetch: what it got.
+    /// Waits for a fetch response and returns the acquired records.
     pub(crate) fn received(&self, c: &mut Cluster, sent: Sent) -> Vec<(i64, i64, i16)> {
         acquired(&fetched(c, sent))
     }
@@ -128,15 +129,18 @@ impl Member {
         request: ShareAcknowledgeRequest,
     ) -> ShareAcknowledgeResponse {
         let sent = c.send_over(self.connection, version, request);
-        c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        let ResponseKind::ShareAcknowledge(answer) = c.answer(sent) else { panic!("another answer") };
+        c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+        let ResponseKind::ShareAcknowledge(answer) = c.answer(sent) else {
+            panic!("unexpected response type")
+        };
         answer.clone()
     }
 }
 
-/// Renewals, which have to be announced.
+/// Version 2 features: lock renewal, which requires the `IsRenewAck` flag, and the strict record
+/// limit.
 impl Member {
-    /// Keeps records for longer: what became of that, and the time for which they are kept.
+    /// Renews locks. Returns the error code and the lock duration.
     fn renew(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> (ErrorCode, Duration) {
         let request = self.saying(self.epoch, said).with_is_renew_ack(true);
         let answer = self.say(c, 2, request);
@@ -147,7 +151,7 @@ impl Member {
         (told, Duration::from_millis(lock_ms.into()))
     }
 
-    /// As [`Member::renew`], with a fetch.
+    /// Like [`Member::renew`], using ShareFetch.
     fn renew_with_fetch(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> ShareFetchResponse {
         let request = self.request(said).with_is_renew_ack(true);
         let request = request.with_max_bytes(0).with_min_bytes(0).with_max_records(0).with_max_wait_ms(0);
@@ -155,7 +159,7 @@ impl Member {
         fetched(c, sent)
     }
 
-    /// Fetches no more than so many records.
+    /// Fetches at most `records` records.
     fn fetch_strictly(&mut self, c: &mut Cluster, records: i32) -> Vec<(i64, i64, i16)> {
         let request = self.request(&[]).with_share_acquire_mode(1).with_max_records(records);
         let sent = c.send_over(self.connection, 2, request);
@@ -164,8 +168,8 @@ impl Member {
 }
 
 fn fetched(c: &mut Cluster, sent: Sent) -> ShareFetchResponse {
-    c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::ShareFetch(answer) = c.answer(sent) else { panic!("another answer") };
+    c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+    let ResponseKind::ShareFetch(answer) = c.answer(sent) else { panic!("unexpected response type") };
     answer.clone()
 }
 
@@ -179,12 +183,12 @@ fn acquired(response: &ShareFetchResponse) -> Vec<(i64, i64, i16)> {
     records.map(|r| (r.first_offset, r.last_offset, r.delivery_count)).collect()
 }
 
-/// A cluster with the topic `t`, whose share group `g` begins at offset 0.
+/// Starts a cluster with the topic `t`, where the share group `g` starts at offset 0.
 pub(crate) fn cluster(brokers: i32, config: &[(&str, &str)]) -> (Cluster, i32) {
     with_group(Cluster::start(brokers, config), brokers)
 }
 
-/// The same in a cluster that is there.
+/// Sets up the same topic and group in an existing cluster.
 pub(crate) fn with_group(mut c: Cluster, brokers: i32) -> (Cluster, i32) {
     c.create_topic("t", 1, brokers as i16, &[]);
     let t = c.topic_id("t");
@@ -194,7 +198,7 @@ pub(crate) fn with_group(mut c: Cluster, brokers: i32) -> (Cluster, i32) {
     (c, leader)
 }
 
-/// The start offset that the share coordinator keeps, read as the leader reads it.
+/// Returns the start offset stored in the share coordinator, read as the leader would.
 fn stored_start(c: &mut Cluster) -> i64 {
     let (t, epoch) = (c.topic_id("t"), c.status("t", 0).leader_epoch);
     let at = coordinator(c, 1, "g", t, 0);
@@ -209,17 +213,17 @@ fn members_share_a_partition_and_records_are_done_with_once() {
     }
     let mut first = Member::new(&mut c, "one", leader);
     let mut second = Member::new(&mut c, "two", leader);
-    // The first fetch has the state loaded.
+    // The first fetch loads the state.
     let got = first.fetch(&mut c);
     assert_eq!(got, [(0, 3, 1)]);
     assert_eq!(second.fetch(&mut c), []);
     let response = first.fetch_saying(&mut c, &[(0, 1, &[1]), (2, 3, &[3, 2])]);
     assert_eq!(error(only(&response).acknowledge_error_code), ErrorCode::None);
-    // The one that was released, whoever comes first.
+    // The released record goes to whichever member fetches first.
     let mut redelivered = acquired(&response);
     redelivered.extend(second.fetch(&mut c));
     assert_eq!(redelivered, [(3, 3, 2)]);
-    assert_eq!(stored_start(&mut c), 0, "the start that the change was written with");
+    assert_eq!(stored_start(&mut c), 0, "the start offset at the time of the write");
     c.produce("t", 0, "e");
     assert_eq!(second.fetch(&mut c), [(4, 4, 1)]);
     assert_eq!(second.acknowledge(&mut c, &[(4, 4, &[1])]), ErrorCode::None);
@@ -264,8 +268,8 @@ fn a_member_loses_records_that_it_keeps_for_too_long() {
     assert_eq!(slow.acknowledge(&mut c, &[(0, 0, &[1])]), ErrorCode::InvalidRecordState);
     assert_eq!(other.fetch(&mut c), [(0, 0, 2)]);
     c.run(LOCK);
-    assert_eq!(other.fetch(&mut c), [], "it was delivered often enough");
-    assert_eq!(stored_start(&mut c), 0, "written with the next change");
+    assert_eq!(other.fetch(&mut c), [], "the delivery limit was reached");
+    assert_eq!(stored_start(&mut c), 0, "the start offset is written with the next change");
     c.produce("t", 0, "good");
     assert_eq!(other.fetch(&mut c), [(1, 1, 1)]);
     assert_eq!(other.acknowledge(&mut c, &[(1, 1, &[1])]), ErrorCode::None);
@@ -284,20 +288,24 @@ fn a_member_keeps_records_for_as_long_as_it_renews_their_locks() {
     c.run(nearly);
     assert_eq!(slow.renew(&mut c, &[(0, 0, &[4])]), (ErrorCode::None, LOCK));
     c.run(Duration::from_secs(1));
-    assert_eq!(other.fetch(&mut c), [(1, 1, 2)], "the one that was not renewed");
-    assert_eq!(slow.renew(&mut c, &[(1, 1, &[4])]).0, ErrorCode::InvalidRecordState, "it is another's");
+    assert_eq!(other.fetch(&mut c), [(1, 1, 2)], "only the record that was not renewed");
+    assert_eq!(
+        slow.renew(&mut c, &[(1, 1, &[4])]).0,
+        ErrorCode::InvalidRecordState,
+        "another member has acquired it"
+    );
     assert_eq!(other.acknowledge(&mut c, &[(1, 1, &[1])]), ErrorCode::None);
     c.produce("t", 0, "c");
     for _ in 0..10 {
         c.run(nearly - Duration::from_secs(2));
         let answer = slow.renew_with_fetch(&mut c, &[(0, 0, &[4])]);
         assert_eq!(error(only(&answer).acknowledge_error_code), ErrorCode::None);
-        assert_eq!(acquired(&answer), [], "what it would wait for may outlast what it renewed");
+        assert_eq!(acquired(&answer), [], "a renewal does not fetch records");
     }
     assert_eq!(other.fetch(&mut c), [(2, 2, 1)]);
     c.run(LOCK);
-    assert_eq!(slow.renew(&mut c, &[(0, 0, &[4])]).0, ErrorCode::InvalidRecordState, "too late");
-    assert_eq!(other.fetch(&mut c), [(0, 0, 2), (2, 2, 2)], "a renewal is no delivery");
+    assert_eq!(slow.renew(&mut c, &[(0, 0, &[4])]).0, ErrorCode::InvalidRecordState, "the lock has expired");
+    assert_eq!(other.fetch(&mut c), [(0, 0, 2), (2, 2, 2)], "a renewal does not count as a delivery");
     let pattern = TracePattern::kind(EventKind::ShareRecordsRenewed).text("group g t-0 0-0 renewed by slow");
     let renewed = c.world.trace().events().filter(|event| pattern.matches(event)).count();
     assert_eq!(renewed, 11);
@@ -309,16 +317,20 @@ fn locks_are_renewed_by_who_says_so_and_where_the_group_allows_it() {
     c.produce("t", 0, "a");
     let mut member = Member::new(&mut c, "one", leader);
     assert_eq!(member.fetch(&mut c), [(0, 0, 1)]);
-    assert_eq!(member.acknowledge(&mut c, &[(0, 0, &[4])]), ErrorCode::InvalidRequest, "not in version 1");
+    assert_eq!(
+        member.acknowledge(&mut c, &[(0, 0, &[4])]),
+        ErrorCode::InvalidRequest,
+        "not supported in version 1"
+    );
     let silent = member.saying(member.epoch, &[(0, 0, &[4])]);
     let answer = member.say(&mut c, 2, silent);
     assert_eq!(
         error(answer.responses[0].partitions[0].error_code),
         ErrorCode::InvalidRequest,
-        "not announced"
+        "IsRenewAck is not set"
     );
     member.epoch += 1;
-    // Who announces renewals may ask for nothing else.
+    // A renewal request must not also fetch.
     let request = member.request(&[(0, 0, &[4])]).with_is_renew_ack(true);
     let sent = c.send_over(member.connection, 2, request);
     assert_eq!(error(fetched(&mut c, sent).error_code), ErrorCode::InvalidRequest);
@@ -329,7 +341,7 @@ fn locks_are_renewed_by_who_says_so_and_where_the_group_allows_it() {
     c.alter_config(32, "g", "share.renew.acknowledge.enable", None);
     c.run(Duration::from_secs(1));
     assert_eq!(member.renew(&mut c, &[(0, 0, &[4])]).0, ErrorCode::None);
-    // The time is what the group has by now, though it is shorter.
+    // A renewal uses the group's current lock duration, even if it is shorter.
     c.alter_config(32, "g", "share.record.lock.duration.ms", Some("15000"));
     c.run(Duration::from_secs(1));
     assert_eq!(member.renew(&mut c, &[(0, 0, &[4])]), (ErrorCode::None, Duration::from_secs(15)));
@@ -354,14 +366,14 @@ fn a_strict_limit_gives_a_batch_to_several_members() {
     assert_eq!(first.acknowledge(&mut c, &[(0, 1, &[2])]), ErrorCode::None);
     assert_eq!(second.fetch_strictly(&mut c, 1), [(0, 0, 2)]);
     assert_eq!(first.fetch(&mut c), [(1, 1, 2)]);
-    // A limit that nobody knows.
+    // An unknown acquire mode.
     let request = first.request(&[(1, 1, &[1])]).with_share_acquire_mode(2);
     let sent = c.send_over(first.connection, 2, request);
     assert_eq!(error(fetched(&mut c, sent).error_code), ErrorCode::UnknownServerError);
     assert_eq!(
         first.acknowledge(&mut c, &[(1, 1, &[1])]),
         ErrorCode::InvalidRecordState,
-        "it was accepted all the same"
+        "the acknowledgement was applied despite the error"
     );
 }
 
@@ -375,7 +387,11 @@ fn sessions_are_kept_in_order_and_limited() {
     member.epoch = -1;
     let response = member.fetch_saying(&mut c, &[]);
     assert_eq!(error(response.error_code), ErrorCode::ShareSessionNotFound);
-    assert_eq!(member.acknowledge(&mut c, &[]), ErrorCode::InvalidShareSessionEpoch, "it begins none");
+    assert_eq!(
+        member.acknowledge(&mut c, &[]),
+        ErrorCode::InvalidShareSessionEpoch,
+        "ShareAcknowledge cannot open a session"
+    );
     let response = member.fetch_saying(&mut c, &[(0, 0, &[1])]);
     assert_eq!(error(response.error_code), ErrorCode::InvalidRequest, "nothing to acknowledge yet");
     member.epoch = 0;
@@ -388,7 +404,7 @@ fn sessions_are_kept_in_order_and_limited() {
     let mut other = Member::new(&mut c, "two", leader);
     let sent = other.send(&mut c, &[]);
     c.run(Duration::from_millis(499));
-    assert!(c.outcome(sent).is_none(), "told late, so that it does not come again at once");
+    assert!(c.outcome(sent).is_none(), "the error is delayed to slow down retries");
     assert_eq!(error(fetched(&mut c, sent).error_code), ErrorCode::ShareSessionLimitReached);
 
     let longer = "0123456789012345678901234567890123456";
@@ -425,11 +441,15 @@ fn forged_acknowledgements_change_nothing() {
     let nowhere = Member { topic: Uuid::from_u128(9), ..Member::new(&mut c, "thief", leader) };
     let response = nowhere.acknowledge_at(&mut c, thief.epoch, &[(0, 0, &[1])]);
     assert_eq!(error(response.responses[0].partitions[0].error_code), ErrorCode::UnknownTopicId);
-    assert_eq!(owner.acknowledge(&mut c, &[(0, 1, &[1])]), ErrorCode::None, "it is still the owner's");
     assert_eq!(
         owner.acknowledge(&mut c, &[(0, 1, &[1])]),
         ErrorCode::None,
-        "before the start nothing is looked at"
+        "the owner still holds the records"
+    );
+    assert_eq!(
+        owner.acknowledge(&mut c, &[(0, 1, &[1])]),
+        ErrorCode::None,
+        "offsets before the start offset are ignored"
     );
 }
 
@@ -473,7 +493,7 @@ fn the_next_leader_gives_out_what_was_not_acknowledged() {
     });
     let next = c.leader("t", 0);
     let mut member = Member::new(&mut c, "one", next);
-    // Its coordinator may have to move too: then the first fetches bring nothing.
+    // The share coordinator may have to move too, in which case the first fetches are empty.
     let mut got = Vec::new();
     for _ in 0..60 {
         got = member.fetch(&mut c);
@@ -481,7 +501,7 @@ fn the_next_leader_gives_out_what_was_not_acknowledged() {
             break;
         }
     }
-    assert_eq!(got, [(1, 1, 1), (3, 3, 1)], "0 and 2 are done with");
+    assert_eq!(got, [(1, 1, 1), (3, 3, 1)], "offsets 0 and 2 are complete");
     assert_eq!(member.acknowledge(&mut c, &[(1, 1, &[1]), (3, 3, &[1])]), ErrorCode::None);
     assert_eq!(member.fetch(&mut c), []);
 }
@@ -492,14 +512,14 @@ fn acknowledgements_wait_for_the_next_share_coordinator() {
     c.create_topic("t", 1, 3, &[]);
     let t = c.topic_id("t");
     let leader = c.leader("t", 0);
-    // A group whose coordinator is another broker than the leader.
+    // This test needs a share coordinator that is not the partition leader.
     let at = coordinator(&mut c, 1, "g", t, 0);
     assert_eq!(initialize(&mut c, at, "g", t, 0, 1, 0), ErrorCode::None);
     c.produce("t", 0, "a");
     let mut member = Member::new(&mut c, "one", leader);
     assert_eq!(member.fetch(&mut c), [(0, 0, 1)]);
     if at == leader {
-        // Nothing to see: both go together, which another test does.
+        // Both would fail together, which another test covers.
         return;
     }
     c.command(Command::Crash(NodeId(at)));

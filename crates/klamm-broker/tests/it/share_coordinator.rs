@@ -1,5 +1,4 @@
-//! The share coordinator: whose state it keeps, whom it fences, and what is left of it after a
-//! failover.
+//! The share coordinator: stored state, fencing, and failover.
 
 use std::time::Duration;
 
@@ -26,15 +25,17 @@ pub(crate) fn s(text: &str) -> StrBytes {
 }
 
 fn error(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).expect("the codes are Kafka's")
+    ErrorCode::from_code(code).expect("a known error code")
 }
 
-/// The coordinator of a share-partition, once there is one.
+/// Returns the coordinator of a share-partition, retrying until one is available.
 pub(crate) fn coordinator(c: &mut Cluster, ask: i32, group: &str, topic: Uuid, partition: i32) -> i32 {
     let key = format!("{group}:{}:{partition}", klamm_log::checkpoint::encode_uuid(topic));
     for _ in 0..300 {
         let request = FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![s(&key)]);
-        let ResponseKind::FindCoordinator(answer) = c.ask(ask, 6, request) else { panic!("another answer") };
+        let ResponseKind::FindCoordinator(answer) = c.ask(ask, 6, request) else {
+            panic!("unexpected response type")
+        };
         let found = &answer.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
@@ -62,7 +63,7 @@ pub(crate) fn initialize(
     let request =
         InitializeShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
     let ResponseKind::InitializeShareGroupState(answer) = c.ask(at, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     error(answer.results[0].partitions[0].error_code)
 }
@@ -78,7 +79,9 @@ pub(crate) fn read(
     let asked = read::PartitionData::default().with_partition(partition).with_leader_epoch(leader_epoch);
     let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
     let request = ReadShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, request) else { panic!("another answer") };
+    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, request) else {
+        panic!("unexpected response type")
+    };
     answer.results[0].partitions[0].clone()
 }
 
@@ -105,7 +108,9 @@ fn write(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32, wri
         .with_state_batches(batches.collect());
     let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
     let request = WriteShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::WriteShareGroupState(answer) = c.ask(at, 0, request) else { panic!("another answer") };
+    let ResponseKind::WriteShareGroupState(answer) = c.ask(at, 0, request) else {
+        panic!("unexpected response type")
+    };
     error(answer.results[0].partitions[0].error_code)
 }
 
@@ -115,7 +120,7 @@ fn summary(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32) -
     let request =
         ReadShareGroupStateSummaryRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
     let ResponseKind::ReadShareGroupStateSummary(answer) = c.ask(at, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let found = &answer.results[0].partitions[0];
     (found.error_code, found.start_offset, found.state_epoch, found.leader_epoch)
@@ -125,7 +130,9 @@ fn delete(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32) ->
     let asked = delete::PartitionData::default().with_partition(partition);
     let topic = delete::DeleteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
     let request = DeleteShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::DeleteShareGroupState(answer) = c.ask(at, 0, request) else { panic!("another answer") };
+    let ResponseKind::DeleteShareGroupState(answer) = c.ask(at, 0, request) else {
+        panic!("unexpected response type")
+    };
     error(answer.results[0].partitions[0].error_code)
 }
 
@@ -167,7 +174,7 @@ fn a_share_partitions_state_is_kept_and_fenced() {
     assert_eq!(batches(&read(&mut c, at, "g", t, 0, 3)), kept);
     assert_eq!(summary(&mut c, at, "g", t, 0), (0, 8, 1, 3));
 
-    // Nothing of what is refused is kept.
+    // Rejected writes store nothing.
     let older_leader = Written { leader_epoch: 2, ..plain(9, &[(8, 8, 2, 9)]) };
     assert_eq!(write(&mut c, at, "g", t, 0, older_leader), ErrorCode::FencedLeaderEpoch);
     let older_state = Written { state_epoch: 0, ..plain(9, &[(8, 8, 2, 9)]) };
@@ -184,7 +191,7 @@ fn a_share_partitions_state_is_kept_and_fenced() {
 
     assert_eq!(delete(&mut c, at, "g", t, 0), ErrorCode::None);
     assert_eq!(error(read(&mut c, at, "g", t, 0, 3).error_code), ErrorCode::InvalidRequest);
-    assert_eq!(delete(&mut c, at, "g", t, 0), ErrorCode::None, "once more is as good");
+    assert_eq!(delete(&mut c, at, "g", t, 0), ErrorCode::None, "deleting again succeeds");
 }
 
 #[test]
@@ -196,10 +203,14 @@ fn another_broker_is_no_coordinator() {
     let other = at % 3 + 1;
     assert_eq!(initialize(&mut c, other, "g", t, 0, 1, 0), ErrorCode::NotCoordinator);
     let empty = ReadShareGroupStateRequest::default().with_group_id(s("g"));
-    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, empty) else { panic!("another answer") };
+    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, empty) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(answer.results, []);
     let request = FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![s("g:x:0")]);
-    let ResponseKind::FindCoordinator(answer) = c.ask(at, 6, request) else { panic!("another answer") };
+    let ResponseKind::FindCoordinator(answer) = c.ask(at, 6, request) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(error(answer.coordinators[0].error_code), ErrorCode::InvalidRequest);
 }
 
@@ -257,5 +268,5 @@ fn redundant_records_are_deleted_and_a_deleted_topics_state_is_forgotten() {
     let again = c.topic_id("t");
     assert_eq!(summary(&mut c, at, "g", again, 0), (0, -1, 0, 0));
     c.run(Duration::from_secs(301));
-    assert!(log_start(&c) > 6, "the tombstone is all that is left");
+    assert!(log_start(&c) > 6, "only the tombstone remains");
 }

@@ -1,5 +1,5 @@
-//! Dead-letter queues of share groups: which records they are told of, and what happens when they
-//! cannot be.
+//! Share group dead-letter queues: which records are written to them, and what happens when that
+//! fails.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ const ENABLED: &str = "errors.deadletterqueue.group.enable";
 const COPIES: &str = "errors.deadletterqueue.copy.record.enable";
 const MADE: (&str, &str) = ("errors.deadletterqueue.auto.create.topics.enable", "true");
 
-/// A cluster whose share group `g` has a queue, and the leader of its partition.
+/// Starts a cluster where the share group `g` has a queue. Also returns the leader of its source
+/// partition.
 fn with_queue() -> (Cluster, i32) {
     let (mut c, leader) = cluster(1, &[]);
     c.create_topic(QUEUE, 1, 1, &[(ENABLED, "true")]);
@@ -30,17 +31,17 @@ fn with_queue() -> (Cluster, i32) {
     (c, leader)
 }
 
-/// What the queue was told: each record's key, value and headers.
+/// Returns the key, value and headers of each record in the queue.
 fn letters(c: &mut Cluster) -> Vec<String> {
     let at = c.leader(QUEUE, 0);
     let connection = c.connect(at);
     let sent = c.send_over(connection, 12, fetch(QUEUE, 0, 0, 0));
-    c.wait_for("an answer", Duration::from_secs(30), |c| c.outcome(sent).is_some());
+    c.wait_for("a response", Duration::from_secs(30), |c| c.outcome(sent).is_some());
     let records: Bytes = c.fetched(sent).topics[0].partitions[0].records.concat().into();
     let text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or(b"-")).into_owned();
     let mut letters = Vec::new();
     for batch in BatchIter::new(records) {
-        let records = batch.expect("a whole batch").records(1 << 20).expect("records");
+        let records = batch.expect("a complete batch").records(1 << 20).expect("records");
         for record in &records {
             let record = record.expect("a record");
             let headers = record.headers.iter().map(|header| {
@@ -59,14 +60,13 @@ fn letter(offset: i64, deliveries: i16, message: &str) -> String {
     format!("- - topic=t partition=0 offset={offset} group=g delivery.count={deliveries} message={message}")
 }
 
-/// How often a record's state became this one, for this reason.
+/// Returns the number of record state changes in the trace that match `text`.
 fn changes(c: &Cluster, text: &str) -> usize {
     let pattern = TracePattern::kind(EventKind::ShareRecordsChanged).text(text);
     c.world.trace().events().filter(|event| pattern.matches(event)).count()
 }
 
-/// Records that group g's queue was told of, writes to it, and runs of records that it was not told
-/// of.
+/// Returns group g's dead-letter metrics: records written, produce requests, and failed writes.
 fn counts(c: &Cluster) -> [f64; 3] {
     ["RecordCount", "TotalProduceRequestsPerSec", "FailedProduceRequestsPerSec"].map(|name| {
         let metric = format!("DeadLetterQueue{name},group=g");
@@ -90,7 +90,7 @@ fn rejected_records_go_to_the_queue_and_no_others() {
     assert_eq!(letters(&mut c), [letter(1, 1, REJECTED), letter(2, 1, REJECTED)]);
     assert_eq!(changes(&c, "1-2 ARCHIVING"), 1);
     assert_eq!(changes(&c, "1-2 ARCHIVED after 1 deliveries: the dead-letter queue has it"), 1);
-    // The records themselves are copied for who wants that.
+    // With copying enabled, the key and value are included.
     c.alter_config(GROUP, "g", COPIES, Some("true"));
     c.produce("t", 0, "e");
     assert_eq!(member.fetch(&mut c), [(4, 4, 1)], "nothing else is left");
@@ -131,7 +131,8 @@ fn records_that_were_delivered_too_often_go_to_the_queue() {
     assert_eq!(member.fetch(&mut c), []);
 }
 
-/// Rejects a record, and waits until it is archived: why the queue has not heard of it.
+/// Rejects a record, and checks that it is archived without reaching the queue, for the given
+/// reason.
 fn reject_in_vain(c: &mut Cluster, member: &mut Member, why: &str) {
     let offset = c.produce("t", 0, "a");
     assert_eq!(member.fetch(c), [(offset, offset, 1)]);
@@ -155,9 +156,9 @@ fn a_record_is_archived_though_its_queue_cannot_be_used() {
     c.run(Duration::from_secs(1));
     reject_in_vain(&mut c, &mut member, "the dead-letter queue's name lacks the prefix that it must have");
     assert_eq!(letters(&mut c), [""; 0]);
-    // Without the feature there are no queues at all.
+    // Below share.version 2 there are no dead-letter queues.
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", None);
-    update(&mut c, "share.version", 1, 2, false).expect("a level that is supported");
+    update(&mut c, "share.version", 1, 2, false).expect("a supported level");
     c.run(Duration::from_secs(1));
     reject_in_vain(&mut c, &mut member, "acknowledged");
     assert_eq!(letters(&mut c), [""; 0]);
@@ -172,7 +173,7 @@ fn a_queue_is_made_where_that_is_allowed() {
     let mut member = Member::new(&mut c, "one", leader);
     assert_eq!(member.fetch(&mut c), [(0, 0, 1)]);
     assert_eq!(member.acknowledge(&mut c, &[(0, 0, &[3])]), ErrorCode::None);
-    // Who rejects a record and goes away has it told of once.
+    // If a member rejects a record and disconnects, the record is written exactly once.
     c.input(Input::Disconnect { connection: member.connection });
     c.run(Duration::from_secs(5));
     assert_eq!(letters(&mut c), [letter(0, 1, REJECTED)]);
@@ -184,7 +185,7 @@ fn a_queue_is_made_where_that_is_allowed() {
 
 #[test]
 fn a_leader_that_crashes_before_it_archives_leaves_that_to_the_next() {
-    // An answer is under way for a while: there the leader crashes.
+    // Link latency leaves a window in which the leader crashes with the response in flight.
     let slow = LinkSettings { latency: Duration::from_millis(10), jitter: Duration::ZERO };
     let (mut c, leader) = with_group(Cluster::with_link(3, &[], slow), 3);
     let queue = leader % 3 + 1;
@@ -196,7 +197,9 @@ fn a_leader_that_crashes_before_it_archives_leaves_that_to_the_next() {
     let mut member = Member::new(&mut c, "one", leader);
     assert_eq!(member.fetch(&mut c), [(0, 1, 1)]);
     member.send(&mut c, &[(0, 0, &[3])]);
-    c.wait_for("the letter", Duration::from_secs(5), |c| c.log(QUEUE, queue).is_some_and(|log| log.2 == 1));
+    c.wait_for("the dead-letter record", Duration::from_secs(5), |c| {
+        c.log(QUEUE, queue).is_some_and(|log| log.2 == 1)
+    });
     assert_eq!(changes(&c, "0-0 ARCHIVED"), 0);
     c.command(Command::Crash(NodeId(leader)));
     c.wait_for("another leader", Duration::from_secs(30), |c| {
@@ -210,8 +213,12 @@ fn a_leader_that_crashes_before_it_archives_leaves_that_to_the_next() {
             member.fetch(&mut c)
         })
         .find(|got| !got.is_empty());
-    assert_eq!(got, Some(vec![(1, 1, 1)]), "0 is given to nobody again");
+    assert_eq!(got, Some(vec![(1, 1, 1)]), "offset 0 is not redelivered");
     c.run(Duration::from_secs(30));
     assert_eq!(changes(&c, "0-0 ARCHIVED"), 1);
-    assert_eq!(letters(&mut c), [letter(0, 1, REJECTED), letter(0, 1, REJECTED)], "it may be told twice");
+    assert_eq!(
+        letters(&mut c),
+        [letter(0, 1, REJECTED), letter(0, 1, REJECTED)],
+        "the record may be written twice"
+    );
 }

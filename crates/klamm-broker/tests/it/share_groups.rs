@@ -1,4 +1,4 @@
-//! Share groups at their coordinator: who is assigned what, and where a group is.
+//! Share groups at the group coordinator: assignments and offsets.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::cluster::Cluster;
 use crate::share::{Member, error};
 use crate::share_coordinator::{coordinator, read, s};
 
-/// A heartbeat of a member of the group `g`.
+/// Sends a heartbeat for a member of the group `g`.
 pub(crate) fn beat(
     c: &mut Cluster,
     at: i32,
@@ -32,14 +32,18 @@ pub(crate) fn beat(
         .with_member_id(s(member))
         .with_member_epoch(epoch)
         .with_subscribed_topic_names(topics);
-    let ResponseKind::ShareGroupHeartbeat(answer) = c.ask(at, 1, request) else { panic!("another answer") };
+    let ResponseKind::ShareGroupHeartbeat(answer) = c.ask(at, 1, request) else {
+        panic!("unexpected response type")
+    };
     answer
 }
 
 pub(crate) fn group_coordinator(c: &mut Cluster) -> i32 {
     for _ in 0..100 {
         let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![s("g")]);
-        let ResponseKind::FindCoordinator(answer) = c.ask(1, 6, request) else { panic!("another answer") };
+        let ResponseKind::FindCoordinator(answer) = c.ask(1, 6, request) else {
+            panic!("unexpected response type")
+        };
         if answer.coordinators[0].error_code == 0 {
             return answer.coordinators[0].node_id.0;
         }
@@ -73,7 +77,7 @@ fn a_group_is_assigned_the_partitions_whose_state_is_kept() {
         (error(same.error_code), same.member_epoch, assigned(&same)),
         (ErrorCode::None, next.member_epoch, None)
     );
-    // The answer may have been lost: the epoch before is as good, no other is.
+    // The response may have been lost, so the previous epoch is accepted, but no other.
     let again = beat(&mut c, at, "one", first.member_epoch, None);
     assert_eq!(error(again.error_code), ErrorCode::None);
     assert_eq!(error(beat(&mut c, at, "one", 99, None).error_code), ErrorCode::FencedMemberEpoch);
@@ -84,21 +88,26 @@ fn a_group_is_assigned_the_partitions_whose_state_is_kept() {
     c.run(Duration::from_secs(2));
     let second = beat(&mut c, at, "two", 0, Some(&["t"]));
     let shared = beat(&mut c, at, "one", next.member_epoch, None);
-    let (mut all, more) = (assigned(&shared).expect("it changed"), assigned(&second).expect("it joined"));
+    let (mut all, more) = (
+        assigned(&shared).expect("the assignment changed"),
+        assigned(&second).expect("the new member has an assignment"),
+    );
     assert_eq!((all.len(), more.len()), (2, 2));
     all.extend(more);
     all.sort_unstable();
     assert_eq!(all, [0, 1, 2, 3]);
 
     let request = ShareGroupDescribeRequest::default().with_group_ids(vec![GroupId(s("g"))]);
-    let ResponseKind::ShareGroupDescribe(answer) = c.ask(at, 1, request) else { panic!("another answer") };
+    let ResponseKind::ShareGroupDescribe(answer) = c.ask(at, 1, request) else {
+        panic!("unexpected response type")
+    };
     let group = &answer.groups[0];
     assert_eq!(
         (group.group_state.as_str(), group.assignor_name.as_str(), group.members.len()),
         ("Stable", "simple", 2)
     );
 
-    assert_eq!(error(beat(&mut c, at, "two", -1, None).error_code), ErrorCode::None, "it leaves");
+    assert_eq!(error(beat(&mut c, at, "two", -1, None).error_code), ErrorCode::None, "the member leaves");
     c.run(Duration::from_secs(2));
     let alone = beat(&mut c, at, "one", shared.member_epoch, None);
     assert_eq!(assigned(&alone), Some(vec![0, 1, 2, 3]));
@@ -106,7 +115,7 @@ fn a_group_is_assigned_the_partitions_whose_state_is_kept() {
     assert_eq!(
         error(beat(&mut c, at, "one", alone.member_epoch, None).error_code),
         ErrorCode::UnknownMemberId,
-        "it was silent"
+        "the member's session has expired"
     );
 }
 
@@ -135,12 +144,14 @@ fn a_share_group_survives_its_coordinator() {
 
 fn delete_group(c: &mut Cluster, at: i32) -> ErrorCode {
     let request = DeleteGroupsRequest::default().with_groups_names(vec![GroupId(s("g"))]);
-    let ResponseKind::DeleteGroups(answer) = c.ask(at, 3, request) else { panic!("another answer") };
+    let ResponseKind::DeleteGroups(answer) = c.ask(at, 3, request) else {
+        panic!("unexpected response type")
+    };
     assert_eq!(answer.results[0].error_message, None);
     error(answer.results[0].error_code)
 }
 
-/// What is told of where the group `g` is.
+/// Describes the offsets of the group `g`.
 pub(crate) fn described_offsets(
     c: &mut Cluster,
     at: i32,
@@ -157,13 +168,13 @@ pub(crate) fn described_offsets(
         .with_topics(topics.map(|topics| topics.iter().map(topic).collect()));
     let request = DescribeShareGroupOffsetsRequest::default().with_groups(vec![group]);
     let ResponseKind::DescribeShareGroupOffsets(answer) = c.ask(at, version, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(error(answer.groups[0].error_code), ErrorCode::None);
     answer.groups[0].topics.clone()
 }
 
-/// Where the group `g` is: topics with partitions and start offsets.
+/// Returns the start offsets of the group `g`, by topic and partition.
 pub(crate) fn offsets(
     c: &mut Cluster,
     at: i32,
@@ -187,7 +198,7 @@ fn a_deleted_group_leaves_nothing_to_the_next_of_its_name() {
     assert_eq!(assigned(&beat(&mut c, at, "one", joined.member_epoch, None)), Some(vec![0]));
     let leader = c.leader("t", 0);
     let mut one = Member::new(&mut c, "one", leader);
-    assert_eq!(one.fetch(&mut c), [], "it begins with what comes next");
+    assert_eq!(one.fetch(&mut c), [], "the group starts at the end of the log");
     c.produce("t", 0, "a");
     c.produce("t", 0, "b");
     assert_eq!(one.fetch(&mut c), [(0, 1, 1)]);
@@ -202,14 +213,14 @@ fn a_deleted_group_leaves_nothing_to_the_next_of_its_name() {
     assert_eq!(offsets(&mut c, at, Some(&asked)), [first_is_done_with, unknown]);
     assert_eq!(delete_group(&mut c, at), ErrorCode::NonEmptyGroup);
     assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None);
-    // With its last connection the leader forgets the group.
+    // The leader drops the group's state when its last connection closes.
     c.input(Input::Disconnect { connection: one.connection });
 
     assert_eq!(delete_group(&mut c, at), ErrorCode::None);
     let t = c.topic_id("t");
     let keeper = coordinator(&mut c, 1, "g", t, 0);
     let kept = read(&mut c, keeper, "g", t, 0, 0);
-    assert_eq!(error(kept.error_code), ErrorCode::InvalidRequest, "nothing is kept: {kept:?}");
+    assert_eq!(error(kept.error_code), ErrorCode::InvalidRequest, "the state was not deleted: {kept:?}");
     assert_eq!(delete_group(&mut c, at), ErrorCode::GroupIdNotFound);
     assert_eq!(offsets(&mut c, at, None), [], "no such group");
 
@@ -220,6 +231,6 @@ fn a_deleted_group_leaves_nothing_to_the_next_of_its_name() {
     assert_eq!(
         two.fetch(&mut c),
         [],
-        "the old group still had a record to read, the new one begins at the end"
+        "the old group had an unread record, but the new one starts at the end"
     );
 }

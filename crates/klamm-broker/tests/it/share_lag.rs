@@ -1,5 +1,5 @@
-//! How far share groups are behind (KIP-1226): what is in their partitions without what is done
-//! with, in whichever order.
+//! Share group lag (KIP-1226): the records in a partition that are not complete, in whatever order
+//! they were acknowledged.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::share::{Member, error};
 use crate::share_groups::{beat, described_offsets, group_coordinator};
 use crate::share_offsets::{alter, altered, join};
 
-/// The start offset of the group `g` in partition 0 of a topic, and how far it is behind.
+/// Returns the start offset and lag of the group `g` in partition 0 of a topic.
 fn lag(c: &mut Cluster, at: i32, topic: &str) -> Result<(i64, i64), ErrorCode> {
     let told = &described_offsets(c, at, 1, Some(&[(topic, 0)]))[0].partitions[0];
     if told.error_code != 0 {
@@ -31,7 +31,7 @@ fn a_lag_is_what_is_left_to_do_wherever_it_lies() {
     let at = group_coordinator(&mut c);
     assert_eq!(lag(&mut c, at, "no-topic"), Ok((-1, -1)));
     join(&mut c, at, "one", &[0]);
-    assert_eq!(lag(&mut c, at, "t"), Ok((-1, -1)), "nobody has begun to read");
+    assert_eq!(lag(&mut c, at, "t"), Ok((-1, -1)), "no member has fetched yet");
     assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None);
     for value in ["a", "b", "c", "d", "e", "f", "g", "h"] {
         c.produce("t", 0, value);
@@ -43,21 +43,22 @@ fn a_lag_is_what_is_left_to_do_wherever_it_lies() {
     let leader = c.leader("t", 0);
     let mut one = Member::new(&mut c, "one", leader);
     assert_eq!(one.fetch(&mut c), [(1, 7, 1)]);
-    assert_eq!(lag(&mut c, at, "t"), Ok((1, 7)), "to have records is not to be done with them");
-    // One accepted, one rejected, one given back: the first is still to do, so the start stays.
+    assert_eq!(lag(&mut c, at, "t"), Ok((1, 7)), "acquired records still count as lag");
+    // Accept one, reject one and release one. The first record is still incomplete, so the start
+    // offset stays.
     assert_eq!(one.acknowledge(&mut c, &[(3, 5, &[1, 3, 2])]), ErrorCode::None);
     assert_eq!(lag(&mut c, at, "t"), Ok((1, 5)));
     assert_eq!(one.acknowledge(&mut c, &[(1, 1, &[1])]), ErrorCode::None);
     assert_eq!(lag(&mut c, at, "t"), Ok((1, 4)));
-    // What was written before the start moved past 1 is told again with the next change.
+    // The start offset moved past 1 after the last write, so it is persisted with the next change.
     assert_eq!(one.acknowledge(&mut c, &[(6, 6, &[1])]), ErrorCode::None);
     assert_eq!(lag(&mut c, at, "t"), Ok((2, 3)));
     c.produce("t", 0, "i");
     assert_eq!(lag(&mut c, at, "t"), Ok((2, 4)));
 
-    // The next leader, and the next coordinators, know the same.
+    // The lag is the same after the leader and coordinators fail over.
     c.command(Command::Crash(NodeId(leader)));
-    c.wait_for("others", Duration::from_secs(30), |c| {
+    c.wait_for("a new leader and coordinator", Duration::from_secs(30), |c| {
         let groups = c.world.groups();
         groups.get("g".as_bytes()).is_some_and(|group| group.coordinator != NodeId(leader))
             && c.status("t", 0).leader.is_some_and(|now| now != NodeId(leader))
@@ -71,7 +72,7 @@ fn a_lag_is_what_is_left_to_do_wherever_it_lies() {
     while got.is_empty() {
         got = two.fetch(&mut c);
     }
-    // 7 was on its way when the old leader went: nobody knows of its delivery.
+    // Offset 7 was acquired when the old leader crashed, so its delivery was not persisted.
     assert_eq!(got.first().map(|(first, last, _)| (*first, *last)), Some((2, 2)));
     assert_eq!(two.acknowledge(&mut c, &[(2, 2, &[1])]), ErrorCode::None);
     assert_eq!(lag(&mut c, at, "t"), Ok((2, 3)));
@@ -88,7 +89,7 @@ fn a_lag_is_unknown_while_nobody_says_where_the_partition_ends() {
         assert_eq!(alter(&mut c, at, &[(topic, &[(0, 0)])]), altered(topic, 0));
     }
     assert_eq!(lag(&mut c, at, "alone"), Ok((0, 1)));
-    // A leader that cannot be reached is asked again after two seconds.
+    // A request to an unreachable leader is retried after two seconds.
     let unreachable = RequestFault {
         on: RequestMatch { count: Some(1), ..RequestMatch::api(ApiKey::ListOffsets) },
         action: RequestAction::CloseBefore,
@@ -101,5 +102,5 @@ fn a_lag_is_unknown_while_nobody_says_where_the_partition_ends() {
     c.command(Command::Crash(NodeId(at % 3 + 1)));
     c.run(Duration::from_secs(15));
     assert_eq!(lag(&mut c, at, "alone"), Err(ErrorCode::LeaderNotAvailable));
-    assert_eq!(lag(&mut c, at, "t"), Ok((0, 1)), "the others are told");
+    assert_eq!(lag(&mut c, at, "t"), Ok((0, 1)), "other partitions are unaffected");
 }

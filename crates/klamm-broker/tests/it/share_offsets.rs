@@ -1,4 +1,4 @@
-//! Share groups that administrators move: AlterShareGroupOffsets and DeleteShareGroupOffsets.
+//! Admin changes to share group offsets: AlterShareGroupOffsets and DeleteShareGroupOffsets.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ use crate::share_groups::{assigned, beat, group_coordinator, offsets};
 
 /// Topics with partitions and start offsets.
 type Starts<'a> = &'a [(&'a str, &'a [(i32, i64)])];
-/// Topics with partitions and what was said of them.
+/// Topics with partitions and their error codes.
 type Altered = Vec<(String, Vec<(i32, ErrorCode)>)>;
 
 fn alteration(group: &str, topics: Starts<'_>) -> AlterShareGroupOffsetsRequest {
@@ -46,12 +46,12 @@ fn send_alteration(
     topics: Starts<'_>,
 ) -> AlterShareGroupOffsetsResponse {
     let ResponseKind::AlterShareGroupOffsets(answer) = c.ask(at, 0, alteration(group, topics)) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     answer
 }
 
-/// Each topic's partitions and what was said of them.
+/// Alters offsets, and returns the error code of each partition.
 pub(crate) fn alter(c: &mut Cluster, at: i32, topics: Starts<'_>) -> Result<Altered, ErrorCode> {
     let answer = send_alteration(c, at, "g", topics);
     if answer.error_code != 0 {
@@ -76,12 +76,12 @@ fn send_deletion(c: &mut Cluster, at: i32, group: &str, topics: &[&str]) -> Dele
         .with_group_id(GroupId(s(group)))
         .with_topics(topics.iter().map(topic).collect());
     let ResponseKind::DeleteShareGroupOffsets(answer) = c.ask(at, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     answer
 }
 
-/// Each topic and what was said of it.
+/// Deletes offsets, and returns the error code of each topic.
 fn delete(c: &mut Cluster, at: i32, topics: &[&str]) -> Result<Vec<(String, ErrorCode)>, ErrorCode> {
     let answer = send_deletion(c, at, "g", topics);
     if answer.error_code != 0 {
@@ -95,7 +95,7 @@ fn starts(topic: &str, partitions: &[(i32, i64)]) -> Vec<(String, Vec<(i32, i64)
     vec![(topic.to_owned(), partitions.to_vec())]
 }
 
-/// Joins the group, as what the topic has is assigned to it.
+/// Joins the group and waits until `partitions` are assigned.
 pub(crate) fn join(c: &mut Cluster, at: i32, member: &str, partitions: &[i32]) {
     let joined = beat(c, at, member, 0, Some(&["t"]));
     let mut now = assigned(&joined);
@@ -106,7 +106,7 @@ pub(crate) fn join(c: &mut Cluster, at: i32, member: &str, partitions: &[i32]) {
         c.run(Duration::from_secs(1));
         now = assigned(&beat(c, at, member, joined.member_epoch, None)).or(now);
     }
-    panic!("{now:?} are assigned");
+    panic!("unexpected assignment: {now:?}");
 }
 
 #[test]
@@ -117,7 +117,7 @@ fn a_group_begins_where_it_is_told_to() {
         c.produce("t", 0, value);
     }
     let at = group_coordinator(&mut c);
-    // Nobody has heard of the group before.
+    // The group does not exist yet.
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 2)])]), altered("t", 0));
     assert_eq!(offsets(&mut c, at, None), starts("t", &[(0, 2)]));
     join(&mut c, at, "one", &[0]);
@@ -128,15 +128,15 @@ fn a_group_begins_where_it_is_told_to() {
 
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), Err(ErrorCode::NonEmptyGroup));
     assert_eq!(delete(&mut c, at, &["t"]), Err(ErrorCode::NonEmptyGroup));
-    assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None, "it leaves");
+    assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None, "the member leaves");
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), altered("t", 0));
-    // What the leader still knows of the group is fenced by its state epoch.
+    // The leader's cached state is fenced by the new state epoch.
     assert_eq!(one.acknowledge(&mut c, &[(3, 3, &[1])]), ErrorCode::NotLeaderOrFollower);
     c.input(Input::Disconnect { connection: one.connection });
     c.connect(leader);
     assert_eq!(offsets(&mut c, at, None), starts("t", &[(0, 1)]));
 
-    // Another coordinator knows of it.
+    // The change survives a coordinator failover.
     c.command(Command::Crash(NodeId(at)));
     c.wait_for("another coordinator", Duration::from_secs(30), |c| {
         c.world.groups().get("g".as_bytes()).is_some_and(|group| group.coordinator != NodeId(at))
@@ -174,14 +174,14 @@ fn what_is_not_there_is_not_altered() {
     assert_eq!(offsets(&mut c, at, None), starts("t", &[(1, 5)]));
     assert_eq!(error(send_alteration(&mut c, at, "", asked).error_code), ErrorCode::InvalidGroupId);
     assert_eq!(error(send_deletion(&mut c, at, "", &["t"]).error_code), ErrorCode::InvalidGroupId);
-    // Offsets that no record can have are taken over, and the group begins where there are records.
+    // Out-of-range offsets are accepted, and the group then starts where there are records.
     for (nonsense, partition) in [(i64::MAX, 0), (i64::MIN, 1)] {
         assert_eq!(alter(&mut c, at, &[("t", &[(partition, nonsense)])]), altered("t", partition));
     }
     assert_eq!(
         alter(&mut c, at, &[("t", &[(0, 3), (0, 4)])]).map(|topics| topics.len()),
         Ok(1),
-        "the last one counts"
+        "the last entry wins"
     );
     assert_eq!(offsets(&mut c, at, None), starts("t", &[(0, 4), (1, i64::MIN)]));
 }
@@ -215,12 +215,12 @@ fn forgotten_topics_are_read_as_if_for_the_first_time() {
     join(&mut c, at, "one", &[0, 1]);
     let leader = c.leader("t", 0);
     let mut one = Member::new(&mut c, "one", leader);
-    assert_eq!(one.fetch(&mut c), [], "it begins at the end");
+    assert_eq!(one.fetch(&mut c), [], "the group starts at the end of the log");
     c.produce("t", 0, "b");
     assert_eq!(one.fetch(&mut c), [(1, 1, 1)]);
 }
 
-/// The next request of an API to a share coordinator goes wrong.
+/// Fails the next request of this API to a share coordinator.
 fn fail_next(c: &mut Cluster, id: u32, api: ApiKey) {
     let fault = RequestFault {
         on: RequestMatch { count: Some(1), ..RequestMatch::api(api) },
@@ -238,13 +238,13 @@ fn what_the_share_coordinator_refuses_can_be_asked_for_again() {
     fail_next(&mut c, 1, ApiKey::InitializeShareGroupState);
     let asked: Starts<'_> = &[("t", &[(0, 7)])];
     assert_eq!(alter(&mut c, at, asked), Ok(vec![("t".to_owned(), vec![(0, refused)])]));
-    assert_eq!(offsets(&mut c, at, None), [], "nothing is begun");
+    assert_eq!(offsets(&mut c, at, None), [], "nothing was initialized");
     assert_eq!(alter(&mut c, at, asked), altered("t", 0));
 
     fail_next(&mut c, 2, ApiKey::DeleteShareGroupState);
     assert_eq!(delete(&mut c, at, &["t"]), Ok(vec![("t".to_owned(), refused)]));
-    assert_eq!(offsets(&mut c, at, None), [], "it is on its way out");
-    assert_eq!(offsets(&mut c, at, Some(&[("t", 0)])), starts("t", &[(0, 7)]), "but still kept");
+    assert_eq!(offsets(&mut c, at, None), [], "the topic is being deleted");
+    assert_eq!(offsets(&mut c, at, Some(&[("t", 0)])), starts("t", &[(0, 7)]), "its state is still stored");
     assert_eq!(delete(&mut c, at, &["t"]), Ok(vec![("t".to_owned(), ErrorCode::None)]));
     assert_eq!(offsets(&mut c, at, Some(&[("t", 0)])), starts("t", &[(0, -1)]));
 }

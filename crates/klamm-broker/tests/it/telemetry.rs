@@ -1,4 +1,4 @@
-//! Client metrics (KIP-714): who is told to push what, and what becomes of it.
+//! Client metrics (KIP-714): subscriptions, and the handling of pushed metrics.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// Subscribes to what clients measure, or changes that; the error.
+/// Creates or changes a client metrics subscription, and returns the error code.
 fn subscribe(c: &mut Cluster, name: &str, set: &[(&str, Option<&str>)]) -> ErrorCode {
     let configs = set.iter().map(|(key, value)| {
         AlterableConfig::default()
@@ -37,7 +37,7 @@ fn subscribe(c: &mut Cluster, name: &str, set: &[(&str, Option<&str>)]) -> Error
         .with_configs(configs.collect());
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
     let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     c.run(Duration::from_secs(1));
     error(answer.responses[0].error_code)
@@ -46,17 +46,19 @@ fn subscribe(c: &mut Cluster, name: &str, set: &[(&str, Option<&str>)]) -> Error
 fn get(c: &mut Cluster, id: Uuid) -> GetTelemetrySubscriptionsResponse {
     let request = GetTelemetrySubscriptionsRequest::default().with_client_instance_id(id);
     let ResponseKind::GetTelemetrySubscriptions(answer) = c.ask(1, 0, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     answer
 }
 
 fn push(c: &mut Cluster, request: PushTelemetryRequest) -> ErrorCode {
-    let ResponseKind::PushTelemetry(answer) = c.ask(1, 0, request) else { panic!("another answer") };
+    let ResponseKind::PushTelemetry(answer) = c.ask(1, 0, request) else {
+        panic!("unexpected response type")
+    };
     error(answer.error_code)
 }
 
-/// A message of protobuf with these fields, each a number and its bytes.
+/// Encodes a protobuf message from (field number, bytes) pairs.
 fn message(fields: &[(u8, &[u8])]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (number, field) in fields {
@@ -72,7 +74,7 @@ fn message(fields: &[(u8, &[u8])]) -> Vec<u8> {
     bytes
 }
 
-/// What a client pushes that has counted so many since the last time, by OTLP's numbers.
+/// Encodes an OTLP payload with one delta counter of value `since`.
 fn counted(name: &str, label: &str, since: f64) -> Bytes {
     let attribute = message(&[(1, b"node_id"), (2, &message(&[(1, label.as_bytes())]))]);
     let mut point = message(&[(7, &attribute)]);
@@ -84,7 +86,7 @@ fn counted(name: &str, label: &str, since: f64) -> Bytes {
     message(&[(1, &message(&[(2, &message(&[(2, &metric)]))]))]).into()
 }
 
-/// The values that the broker shows.
+/// Returns the counter values that the broker exposes.
 fn shown(c: &Cluster) -> Vec<f64> {
     let clients = c.world.client_metrics(NodeId(1)).expect("the broker runs");
     clients.iter().filter(|series| series.name == COUNT).map(|series| series.value).collect()
@@ -118,12 +120,12 @@ fn clients_push_what_somebody_subscribed_to() {
     let squeezed = compress(Compression::Gzip, &request.metrics, None).unwrap();
     let gzip = request.clone().with_compression_type(1).with_metrics(squeezed);
     assert_eq!(push(&mut c, gzip), ErrorCode::None);
-    assert_eq!(shown(&c), [4.0], "what came since the last time is added");
+    assert_eq!(shown(&c), [4.0], "delta values are summed");
     let pushed = c.world.trace().events().filter(|event| event.kind.kind() == EventKind::ClientMetricsPushed);
     let pushed: Vec<_> = pushed.map(|event| event.kind.to_string()).collect();
     assert!(pushed.len() == 2 && pushed[0].ends_with(&format!("pushed 1 metrics: {COUNT}=2")), "{pushed:?}");
 
-    // Whoever is not heard of any more is forgotten.
+    // The metrics of an inactive client expire.
     c.run(Duration::from_secs(61));
     assert_eq!(shown(&c), [0.0; 0]);
 }
@@ -165,7 +167,7 @@ fn a_push_that_is_not_in_order_is_refused() {
         (good.clone().with_metrics(vec![0; 1_001].into()), ErrorCode::TelemetryTooLarge),
         (good.clone().with_metrics(vec![0xff; 100].into()), ErrorCode::InvalidRecord),
         (good.clone().with_compression_type(1).with_metrics(bomb), ErrorCode::InvalidRecord),
-        // Taken, and left out.
+        // Accepted, but the oversized value is skipped.
         (good.clone().with_metrics(counted(COUNT, &"long".repeat(100), 1.0)), ErrorCode::None),
         (good.clone().with_terminating(true), ErrorCode::None),
         (good.clone(), ErrorCode::InvalidRequest),
@@ -173,7 +175,7 @@ fn a_push_that_is_not_in_order_is_refused() {
         c.run(Duration::from_millis(100));
         assert_eq!(push(&mut c, request.clone()), error, "{request:?}");
     }
-    assert_eq!(shown(&c), [1.0], "the one that was good");
+    assert_eq!(shown(&c), [1.0], "only the valid push is stored");
 }
 
 #[test]
@@ -192,7 +194,9 @@ fn a_subscription_is_configured_like_a_topic() {
         DescribeConfigsResource::default().with_resource_type(CLIENT_METRICS).with_resource_name(text("s"));
     let request =
         DescribeConfigsRequest::default().with_resources(vec![resource.with_configuration_keys(None)]);
-    let ResponseKind::DescribeConfigs(answer) = c.ask(1, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeConfigs(answer) = c.ask(1, 4, request) else {
+        panic!("unexpected response type")
+    };
     let configs = answer.results[0].configs.iter();
     let configs: Vec<_> =
         configs.map(|one| (&*one.name, one.value.as_deref().unwrap(), one.config_source)).collect();

@@ -1,4 +1,5 @@
-//! Replication throttles (KIP-73): who catches up takes its time, who is in sync does not notice.
+//! Replication throttles (KIP-73): replicas that are catching up are slowed, and in-sync replicas
+//! are not.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ const FOLLOWER_RATE: &str = "follower.replication.throttled.rate";
 const LEADER_REPLICAS: &str = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS: &str = "follower.replication.throttled.replicas";
 
-/// Four brokers, and a topic of four million bytes on the first three.
+/// Starts four brokers, with a topic of four million bytes on the first three.
 fn cluster() -> Cluster {
     let mut c = Cluster::start(4, &[]);
     c.create_assigned("t", &[1, 2, 3], &[]);
@@ -27,7 +28,7 @@ fn cluster() -> Cluster {
     c
 }
 
-/// How long it takes to move a replica from broker 3 to 4.
+/// Moves a replica from broker 3 to 4 and returns the elapsed time.
 fn moving(c: &mut Cluster) -> Duration {
     let from = c.now;
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
@@ -37,7 +38,7 @@ fn moving(c: &mut Cluster) -> Duration {
 
 fn about(expected: f64, took: Duration) {
     let took = took.as_secs_f64();
-    assert!((expected - 1.0..=expected + 1.0).contains(&took), "about {expected} s, not {took}");
+    assert!((expected - 1.0..=expected + 1.0).contains(&took), "expected about {expected} s, got {took}");
 }
 
 #[test]
@@ -49,7 +50,7 @@ fn without_a_throttle_a_replica_moves_as_fast_as_the_network() {
 fn a_throttle_on_the_leaders_side_slows_a_move_down() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("0:1,0:2,0:3"));
-    // Replicas are chosen, but there is no rate yet.
+    // The replicas are selected, but no rate is set yet.
     c.alter_config(BROKER, "1", LEADER_RATE, Some("1000000"));
     about(4.0, moving(&mut c));
 }
@@ -94,10 +95,10 @@ fn who_is_in_sync_is_never_held_back_but_counts() {
     for _ in 0..10 {
         c.produce("t", 0, &value);
     }
-    assert_eq!(c.now, from, "acks=all waits for nobody");
+    assert_eq!(c.now, from, "acks=all is not delayed");
     assert_eq!(c.status("t", 0).isr.len(), 3);
-    // What the in-sync replicas took uses the quota up for one that is not: a second for each
-    // thousand bytes of the last eleven seconds.
+    // The in-sync replicas' traffic uses up the quota for an out-of-sync one: one second per 1,000
+    // bytes of the last eleven seconds.
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
     c.run(Duration::from_secs(10));
     assert_eq!(c.log("t", 4), Some((0, 0, 0)));

@@ -1,5 +1,4 @@
-//! Delegation tokens (KIP-48, KIP-373): who gets them, how long they live, and who logs in with
-//! them.
+//! Delegation tokens (KIP-48, KIP-373): creation, expiry, and authentication with them.
 
 use std::time::Duration;
 
@@ -41,12 +40,12 @@ impl Secured {
         Self { c: Cluster::start(2, &[&[USERS, MECHANISMS], config].concat()) }
     }
 
-    /// When it is, on the wall.
+    /// Returns the wall-clock time in milliseconds.
     fn now_ms(&self) -> i64 {
         1_700_000_000_000 + self.c.now.as_millis()
     }
 
-    /// A connection of a user, by their password.
+    /// Opens a connection authenticated with a user's password.
     fn user(&mut self, broker: i32, name: &str) -> ConnectionId {
         let connection = self.c.connect_by(broker, Some("OUTSIDE".into()));
         log_in(&mut self.c, connection, &format!("\0{name}\0{}", &name[..1])).unwrap();
@@ -55,7 +54,7 @@ impl Secured {
 
     fn ask(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.c.send_over(connection, version, request);
-        self.c.wait_for("an answer", Duration::from_secs(60), |c| c.outcome(sent).is_some());
+        self.c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
         self.c.answer(sent).clone()
     }
 
@@ -89,7 +88,7 @@ impl Secured {
         ended(answer.error_code, answer.expiry_timestamp_ms)
     }
 
-    /// The tokens of some owners, or of all, that somebody sees.
+    /// Returns the tokens that a connection's principal may describe, optionally filtered by owner.
     fn tokens(
         &mut self,
         by: ConnectionId,
@@ -109,7 +108,8 @@ impl Secured {
         }
     }
 
-    /// Logs in with a token; for how many milliseconds, or why not.
+    /// Authenticates with a token. Returns the connection and session lifetime in milliseconds, or
+    /// the error.
     fn log_in_with(
         &mut self,
         broker: i32,
@@ -163,7 +163,7 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// A token as its owner likes it.
+/// Builds a request for the caller's own token, with the default lifetime.
 fn mine() -> CreateDelegationTokenRequest {
     CreateDelegationTokenRequest::default().with_max_lifetime_ms(-1)
 }
@@ -186,11 +186,11 @@ fn somebody_logs_in_with_a_token() {
     assert_eq!(token.expiry_timestamp_ms - token.issue_timestamp_ms, 24 * 60 * MINUTE);
     assert_eq!(token.max_timestamp_ms - token.issue_timestamp_ms, 7 * 24 * 60 * MINUTE);
     for mechanism in ScramMechanism::ALL {
-        // The other broker knows it too.
+        // The token also works on the other broker.
         let (connection, lifetime) = s.log_in_with(2, mechanism, &token.token_id, &token.hmac).unwrap();
         assert!((23 * 60 * MINUTE..24 * 60 * MINUTE).contains(&lifetime), "{lifetime}");
         assert!(is_served(&mut s.c, connection));
-        // Tokens make no tokens.
+        // A token-authenticated client cannot manage tokens.
         let refused = ErrorCode::DelegationTokenRequestNotAllowed;
         assert_eq!(s.create(connection, mine()), Err(refused));
         assert_eq!(s.renew(connection, &token.hmac, -1), Err(refused));
@@ -216,7 +216,7 @@ fn a_session_ends_with_its_token() {
     let (alice, sha256) = (s.user(1, "alice"), ScramMechanism::Sha256);
     let token = s.create(alice, mine()).unwrap();
     let (connection, lifetime) = s.log_in_with(1, sha256, &token.token_id, &token.hmac).unwrap();
-    assert_eq!(lifetime, 40_000, "whatever ends first");
+    assert_eq!(lifetime, 40_000, "the earlier limit applies");
     s.c.run(Duration::from_secs(30));
     let left = s.prove(connection, sha256, &token.token_id, &token.hmac).unwrap();
     assert!((20_000..30_000).contains(&left), "{left}");
@@ -224,7 +224,7 @@ fn a_session_ends_with_its_token() {
     assert!(is_served(&mut s.c, connection));
     s.c.run(Duration::from_secs(10));
     assert!(!is_served(&mut s.c, connection));
-    // Until it is removed it is known, and good for nothing.
+    // An expired token authenticates until it is removed, but its session has no lifetime.
     let (connection, lifetime) = s.log_in_with(1, sha256, &token.token_id, &token.hmac).unwrap();
     assert_eq!(lifetime, 0);
     assert!(!is_served(&mut s.c, connection));
@@ -247,7 +247,10 @@ fn tokens_are_renewed_and_ended_by_whom_they_are_for() {
     let short = mine().with_max_lifetime_ms(10 * MINUTE).with_renewers(vec![renewer("User", "bob")]);
     let token = s.create(alice, short).unwrap();
     assert_eq!(token.max_timestamp_ms - token.issue_timestamp_ms, 10 * MINUTE);
-    assert_eq!(token.expiry_timestamp_ms, token.max_timestamp_ms, "no later than it can be renewed");
+    assert_eq!(
+        token.expiry_timestamp_ms, token.max_timestamp_ms,
+        "the expiry is capped at the maximum lifetime"
+    );
 
     assert_eq!(s.expire(carol, &token.hmac, -1), Err(ErrorCode::DelegationTokenOwnerMismatch));
     assert_eq!(s.renew(carol, &token.hmac, -1), Err(ErrorCode::DelegationTokenOwnerMismatch));
@@ -269,7 +272,7 @@ fn tokens_are_renewed_and_ended_by_whom_they_are_for() {
     assert_eq!(s.create(alice, nobody), Err(ErrorCode::InvalidPrincipalType));
     let crowd = (0..2_000).map(|n| renewer("User", &format!("{n:05000}")));
     assert_eq!(s.create(alice, mine().with_renewers(crowd.collect())), Err(ErrorCode::RecordListTooLarge));
-    // One that ends is removed soon.
+    // An expired token is removed promptly.
     let token = s.create(alice, mine().with_max_lifetime_ms(MINUTE)).unwrap();
     s.c.run(Duration::from_secs(58));
     assert_eq!(s.tokens(alice, None).unwrap()[0].token_id, token.token_id);
@@ -288,7 +291,7 @@ fn without_a_key_there_are_none() {
         assert_eq!(s.expire(alice, &Bytes::new(), -1), Err(off));
         assert_eq!(s.tokens(alice, None), Err(off));
     }
-    // Whoever does not log in is refused in any case.
+    // Unauthenticated clients are always rejected.
     let mut s = Secured::start(&[KEY]);
     let nobody = s.c.connect(1);
     assert_eq!(s.create(nobody, mine()), Err(ErrorCode::DelegationTokenRequestNotAllowed));
@@ -308,7 +311,7 @@ fn tokens_for_others_need_rights() {
     assert!(is_served(&mut s.c, connection));
     assert!(trace(&s.c).contains("client logged in as User:bob with SCRAM-SHA-256 and a"));
 
-    // Who asked for it sees it, and cannot renew it.
+    // The requester can describe the token but cannot renew it.
     assert_eq!(s.renew(alice, &bobs.hmac, -1), Err(ErrorCode::DelegationTokenOwnerMismatch));
     let carols = s.create(carol, mine()).unwrap();
     let ids = |tokens: Result<Vec<DescribedDelegationToken>, ErrorCode>| {

@@ -1,5 +1,5 @@
-//! Topics come and go: creation, growth, and the ids that tell a topic from an earlier one of its
-//! name (KIP-516).
+//! Topic creation and deletion, and the IDs that distinguish a topic from an earlier one of the
+//! same name (KIP-516).
 
 use std::time::Duration;
 
@@ -18,10 +18,10 @@ use crate::cluster::{Cluster, topic_name};
 const CONTROLLER: NodeId = NodeId(WorldSettings::FIRST_CONTROLLER);
 
 fn code(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).expect("a code of Kafka's")
+    ErrorCode::from_code(code).expect("a known error code")
 }
 
-/// What a fetch of partition 0 by topic id comes to.
+/// Fetches partition 0 by topic ID and returns the error code.
 fn fetch_by_id(c: &mut Cluster, broker: i32, id: Uuid) -> ErrorCode {
     let asked = FetchPartition::default()
         .with_partition(0)
@@ -42,7 +42,7 @@ fn create(c: &mut Cluster, partitions: i32, replication: i16) -> ErrorCode {
         .with_num_partitions(partitions)
         .with_replication_factor(replication);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("another answer") };
+    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("unexpected response type") };
     code(answer.topics[0].error_code)
 }
 
@@ -51,7 +51,7 @@ fn a_topic_is_made_once_and_only_where_it_fits() {
     let mut c = Cluster::start(3, &[]);
     assert_eq!(create(&mut c, 1, 4), ErrorCode::InvalidReplicationFactor);
     c.command(Command::Crash(NodeId(3)));
-    // A fenced broker may still be given replicas.
+    // A fenced broker can still be assigned replicas.
     c.run(Duration::from_secs(12));
     assert_eq!(create(&mut c, 1, 3), ErrorCode::None);
     assert_eq!(c.status("t", 0).isr.len(), 2);
@@ -69,10 +69,12 @@ fn whoever_asks_while_a_topic_is_being_made_waits_for_its_leader() {
     let ask = |c: &mut Cluster| {
         let topic = MetadataRequestTopic::default().with_name(Some(topic_name("t")));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else { panic!("another answer") };
+        let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else {
+            panic!("unexpected response type")
+        };
         code(answer.topics[0].error_code)
     };
-    // KRaft's brokers know nothing of the topic until they have read of it.
+    // A KRaft broker does not know a topic until it has read it from the metadata log.
     assert_eq!(ask(&mut c), ErrorCode::UnknownTopicOrPartition);
     c.run(Duration::from_secs(2));
     assert_eq!(ask(&mut c), ErrorCode::None);
@@ -98,13 +100,16 @@ fn a_topic_made_again_is_another_topic() {
     assert_eq!(fetch_by_id(&mut c, 1, new), ErrorCode::None);
     assert_eq!(c.produce("t", 0, "new"), 0);
 
-    // A broker that was away has the records of the old topic, which are none of the new one's.
+    // A broker that was down still has the old topic's records, which must not appear in the new
+    // topic.
     c.command(Command::Start(NodeId(3)));
     c.wait_for("all to be in sync", Duration::from_secs(20), |c| c.status("t", 0).isr.len() == 3);
     c.run(Duration::from_secs(1));
     assert_eq!(c.log("t", 3), Some((0, 1, 1)));
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else {
+        panic!("unexpected response type")
+    };
     let topics: Vec<&str> = answer.results[0].topics.iter().map(|topic| &*topic.name.0).collect();
     assert_eq!(topics, ["t"]);
 }
@@ -119,7 +124,9 @@ fn a_topic_deleted_while_a_broker_is_down_is_gone_from_it_too() {
     c.command(Command::Start(NodeId(3)));
     c.wait_for("the broker to be ready", Duration::from_secs(20), |c| c.world.is_ready());
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else { panic!("another answer") };
+    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else {
+        panic!("unexpected response type")
+    };
     assert!(answer.results[0].topics.is_empty(), "{:?}", answer.results[0].topics);
     c.create_assigned("t", &[3, 1, 2], &[]);
     assert_eq!(c.produce("t", 0, "w"), 0);

@@ -1,5 +1,4 @@
-//! Transactions on a real cluster: their topic, their coordinator, and what becomes of both when
-//! brokers come and go.
+//! Transactions on a full cluster: the state topic, the coordinator, and coordinator failover.
 
 mod coordinator;
 mod failover;

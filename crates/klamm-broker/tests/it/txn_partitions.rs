@@ -1,6 +1,5 @@
-//! What transactions do to the partitions that they write to: last stable offset, aborted
-//! transactions, markers. A client plays the transaction's coordinator; nobody verifies what it
-//! says.
+//! The effect of transactions on their partitions: last stable offset, aborted transactions and
+//! markers. The test client acts as the transaction coordinator, with verification disabled.
 
 use std::time::Duration;
 
@@ -20,14 +19,14 @@ use klamm_world::{Command, LinkSettings};
 
 use crate::cluster::{Cluster, Sent, fetch, topic_name};
 
-/// A cluster in which no leader asks a coordinator.
+/// Starts a cluster with transaction verification disabled.
 fn unverified(brokers: i32) -> Cluster {
     Cluster::start(brokers, &[("transaction.partition.verification.enable", "false")])
 }
 
 impl Cluster {
-    /// Sends one record of a producer; `txn` makes it part of a transaction. In version 11, in
-    /// which leaders add nothing.
+    /// Sends one record from a producer, as part of a transaction if `txn` is set. Uses version 11,
+    /// which does not add partitions implicitly.
     fn send_as(
         &mut self,
         broker: i32,
@@ -52,7 +51,7 @@ impl Cluster {
         self.send(broker, 11, request)
     }
 
-    /// As [`send_as`](Self::send_as) to the leader, and waits for the answer.
+    /// Like [`send_as`](Self::send_as), but sends to the leader and waits for the response.
     fn produce_as(
         &mut self,
         producer: (i64, i16),
@@ -67,7 +66,7 @@ impl Cluster {
         (ErrorCode::from_code(answer.error_code).expect("a code"), answer.base_offset)
     }
 
-    /// Ends a transaction in a partition.
+    /// Writes a transaction marker to a partition.
     fn mark(
         &mut self,
         place: (&'static str, i32),
@@ -102,15 +101,14 @@ impl Cluster {
             .with_transaction_version(version);
         let request = WriteTxnMarkersRequest::default().with_markers(vec![marker]);
         let ResponseKind::WriteTxnMarkers(answer) = self.ask(broker, 2, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.markers[0].producer_id.0, id);
         let code = answer.markers[0].topics[0].partitions[0].error_code;
         ErrorCode::from_code(code).expect("a code")
     }
 
-    /// What a consumer gets from offset 0 on: offsets of records (control batches too), and the
-    /// answer.
+    /// Fetches from offset 0. Returns the offsets of the data records and the partition's response.
     fn read(&mut self, committed: bool) -> (Vec<i64>, FetchPartition) {
         let leader = self.leader("t", 0);
         let sent = self.send(leader, 12, consumer_fetch(0, committed, 0));
@@ -118,7 +116,7 @@ impl Cluster {
         let partition = self.fetched(sent).topics[0].partitions[0].clone();
         let mut offsets = Vec::new();
         for batch in BatchIter::new(partition.records.concat().into()) {
-            let header = batch.expect("whole batches").header;
+            let header = batch.expect("complete batches").header;
             offsets.extend((header.base_offset..=header.last_offset()).filter(|_| !header.is_control()));
         }
         (offsets, partition)
@@ -136,7 +134,7 @@ impl Cluster {
             .with_topics(vec![topic]);
         let leader = self.leader("t", 0);
         let ResponseKind::ListOffsets(answer) = self.ask(leader, 6, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         answer.topics[0].partitions[0].offset
     }
@@ -145,7 +143,7 @@ impl Cluster {
         let topic = TopicRequest::default().with_name(topic_name("t")).with_partition_indexes(vec![0]);
         let request = DescribeProducersRequest::default().with_topics(vec![topic]);
         let ResponseKind::DescribeProducers(answer) = self.ask(broker, 0, request) else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         assert_eq!(answer.topics[0].partitions[0].error_code, 0);
         answer.topics[0].partitions[0].active_producers.clone()
@@ -181,7 +179,7 @@ fn an_open_transaction_holds_back_those_who_read_what_is_committed() {
     assert_eq!(answer.aborted_transactions, Some(vec![]));
     let (offsets, answer) = c.read(false);
     assert_eq!(offsets, [0, 1, 2, 3]);
-    assert_eq!(answer.aborted_transactions, None, "those who read everything are not told");
+    assert_eq!(answer.aborted_transactions, None, "read_uncommitted consumers get no aborted transactions");
     assert_eq!((c.end_offset(true), c.end_offset(false)), (1, 5));
 
     assert_eq!(c.mark(T, A, true, 0, 0), ErrorCode::None);
@@ -224,7 +222,7 @@ fn what_was_aborted_is_named_and_stays_so_through_a_failover() {
     };
     let (offsets, answer) = c.read(true);
     assert_eq!((offsets, aborted(&answer)), (vec![0, 1, 2, 3], vec![(71, 1)]));
-    // A follower knows the same, and is told of it as leader.
+    // A follower has the same state, and reports it once it becomes leader.
     let leader = c.leader("t", 0);
     c.command(Command::Crash(NodeId(leader)));
     c.wait_for("another leader", Duration::from_secs(30), |c| {
@@ -245,7 +243,7 @@ fn a_waiting_fetch_ends_when_the_transaction_does() {
     c.run(Duration::from_secs(1));
     assert_eq!(c.outcome(sent), None, "nothing is stable yet");
     assert_eq!(c.produce("t", 0, "more"), 5);
-    assert_eq!(c.outcome(sent), None, "the high watermark moved, and that is not enough");
+    assert_eq!(c.outcome(sent), None, "advancing the high watermark is not enough");
     assert_eq!(c.mark(T, A, true, 0, 0), ErrorCode::None);
     assert_eq!(c.fetched(sent).topics[0].partitions[0].last_stable_offset, 7);
 }
@@ -265,7 +263,7 @@ fn a_marker_counts_once_the_high_watermark_has_passed_it() {
         .with_topics(vec![topic]);
     let sent = c.send(leader, 1, WriteTxnMarkersRequest::default().with_markers(vec![marker]));
     c.run(Duration::from_secs(1));
-    assert_eq!(c.outcome(sent), None, "no replica has the marker but the leader");
+    assert_eq!(c.outcome(sent), None, "only the leader has the marker");
     c.connect(leader);
     let (offsets, answer) = c.read(true);
     assert_eq!((offsets, answer.last_stable_offset, answer.high_watermark), (vec![0], 1, 5));
@@ -276,7 +274,7 @@ fn a_marker_counts_once_the_high_watermark_has_passed_it() {
 #[test]
 fn markers_are_refused_as_kafka_refuses_them() {
     let mut c = with_a_open(3);
-    // An exception escapes in Kafka: it was asked (`cargo xtask conformance`).
+    // Kafka throws an unexpected exception here (verified with `cargo xtask conformance`).
     assert_eq!(c.mark(T, (71, -1), true, 0, 0), ErrorCode::UnknownServerError);
     let follower = c.leader("t", 0) % 3 + 1;
     assert_eq!(c.mark_at(follower, T, A, true, 0, 0), ErrorCode::NotLeaderOrFollower);
@@ -284,9 +282,9 @@ fn markers_are_refused_as_kafka_refuses_them() {
     assert_eq!(c.mark_at(1, ("t", 7), A, true, 0, 0), ErrorCode::UnknownTopicOrPartition);
     assert_eq!(c.mark(T, A, true, 4, 0), ErrorCode::None);
     assert_eq!(c.mark(T, A, true, 3, 0), ErrorCode::TransactionCoordinatorFenced);
-    assert_eq!(c.mark(T, A, true, 4, 0), ErrorCode::None, "the same again does no harm");
+    assert_eq!(c.mark(T, A, true, 4, 0), ErrorCode::None, "a duplicate marker is harmless");
     let ResponseKind::WriteTxnMarkers(answer) = c.ask(1, 1, WriteTxnMarkersRequest::default()) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert!(answer.markers.is_empty());
 }
@@ -294,13 +292,21 @@ fn markers_are_refused_as_kafka_refuses_them() {
 #[test]
 fn from_transaction_version_2_on_a_marker_has_an_epoch_of_its_own() {
     let mut c = with_a_open(3);
-    assert_eq!(c.mark(T, A, true, 0, 2), ErrorCode::InvalidProducerEpoch, "that of the records");
+    assert_eq!(
+        c.mark(T, A, true, 0, 2),
+        ErrorCode::InvalidProducerEpoch,
+        "the marker has the records' epoch"
+    );
     assert_eq!(c.end_offset(true), 1);
     assert_eq!(c.mark(T, (71, 1), true, 0, 2), ErrorCode::None);
-    assert_eq!(c.mark(T, (71, 1), true, 0, 2), ErrorCode::None, "sent again, with nothing open");
+    assert_eq!(c.mark(T, (71, 1), true, 0, 2), ErrorCode::None, "a retry with no open transaction");
     assert_eq!(c.produce_as(A, 1, true, "late").0, ErrorCode::InvalidProducerEpoch);
     assert_eq!(c.produce_as((71, 1), 0, true, "next"), (ErrorCode::None, 7));
-    assert_eq!(c.mark(T, (71, 1), true, 0, 2), ErrorCode::InvalidProducerEpoch, "late, and the next is open");
+    assert_eq!(
+        c.mark(T, (71, 1), true, 0, 2),
+        ErrorCode::InvalidProducerEpoch,
+        "a late marker while the next transaction is open"
+    );
     assert_eq!(c.end_offset(true), 7);
 }
 
@@ -310,7 +316,7 @@ fn who_produces_is_described_by_every_replica() {
     let describe = |p: &ProducerState| {
         (p.producer_id.0, p.producer_epoch, p.last_sequence, p.coordinator_epoch, p.current_txn_start_offset)
     };
-    // A follower's log is as long as the leader's: the markers waited for that.
+    // The followers' logs are complete, because the markers waited for replication.
     for broker in 1..=3 {
         let producers: Vec<_> = c.producers(broker).iter().map(describe).collect();
         assert_eq!(producers, [(71, 0, 0, -1, 1), (72, 0, 0, 0, -1)], "broker {broker}");
@@ -335,7 +341,7 @@ fn a_transactional_batch_needs_a_transactional_id_and_one_producer() {
             .with_topic_data(vec![topic])
     };
     let mut codes = |request: ProduceRequest| -> Vec<i16> {
-        let ResponseKind::Produce(answer) = c.ask(1, 11, request) else { panic!("another answer") };
+        let ResponseKind::Produce(answer) = c.ask(1, 11, request) else { panic!("unexpected response type") };
         answer.responses[0].partition_responses.iter().map(|p| p.error_code).collect()
     };
     let refused = ErrorCode::TransactionalIdAuthorizationFailed.code();
@@ -349,16 +355,16 @@ fn a_transactional_batch_needs_a_transactional_id_and_one_producer() {
 fn records_are_not_appended_when_the_coordinator_cannot_be_asked() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
-    // There is no __transaction_state, hence no coordinator: clients of any age try
-    // NOT_ENOUGH_REPLICAS again.
+    // There is no __transaction_state and so no coordinator. Clients of every version retry
+    // NOT_ENOUGH_REPLICAS.
     let sent = c.send_as(1, A, 0, true, "a");
     c.run(Duration::from_secs(1));
     let answer = c.produced(sent);
     assert_eq!(answer.error_code, ErrorCode::NotEnoughReplicas.code());
-    let message = answer.error_message.expect("words");
+    let message = answer.error_message.expect("an error message");
     assert!(message.ends_with("Underlying error: COORDINATOR_NOT_AVAILABLE"), "{message}");
     assert_eq!(c.log("t", 1), Some((0, 0, 0)));
-    // Switched off while the broker runs, nobody is asked.
+    // Once verification is disabled dynamically, the coordinator is not contacted.
     c.alter_config(4, "", "transaction.partition.verification.enable", Some("false"));
     c.wait_for("the setting", Duration::from_secs(10), |c| c.now > Timestamp::from_millis(1_500));
     assert_eq!(c.produce_as(A, 0, true, "a"), (ErrorCode::None, 0));

@@ -1,8 +1,8 @@
-//! AlterShareGroupOffsets (key 91), version 0. Answers to
+//! AlterShareGroupOffsets (key 91), version 0. Corresponds to
 //! `KafkaApis.handleAlterShareGroupOffsetsRequest` (KIP-932).
 //!
-//! Difference: a partition with a negative number is unknown. Kafka asks the share coordinator for
-//! it and answers what goes wrong there.
+//! Differences from Kafka: a negative partition index is reported as unknown. Kafka sends it to the
+//! share coordinator and returns the resulting error.
 
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_node::{Ctx, RequestContext};
@@ -20,7 +20,7 @@ use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 use crate::rights::{allows_topic, take_refused};
 
-/// Answers once the share coordinators have begun the partitions anew.
+/// Responds once the share coordinators have reinitialized the partitions.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -46,7 +46,7 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::AlterShareGroupOffsets(response));
 }
 
-/// What is said of a topic that the asker may not read. Its id is told all the same.
+/// Builds the result for a topic that the principal may not read. It still includes the topic ID.
 fn refusal(base: &Base, topic: AlterShareGroupOffsetsRequestTopic) -> AlterShareGroupOffsetsResponseTopic {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|partition| {

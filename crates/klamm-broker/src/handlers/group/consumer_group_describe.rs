@@ -1,10 +1,10 @@
-//! ConsumerGroupDescribe (key 69), versions 0–1. Answers to
+//! ConsumerGroupDescribe (key 69), versions 0–1. Corresponds to
 //! `KafkaApis.handleConsumerGroupDescribe`.
 //!
 //! * v1 the type of each member (KIP-1099)
 //!
-//! Difference: what is told is the newest state, also while its records are not committed yet;
-//! Kafka tells the committed one. A group that is named twice is told once.
+//! Differences from Kafka: the response has the latest state, even if its records are not committed
+//! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
 use klamm_node::{Ctx, RequestContext};
@@ -19,11 +19,11 @@ use super::describe_groups::{REFUSED, distinct};
 use crate::parts::Parts;
 use crate::rights::{sees_group, sees_topic};
 
-/// What is said of a group that has topics which the asker may not see.
+/// The error message for a group with topics that the principal may not describe.
 pub(super) const HIDDEN_TOPICS: &str =
     "The group has described topic(s) that the client is not authorized to describe.";
 
-/// Tells of each group that is asked for.
+/// Describes each requested group.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

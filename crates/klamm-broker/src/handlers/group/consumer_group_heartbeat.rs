@@ -1,9 +1,10 @@
-//! ConsumerGroupHeartbeat (key 68), versions 0–1. Answers to
+//! ConsumerGroupHeartbeat (key 68), versions 0–1. Corresponds to
 //! `KafkaApis.handleConsumerGroupHeartbeat`.
 //!
-//! * v1 regular expressions, and member ids that the consumer makes (KIP-848, KIP-1082)
+//! * v1 regular expressions, and client-generated member IDs (KIP-848, KIP-1082)
 //!
-//! Difference: expressions are those of the `regex` crate, which differ from RE2J's in rare syntax.
+//! Differences from Kafka: regular expressions use the `regex` crate, which differs from RE2J in
+//! rare syntax.
 
 use klamm_metadata::GROUP_VERSION;
 use klamm_node::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
@@ -14,7 +15,7 @@ use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeat
 use crate::base::Base;
 use crate::parts::Parts;
 
-/// Answers once what the heartbeat changed is committed.
+/// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -32,7 +33,7 @@ pub(crate) fn handle(
     groups.consumer_heartbeat(host, ctx, rc, request);
 }
 
-/// Whether the consumer protocol is on: in the broker's configuration and in the cluster's
+/// Whether the consumer protocol is enabled both in the broker configuration and by the cluster's
 /// `group.version`.
 pub(crate) fn is_enabled(base: &Base) -> bool {
     base.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "consumer")

@@ -1,9 +1,9 @@
-//! DeleteGroups (key 42), versions 0–3. Answers to `KafkaApis.handleDeleteGroupsRequest`.
+//! DeleteGroups (key 42), versions 0–3. Corresponds to `KafkaApis.handleDeleteGroupsRequest`.
 //!
 //! * v2 flexible · v3 error messages, which Kafka has only for the topologies of Streams groups
 //!   (KIP-1331)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_node::{Ctx, RequestContext};
@@ -17,7 +17,7 @@ use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 use crate::rights::take_refused;
 
-/// Answers once every group's tombstones are committed.
+/// Responds once every group's tombstones are committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -30,7 +30,7 @@ pub(crate) fn handle(
         |rights: &Authorizer, id: &GroupId| rights.allows(AclOperation::Delete, ResourceType::Group, id);
     let refused = take_refused(&rights, &mut request.groups_names, may_delete);
     if !refused.is_empty() {
-        // As the others, each is answered once.
+        // As with authorized groups, each group appears once in the response.
         let refused = distinct(&refused).map(|id| {
             DeletableGroupResult::default()
                 .with_group_id(id.clone())

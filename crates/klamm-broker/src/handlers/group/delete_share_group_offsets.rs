@@ -1,8 +1,8 @@
-//! DeleteShareGroupOffsets (key 92), version 0. Answers to
+//! DeleteShareGroupOffsets (key 92), version 0. Corresponds to
 //! `KafkaApis.handleDeleteShareGroupOffsetsRequest` (KIP-932).
 //!
-//! Difference: topics of a group that never read anything are unknown. Kafka leaves them out of the
-//! answer.
+//! Differences from Kafka: for a group that has never consumed anything, the topics are reported as
+//! unknown. Kafka omits them from the response.
 
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_node::{Ctx, RequestContext};
@@ -17,7 +17,7 @@ use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 use crate::rights::{allows_topic, take_refused};
 
-/// Answers once the share coordinators have forgotten the topics, and that is committed.
+/// Responds once the share coordinators have deleted the topics' state and the change is committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,

@@ -1,9 +1,9 @@
-//! DescribeGroups (key 15), versions 0–6. Answers to `KafkaApis.handleDescribeGroupsRequest`.
+//! DescribeGroups (key 15), versions 0–6. Corresponds to `KafkaApis.handleDescribeGroupsRequest`.
 //!
 //! * v1 throttle time · v3 authorized operations (KIP-430) · v4 group instance id · v5 flexible
 //! * v6 `GROUP_ID_NOT_FOUND` with a message (KIP-1043)
 //!
-//! Difference: a group that is named twice is described once.
+//! Differences from Kafka: a group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
 use klamm_node::{Ctx, RequestContext};
@@ -15,17 +15,17 @@ use klamm_wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse, GroupI
 use crate::parts::Parts;
 use crate::rights::sees_group;
 
-/// The error of groups that the asker may not see. Kafka tells of them first.
+/// The error code for groups that the principal may not describe. Kafka lists these groups first.
 pub(super) const REFUSED: i16 = ErrorCode::GroupAuthorizationFailed.code();
 
-/// The groups that a request names, each once: named a hundred thousand times, a large group would
-/// fill the memory.
+/// Returns the requested groups without duplicates. Describing a large group a hundred thousand
+/// times would exhaust memory.
 pub(super) fn distinct(groups: &[GroupId]) -> impl Iterator<Item = &GroupId> {
     let mut named = SortedSet::new();
     groups.iter().filter(move |group| named.insert(*group))
 }
 
-/// Answers from what the coordinator knows now.
+/// Responds with the coordinator's current state of the groups.
 pub(crate) fn handle(
     broker: &Parts,
     ctx: &mut Ctx<'_>,

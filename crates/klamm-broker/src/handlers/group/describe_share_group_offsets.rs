@@ -1,9 +1,9 @@
-//! DescribeShareGroupOffsets (key 90), versions 0 to 1. Answers to
+//! DescribeShareGroupOffsets (key 90), versions 0 to 1. Corresponds to
 //! `KafkaApis.handleDescribeShareGroupOffsetsRequest` (KIP-932).
 //!
-//! * v1 how far a group is behind (KIP-1226)
+//! * v1 consumer lag (KIP-1226)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::Authorizer;
 use klamm_node::{Ctx, RequestContext};
@@ -25,7 +25,7 @@ use crate::handlers::waiting::WaitingRequests;
 use crate::parts::Parts;
 use crate::rights::{sees_group, sees_topic, take_refused};
 
-/// Answers once the share coordinators have told of every group.
+/// Responds once the share coordinators have returned the state of every group.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -50,7 +50,8 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::DescribeShareGroupOffsets(response));
 }
 
-/// Takes the groups and topics out of a request that the asker may not see.
+/// Removes the groups and topics that the principal may not describe from the request, and returns
+/// their error results.
 fn take_rest(rights: Authorizer, groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>) -> Rest {
     let (mut topics, mut refused, mut place) = (Vec::new(), Vec::new(), 0..);
     groups.retain_mut(|group| {

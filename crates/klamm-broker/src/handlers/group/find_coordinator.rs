@@ -1,13 +1,13 @@
-//! FindCoordinator (key 10), versions 0–6. Answers to `KafkaApis.handleFindCoordinatorRequest`.
+//! FindCoordinator (key 10), versions 0–6. Corresponds to `KafkaApis.handleFindCoordinatorRequest`.
 //!
-//! * v1 key type, throttle time · v3 flexible · v4 several keys (KIP-699) · v5
+//! * v1 key type, throttle time · v3 flexible · v4 batched keys (KIP-699) · v5
 //!   `TRANSACTION_ABORTABLE` (KIP-890)
 //! * v6 share groups (KIP-932)
 //!
-//! Difference: the first question about a group makes `__consumer_offsets`, as one about a
-//! transactional id does `__transaction_state`, and one about a share-partition
-//! `__share_group_state`. Kafka answers `COORDINATOR_NOT_AVAILABLE` and lets the client come again
-//! after its back-off; here the answer waits for the topic, for a second at most.
+//! Differences from Kafka: the first lookup of a group creates `__consumer_offsets`, of a
+//! transactional ID `__transaction_state`, and of a share-partition `__share_group_state`. Kafka
+//! responds with `COORDINATOR_NOT_AVAILABLE` and the client retries after its backoff. Here the
+//! response waits up to one second for the topic.
 
 use std::time::Duration;
 
@@ -30,23 +30,23 @@ const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 const SHARE: i8 = 2;
 
-/// How long an answer waits for the coordinators' topic to be made.
+/// The maximum time that a response waits for the internal topic to be created.
 const TOPIC_WAIT: Duration = Duration::from_secs(1);
 
-/// Where a key's coordinator is.
+/// The result of a coordinator lookup.
 enum Found {
-    /// There.
+    /// The coordinator's ID, host and port.
     At(BrokerId, StrBytes, i32),
-    /// Nowhere, and why.
+    /// The lookup failed with this error code and message.
     Not(ErrorCode, &'static str),
-    /// There is no such type of coordinator here, and why.
+    /// The key type is not supported. Contains the error message.
     NotServed(&'static str),
 }
 
 const UNAVAILABLE: Found =
     Found::Not(ErrorCode::CoordinatorNotAvailable, "The coordinator is not available.");
 
-/// Answers from this broker's metadata.
+/// Responds from this broker's metadata.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -70,8 +70,7 @@ pub(crate) fn handle(
 }
 
 impl WaitingRequests {
-    /// The step may have brought the coordinators' topic: answers the FindCoordinator requests that
-    /// wait for it.
+    /// Completes the pending FindCoordinator requests whose internal topic now exists.
     #[inline]
     pub(crate) fn answer_finds(&mut self, base: &Base, ctx: &mut Ctx<'_>) {
         if !self.finds.is_empty() {
@@ -99,7 +98,7 @@ impl WaitingRequests {
         }
     }
 
-    /// Answers the FindCoordinator requests that have waited long enough.
+    /// Completes the pending FindCoordinator requests that have timed out.
     pub(crate) fn expire_finds(&mut self, base: &Base, ctx: &mut Ctx<'_>) {
         while self.finds.front().is_some_and(|(deadline, ..)| *deadline <= ctx.now) {
             if let Some((_, rc, request)) = self.finds.pop_front() {
@@ -126,12 +125,13 @@ fn answer(base: &Base, ctx: &mut Ctx<'_>, rc: &RequestContext, request: FindCoor
     ctx.reply(rc.reply_to, ResponseKind::FindCoordinator(response));
 }
 
-/// Whether a request asks where share groups keep their state, which only brokers want to know.
+/// Whether the request looks up share coordinators, which only brokers do.
 pub(crate) fn is_about_shares(request: &FindCoordinatorRequest, version: i16) -> bool {
     version >= 6 && request.key_type == SHARE && !request.coordinator_keys.is_empty()
 }
 
-/// Whether the asker may know where the coordinator of any key is: for nobody else a topic is made.
+/// Whether the principal may look up at least one of the keys. The internal topic is created only
+/// in that case.
 fn may_find_any(rights: &Authorizer, rc: &RequestContext, request: &FindCoordinatorRequest) -> bool {
     let may_find = |key: &str| refusal(rights, request.key_type, key).is_none();
     match rc.api_version {
@@ -140,7 +140,7 @@ fn may_find_any(rights: &Authorizer, rc: &RequestContext, request: &FindCoordina
     }
 }
 
-/// Why the asker may not know where a key's coordinator is.
+/// Returns the authorization error for looking up `key`, or `None` if it is authorized.
 fn refusal(rights: &Authorizer, key_type: i8, key: &str) -> Option<ErrorCode> {
     let (resource, error) = match key_type {
         GROUP => (ResourceType::Group, ErrorCode::GroupAuthorizationFailed),
@@ -150,7 +150,7 @@ fn refusal(rights: &Authorizer, key_type: i8, key: &str) -> Option<ErrorCode> {
     (!rights.allows(AclOperation::Describe, resource, key)).then_some(error)
 }
 
-/// The topic whose partitions' leaders are the coordinators.
+/// Returns the internal topic whose partition leaders are the coordinators for this key type.
 const fn topic_of(key_type: i8, version: i16) -> Option<&'static str> {
     match key_type {
         GROUP => Some(GROUP_METADATA_TOPIC),
@@ -205,7 +205,7 @@ fn one_of_many(found: Found) -> Coordinator {
         Found::At(node, host, port) => {
             Coordinator::default().with_node_id(node).with_host(host).with_port(port)
         }
-        // Kafka explains nothing here, but for what it cannot even begin to look up.
+        // In batched responses Kafka sets an error message only for an unsupported key type.
         Found::Not(error, _) => Coordinator::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)

@@ -1,15 +1,15 @@
-//! Heartbeat (key 12), versions 0–4. Answers to `KafkaApis.handleHeartbeatRequest`.
+//! Heartbeat (key 12), versions 0–4. Corresponds to `KafkaApis.handleHeartbeatRequest`.
 //!
 //! * v1 throttle time · v3 group instance id (KIP-345) · v4 flexible
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::HeartbeatRequest;
 
 use crate::parts::Parts;
 
-/// Answers at once, or behind the writes that its answer depends on.
+/// Responds immediately, or once the writes that the response depends on are committed.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &HeartbeatRequest) {
     let (groups, host) = &mut broker.groups();
     groups.heartbeat(host, ctx, rc, request);

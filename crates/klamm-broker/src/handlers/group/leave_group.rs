@@ -1,16 +1,16 @@
-//! LeaveGroup (key 13), versions 0–5. Answers to `KafkaApis.handleLeaveGroupRequest`.
+//! LeaveGroup (key 13), versions 0–5. Corresponds to `KafkaApis.handleLeaveGroupRequest`.
 //!
 //! * v1 throttle time · v3 several members, by group instance id too (KIP-345) · v4 flexible · v5
 //!   reasons (KIP-800)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::LeaveGroupRequest;
 
 use crate::parts::Parts;
 
-/// Answers once what it changed is committed.
+/// Responds once the changes are committed.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: LeaveGroupRequest) {
     let (groups, host) = &mut broker.groups();
     groups.leave(host, ctx, rc, request);

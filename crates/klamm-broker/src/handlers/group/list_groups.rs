@@ -1,9 +1,9 @@
-//! ListGroups (key 16), versions 0–5. Answers to `KafkaApis.handleListGroupsRequest`.
+//! ListGroups (key 16), versions 0–5. Corresponds to `KafkaApis.handleListGroupsRequest`.
 //!
 //! * v1 throttle time · v3 flexible · v4 states, and a filter by them (KIP-518) · v5 types, and a
 //!   filter by them (KIP-848)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, RequestContext};
@@ -12,11 +12,11 @@ use klamm_wire::messages::{ListGroupsRequest, ListGroupsResponse, ResponseKind};
 use crate::parts::Parts;
 use crate::rights::sees_group;
 
-/// Answers with the groups that this broker coordinates.
+/// Responds with the groups that this broker coordinates.
 pub(crate) fn handle(broker: &Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &ListGroupsRequest) {
     let response = match broker.coordinators.groups.list(&request.states_filter, &request.types_filter) {
         Ok(mut groups) => {
-            // Who may see the cluster sees every group.
+            // `Describe` permission on the cluster allows listing all groups.
             let rights = broker.base.authorizer(rc);
             if !rights.allows_cluster(AclOperation::Describe) {
                 groups.retain(|group| sees_group(&rights, &group.group_id));

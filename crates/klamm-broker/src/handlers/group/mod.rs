@@ -1,5 +1,5 @@
-//! The group coordinator's API keys, one file each. A handler looks names up and checks the form;
-//! the coordinator decides.
+//! Handlers for the group coordinator's APIs, one file each. A handler resolves names and validates
+//! the request, then passes it to the coordinator.
 
 mod alter_share_group_offsets;
 mod consumer_group_describe;
@@ -29,7 +29,7 @@ use klamm_wire::Request;
 use super::waiting::WaitingRequests;
 use crate::parts::Parts;
 
-/// Answers a request that belongs to the group coordinator.
+/// Dispatches a group coordinator request to its handler.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,

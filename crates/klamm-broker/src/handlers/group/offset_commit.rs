@@ -1,6 +1,6 @@
-//! OffsetCommit (key 8), versions 1–10. Answers to `KafkaApis.handleOffsetCommitRequest`.
+//! OffsetCommit (key 8), versions 1–10. Corresponds to `KafkaApis.handleOffsetCommitRequest`.
 //!
-//! * v1 time of the commit · v2–4 retention time · v3 throttle time · v6 leader epoch (KIP-320) ·
+//! * v1 commit timestamp · v2–4 retention time · v3 throttle time · v6 leader epoch (KIP-320) ·
 //!   v7 group instance id (KIP-345) · v8 flexible
 //! * v9 `GROUP_ID_NOT_FOUND` and the new protocol's errors · v10 topic ids instead of names
 //!   (KIP-848)
@@ -16,7 +16,7 @@ use klamm_wire::{ErrorCode, Uuid};
 use crate::parts::Parts;
 use crate::rights::allows_topic;
 
-/// Answers once the offsets are committed; partitions that do not exist are refused here.
+/// Responds once the offsets are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -38,8 +38,8 @@ pub(crate) fn handle(
             let partitions = topic.partitions.drain(..);
             answer.partitions.extend(partitions.map(|p| refusal(p.partition_index, error)));
         } else if let Some((name, id)) = known {
-            // The metadata's own name: it is kept, and that of the request would keep the request
-            // with it.
+            // Use the metadata's copy of the name. The name is stored, and the request's copy would
+            // keep the whole request buffer alive.
             topic.name = TopicName::from(name);
             topic.topic_id = id;
             let count = broker.base.metadata().partition_count(&topic.name).unwrap_or(0);

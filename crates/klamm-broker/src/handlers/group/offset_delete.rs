@@ -1,6 +1,6 @@
-//! OffsetDelete (key 47), version 0. Answers to `KafkaApis.handleOffsetDeleteRequest`.
+//! OffsetDelete (key 47), version 0. Corresponds to `KafkaApis.handleOffsetDeleteRequest`.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, RequestContext};
@@ -13,7 +13,7 @@ use klamm_wire::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 use crate::parts::Parts;
 use crate::rights::allows_topic;
 
-/// Answers once the tombstones are committed; partitions that do not exist are refused here.
+/// Responds once the tombstones are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,11 +1,11 @@
-//! OffsetFetch (key 9), versions 1–10. Answers to `KafkaApis.handleOffsetFetchRequest`.
+//! OffsetFetch (key 9), versions 1–10. Corresponds to `KafkaApis.handleOffsetFetchRequest`.
 //!
-//! * v2 every topic of the group, an error at the top · v3 throttle time · v5 leader epoch
-//!   (KIP-320) · v6 flexible
-//! * v7 require stable (KIP-447) · v8 several groups (KIP-709) · v9 member id and epoch · v10 topic
-//!   ids instead of names (KIP-848)
+//! * v2 all topics of the group, top-level error · v3 throttle time · v5 leader epoch (KIP-320) ·
+//!   v6 flexible
+//! * v7 require stable (KIP-447) · v8 batched groups (KIP-709) · v9 member ID and epoch · v10 topic
+//!   IDs instead of names (KIP-848)
 //!
-//! Difference: of a group that is named twice only the first request is answered.
+//! Differences from Kafka: if a group is requested twice, only the first entry gets a result.
 
 use klamm_metadata::Authorizer;
 use klamm_node::{Ctx, RequestContext};
@@ -24,7 +24,8 @@ use crate::parts::Parts;
 use crate::rights::{sees_group, sees_topic, take_refused};
 use klamm_coordinator::group::GroupFetch;
 
-/// Answers at once, or (when stable offsets are required) once what is appended is committed.
+/// Responds immediately or, if stable offsets are required, once the appended records are
+/// committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -35,7 +36,8 @@ pub(crate) fn handle(
     let version = rc.api_version;
     let rights = broker.base.authorizer(rc);
     let mut groups: Vec<GroupFetch> = if version >= 8 {
-        // Asked for a hundred thousand times, all offsets of a group would fill the memory.
+        // Skip duplicates: fetching all offsets of a group a hundred thousand times would exhaust
+        // memory.
         let mut named = SortedSet::new();
         request
             .groups
@@ -65,7 +67,8 @@ pub(crate) fn handle(
     coordinator.fetch(host, ctx, rc, request.require_stable, groups);
 }
 
-/// Takes the groups out of a request that the asker may not see.
+/// Removes the groups that the principal may not describe from the request, and returns their error
+/// results.
 fn take_rest(rights: Authorizer, groups: &mut Vec<GroupFetch>) -> Rest {
     let (mut of_all, mut refused, mut place) = (Vec::new(), Vec::new(), 0..);
     groups.retain(|group| {
@@ -84,8 +87,8 @@ fn take_rest(rights: Authorizer, groups: &mut Vec<GroupFetch>) -> Rest {
     Rest::OffsetFetch { rights, of_all, refused }
 }
 
-/// From version 10 on topics come as ids; those that nobody knows are answered here, as are those
-/// that the asker may not see.
+/// Builds the fetch for one group. Topics with an unknown ID (version 10 and later) and topics that
+/// the principal may not describe get their error results here.
 fn group_fetch(
     base: &Base,
     rights: &Authorizer,

@@ -1,8 +1,8 @@
-//! ShareGroupDescribe (key 77), version 1. Answers to `KafkaApis.handleShareGroupDescribe`
+//! ShareGroupDescribe (key 77), version 1. Corresponds to `KafkaApis.handleShareGroupDescribe`
 //! (KIP-932).
 //!
-//! Difference: what is told is the newest state, also while its records are not committed yet;
-//! Kafka tells the committed one. A group that is named twice is told once.
+//! Differences from Kafka: the response has the latest state, even if its records are not committed
+//! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
 use klamm_node::{Ctx, RequestContext};
@@ -16,7 +16,7 @@ use crate::handlers::share::enabled;
 use crate::parts::Parts;
 use crate::rights::{sees_group, sees_topic};
 
-/// Tells of each group that is asked for.
+/// Describes each requested group.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,7 +1,7 @@
-//! ShareGroupHeartbeat (key 76), version 1. Answers to `KafkaApis.handleShareGroupHeartbeat`
+//! ShareGroupHeartbeat (key 76), version 1. Corresponds to `KafkaApis.handleShareGroupHeartbeat`
 //! (KIP-932).
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
@@ -10,7 +10,7 @@ use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupH
 use crate::handlers::share::{enabled, is_member_id};
 use crate::parts::Parts;
 
-/// Answers once what the heartbeat changed is committed.
+/// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

@@ -1,10 +1,10 @@
-//! StreamsGroupDescribe (key 89), versions 0–1. Answers to `KafkaApis.handleStreamsGroupDescribe`
-//! (KIP-1071).
+//! StreamsGroupDescribe (key 89), versions 0–1. Corresponds to
+//! `KafkaApis.handleStreamsGroupDescribe` (KIP-1071).
 //!
-//! * v1 the assignor, and descriptions of topologies, of which none is ever stored (KIP-1331)
+//! * v1 the assignor, and topology descriptions, which are never stored here (KIP-1331)
 //!
-//! Difference: what is told is the newest state, also while its records are not committed yet;
-//! Kafka tells the committed one. A group that is named twice is told once.
+//! Differences from Kafka: the response has the latest state, even if its records are not committed
+//! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
 use klamm_metadata::ResourceType;
 use klamm_node::{Ctx, RequestContext};
@@ -22,10 +22,10 @@ use crate::rights::{sees_group, sees_topic};
 /// `TopologyDescriptionStatus`: no description is stored.
 const NOT_STORED: i8 = 1;
 
-/// What is said of a group that has topics which the asker may not see.
+/// The error message for a group with topics that the principal may not describe.
 const HIDDEN_TOPICS: &str = "The described group uses topics that the client is not authorized to describe.";
 
-/// Tells of each group that is asked for.
+/// Describes each requested group.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -72,7 +72,7 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::StreamsGroupDescribe(response));
 }
 
-/// Every topic of a part of a topology.
+/// Returns all topics of a subtopology.
 fn topics(part: &Subtopology) -> impl Iterator<Item = &TopicName> {
     let internal = part.repartition_source_topics.iter().chain(&part.state_changelog_topics);
     let named = part.source_topics.iter().chain(&part.repartition_sink_topics);

@@ -1,7 +1,7 @@
-//! StreamsGroupHeartbeat (key 88), versions 0–1. Answers to `KafkaApis.handleStreamsGroupHeartbeat`
-//! (KIP-1071).
+//! StreamsGroupHeartbeat (key 88), versions 0–1. Corresponds to
+//! `KafkaApis.handleStreamsGroupHeartbeat` (KIP-1071).
 //!
-//! * v1 how far members are in their changelogs, missing client tags, descriptions of topologies
+//! * v1 members' changelog offsets, missing client tags, topology descriptions
 
 use klamm_coordinator::host::is_internal;
 use klamm_metadata::features::STREAMS_VERSION;
@@ -17,7 +17,7 @@ use crate::base::Base;
 use crate::parts::Parts;
 use crate::rights::sees_topic;
 
-/// Answers once what the heartbeat changed is committed.
+/// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -42,14 +42,15 @@ pub(crate) fn handle(
     groups.streams_heartbeat(host, ctx, rc, request);
 }
 
-/// Whether there are streams groups: in the broker's configuration and in the cluster's
+/// Whether streams groups are enabled both in the broker configuration and by the cluster's
 /// `streams.version`.
 pub(crate) fn is_enabled(base: &Base) -> bool {
     base.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "streams")
         && base.image().features.level(STREAMS_VERSION) >= 1
 }
 
-/// Why nobody, or not the asker, may have a topology of such topics.
+/// Returns the error for a topology whose topics are internal, invalid or unauthorized, or `None`
+/// if it is acceptable.
 fn refusal(rights: &Authorizer, topology: &Topology) -> Option<(ErrorCode, Option<String>)> {
     let of = |subtopology: &klamm_wire::messages::streams_group_heartbeat_request::Subtopology| {
         let internal =

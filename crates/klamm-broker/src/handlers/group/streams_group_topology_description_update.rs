@@ -1,8 +1,8 @@
-//! StreamsGroupTopologyDescriptionUpdate (key 93), version 0. Answers to
+//! StreamsGroupTopologyDescriptionUpdate (key 93), version 0. Corresponds to
 //! `KafkaApis.handleStreamsGroupTopologyDescriptionUpdate` (KIP-1331).
 //!
-//! Kafka hands descriptions to a plug-in. There is none here, and a broker without one refuses them
-//! (and never asks for any).
+//! Kafka passes topology descriptions to a plugin. klamm has none, so like a Kafka broker without
+//! one it rejects descriptions and never requests them.
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{ResponseKind, StreamsGroupTopologyDescriptionUpdateResponse};
@@ -11,7 +11,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::streams_group_heartbeat::is_enabled;
 use crate::parts::Parts;
 
-/// Refuses.
+/// Rejects the request with `UNSUPPORTED_VERSION`.
 pub(crate) fn handle(broker: &Parts, ctx: &mut Ctx<'_>, rc: &RequestContext) {
     let error = ErrorCode::UnsupportedVersion;
     let text = match is_enabled(&broker.base) {

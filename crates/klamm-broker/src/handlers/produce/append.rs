@@ -1,4 +1,4 @@
-//! What becomes of the records of a Produce: each partition appends or refuses its own
+//! Appends the records of a Produce request. Each partition succeeds or fails independently
 //! (`ReplicaManager.appendRecords`).
 
 use std::time::Duration;
@@ -30,10 +30,10 @@ use crate::replication::partition::Slot;
 use crate::replication::purgatory::produce::{Appended, Awaited, ProduceOp};
 use crate::rights::allows_topic;
 
-/// The client id that Kafka lets write to internal topics.
+/// The client ID that Kafka allows to write to internal topics.
 const ADMIN_CLIENT: &str = "__admin_client";
 
-/// Appends a request's records, and answers or waits.
+/// Appends the request's records, then responds or waits for replication.
 pub(super) fn append_all(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,
@@ -62,7 +62,7 @@ pub(super) fn append_all(
         if topic.partition_data.is_empty() {
             continue;
         }
-        // Found out once a topic: its name, or the error for all of its partitions.
+        // Resolved once per topic: its name, or the error for all of its partitions.
         let name = if rc.api_version < 13 {
             Ok(topic.name.0.clone())
         } else {
@@ -127,7 +127,7 @@ pub(super) fn append_all(
     }
 
     if request.acks == 0 || awaited.is_empty() {
-        // Without an answer the client is not told, but waits all the same.
+        // With acks=0 the client never sees the throttle time, but it is still throttled.
         if let Some(charge) = &charge {
             response.throttle_time_ms = broker.base.quotas.clients.charge_produce(
                 &broker.base.control.metadata.image().client_quotas,
@@ -138,8 +138,7 @@ pub(super) fn append_all(
         }
     }
     if request.acks == 0 {
-        // Nobody waits for an answer. A closed connection is how the client learns that something
-        // is wrong.
+        // The client expects no response, so an error is signaled by closing the connection.
         if failed {
             ctx.close(rc.reply_to);
         } else {
@@ -154,8 +153,8 @@ pub(super) fn append_all(
     }
 }
 
-/// Indexes of duplicates to skip. When a request names a partition twice, Kafka keeps the later
-/// records.
+/// Returns the indexes of duplicates to skip. If a request contains a partition twice, Kafka keeps
+/// the later records.
 fn named_twice(partitions: &[PartitionProduceData]) -> Vec<usize> {
     if partitions.is_sorted_by(|a, b| a.index < b.index) {
         return Vec::new();
@@ -165,7 +164,7 @@ fn named_twice(partitions: &[PartitionProduceData]) -> Vec<usize> {
     (0..partitions.len()).filter(|at| last.get(&partitions[*at].index) != Some(at)).collect()
 }
 
-/// What a request says of all of its records.
+/// The request-level parameters that apply to every partition.
 #[derive(Debug, Clone, Copy)]
 struct AsRequest<'a> {
     acks: i16,
@@ -173,17 +172,17 @@ struct AsRequest<'a> {
     verdicts: &'a Verdicts,
 }
 
-/// Why records were not appended, and what the answer tells beside the code.
+/// The error of a failed append, with the additional fields of the partition response.
 #[derive(Debug, Clone)]
 pub(super) struct Refusal {
     pub(super) error: AppendError,
     pub(super) log_start_offset: i64,
-    /// Kafka explains only what is wrong with records.
+    /// Whether to include the error message. Kafka does so only for invalid records.
     pub(super) explained: bool,
 }
 
 impl Refusal {
-    /// A refusal without another word.
+    /// Creates an error without a message.
     pub(super) fn of(code: ErrorCode) -> Self {
         AppendError::new(code, "").into()
     }
@@ -219,8 +218,8 @@ fn append(
     batches: Result<Vec<InspectedBatch>, RecordError>,
     request: AsRequest<'_>,
 ) -> Result<(Slot, LogAppendInfo), Refusal> {
-    // First what Kafka looks at before it looks for the partition's log: the cluster, and the
-    // request's form.
+    // First the checks that Kafka runs before it looks up the partition's log: the metadata and the
+    // request format.
     if !broker.base.metadata().has_partition(name) {
         return Err(Refusal::of(ErrorCode::UnknownTopicOrPartition));
     }
@@ -271,7 +270,7 @@ fn append(
     };
     result.map(|info| (slot, info)).map_err(|error| {
         let mut refusal = Refusal::from(error);
-        // As in Kafka, the refusal tells where the log starts.
+        // As in Kafka, the error response includes the log start offset.
         if is_unexpected_of_append(refusal.error.code) {
             let partition = broker.replication.replicas.get(slot);
             refusal.log_start_offset = partition.map_or(-1, |partition| partition.log.log_start_offset());
@@ -280,7 +279,7 @@ fn append(
     })
 }
 
-/// Why not even the first batch can be told from what follows it
+/// Returns an error message if even the first batch's size or magic byte is invalid
 /// (`ByteBufferLogInputStream.nextBatchSize`).
 fn cannot_be_walked(records: &Bytes) -> Option<String> {
     let length = i32::from_be_bytes(records.get(8..12)?.try_into().ok()?);
@@ -294,7 +293,7 @@ fn cannot_be_walked(records: &Bytes) -> Option<String> {
     (!(0..=2).contains(&magic)).then(|| format!("Invalid magic found in record: {magic}"))
 }
 
-/// Whether records are refused for what a produce request may hold, whatever is in them
+/// Whether the records violate the format rules of a produce request, regardless of their contents
 /// (`ProduceRequest.validateRecords`).
 fn is_wrong_for_a_produce(records: &Bytes, code: ErrorCode) -> bool {
     code == ErrorCode::UnsupportedCompressionType
@@ -302,7 +301,7 @@ fn is_wrong_for_a_produce(records: &Bytes, code: ErrorCode) -> bool {
         || BatchIter::new(records.clone()).take(2).filter(Result::is_ok).count() != 1
 }
 
-/// Tells who leads, and where (KIP-951).
+/// Adds the current leader and its endpoint to the response (KIP-951).
 fn hint_leader(
     base: &Base,
     endpoints: &mut Vec<NodeEndpoint>,

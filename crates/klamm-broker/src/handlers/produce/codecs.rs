@@ -1,5 +1,6 @@
-//! What topics want of the batches of a Produce request, asked before the request is handled:
-//! compressing is for those whom nobody waits for.
+//! Looks up the compression codec that each topic requires for the batches of a Produce request.
+//! This runs before the request is handled, so that the caller can recompress without blocking
+//! other requests.
 
 use klamm_node::TopicPartition;
 use klamm_wire::messages::ProduceRequest;
@@ -8,7 +9,7 @@ use klamm_wire::record::recode::{Codec, Codecs};
 
 use crate::parts::Parts;
 
-/// The codecs that batches have to be brought into; `None` where there is nothing to do.
+/// Returns the codecs to recompress the batches with, or `None` if no batch needs it.
 pub(crate) fn codecs(
     broker: &Parts,
     request: &ProduceRequest,

@@ -1,4 +1,4 @@
-//! What a Produce of transactional records waits for before it is appended
+//! Verifies the transactional records of a Produce request before they are appended
 //! (`ReplicaManager.handleProduceAppend`, KIP-890).
 
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::parts::Parts;
 use crate::rights::allows_topic;
 
 impl Verdicts {
-    /// Why a partition's records are not to be appended.
+    /// Returns the error for a partition that failed verification.
     pub(super) fn refusal(&self, partition: &TopicPartition) -> Option<Refusal> {
         let error = *self.errors.get(partition)?;
-        // Clients of any age send these again without looking for another leader.
+        // Clients of every version retry this error without looking for a new leader.
         let unverified = || {
             let message = format!(
                 "Unable to verify the partition has been added to the transaction. Underlying error: {error}"
@@ -49,10 +49,10 @@ fn explained(code: ErrorCode, message: String) -> Refusal {
     Refusal { error: AppendError::new(code, message), log_start_offset: -1, explained: true }
 }
 
-/// The producers of transactional records, and the partitions with first sequences.
+/// The producers of the transactional records, and the first sequence number for each partition.
 type Transactional = (SortedSet<(i64, i16)>, SortedMap<TopicPartition, i32>);
 
-/// Whether the request holds transactional records, of whatever producer.
+/// Whether the request contains transactional records from any producer.
 pub(super) fn is_transactional(inspected: &InspectedProduce) -> bool {
     let partitions = inspected.iter().flatten();
     let firsts = partitions.filter_map(|batches| batches.as_ref().ok()?.first());
@@ -93,11 +93,12 @@ fn transactional(
     (producers, partitions)
 }
 
-/// Appends the records of a request that holds transactional ones, after asking the transaction
-/// coordinator where that is needed.
+/// Appends the records of a transactional request, after verifying them with the transaction
+/// coordinator if needed.
 ///
 /// # Errors
-/// The request itself and `INVALID_PRODUCER_ID_MAPPING`, when transactional records come of more
+///
+/// Returns the request and `INVALID_PRODUCER_ID_MAPPING` if the transactional records are from more
 /// than one producer.
 pub(super) fn verify_and_append(
     broker: &mut Parts,
@@ -126,7 +127,8 @@ pub(super) fn verify_and_append(
     Ok(())
 }
 
-/// Asks the coordinator about the partitions in which the producer's transaction is not open yet.
+/// Sends a verification to the coordinator for the partitions where the producer has no ongoing
+/// transaction yet.
 fn ask_for_produce(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -168,9 +170,9 @@ fn ask_for_produce(
     waiting.verification.ask(broker.base.metadata(), question, Waiter::Produce(waiter));
 }
 
-/// The coordinator has answered. Where the producer's last transaction is not complete yet, a
-/// partition that is to be added is asked about again after a moment: the client's own back-off is
-/// longer, and its records are on the way already.
+/// Handles the coordinator's verification result. If the producer's previous transaction is still
+/// completing, adding the partition is retried after a short backoff, because the client's own
+/// backoff is longer and its records have already been sent.
 pub(crate) fn verified(
     broker: &mut Parts,
     waiting: &mut WaitingRequests,
@@ -193,7 +195,7 @@ pub(crate) fn verified(
     append(broker, ctx, *waiter);
 }
 
-/// The moment is over.
+/// Retries a verification after its backoff.
 pub(crate) fn ask_again(broker: &mut Parts, waiting: &mut WaitingRequests, ctx: &mut Ctx<'_>, id: u64) {
     if let Some(Waiter::Produce(waiter)) = waiting.verification.again.remove(&id) {
         ask_for_produce(broker, waiting, ctx, waiter);

@@ -1,4 +1,4 @@
-//! The share consumers' API keys, one file each.
+//! Handlers for the share consumer APIs, one file each.
 
 pub(crate) mod share_acknowledge;
 pub(crate) mod share_fetch;
@@ -17,28 +17,28 @@ use crate::share::acknowledge::{Acknowledgement, RENEW};
 use crate::share::session::{SessionKey, TopicPartitionId};
 use crate::share::waiting::Said;
 
-/// The longest id of a member, in UTF-16 units.
+/// The maximum length of a member ID, in UTF-16 code units.
 const MAX_MEMBER_ID: usize = 36;
-/// The version of ShareFetch and ShareAcknowledge that brought [`RENEW`], the highest type of an
-/// acknowledgement.
+/// The version of ShareFetch and ShareAcknowledge that added [`RENEW`], the highest acknowledgement
+/// type.
 const RENEWING: i16 = 2;
 
-/// Whether a request may say that its member keeps records: it has to announce that.
+/// Whether the request may contain renew acknowledgements, which requires the `IsRenewAck` flag.
 const fn renews(version: i16, is_renew_ack: bool) -> bool {
     version >= RENEWING && is_renew_ack
 }
 
-/// Whether the cluster has share groups: `share.version` is 1 or more.
+/// Whether share groups are enabled (`share.version` is at least 1).
 pub(crate) fn enabled(base: &Base) -> bool {
     base.image().features.level(SHARE_VERSION) >= 1
 }
 
-/// Whether a text can be the id of a member (`isMemberIdValid`).
+/// Whether the string is a valid member ID (`isMemberIdValid`).
 pub(crate) fn is_member_id(id: &StrBytes) -> bool {
     !id.is_empty() && id.encode_utf16().count() <= MAX_MEMBER_ID
 }
 
-/// The group and member that a request names.
+/// Validates the request's group and member IDs, and returns them as a session key.
 fn session_key(
     base: &Base,
     group: Option<&StrBytes>,
@@ -48,7 +48,7 @@ fn session_key(
         return Err(ErrorCode::UnsupportedVersion);
     }
     match (group, member.filter(|id| is_member_id(id))) {
-        // Copies: what comes in a request shares the memory that its connection was read into.
+        // Copy the strings, because the request's share the connection's read buffer.
         (Some(group), Some(member)) => {
             Ok((StrBytes::from_string(group.to_string()), StrBytes::from_string(member.to_string())))
         }
@@ -56,21 +56,21 @@ fn session_key(
     }
 }
 
-/// What a request says of each partition's records, as far as it may be said
-/// (`handleAcknowledgements`).
+/// Validates the acknowledgements of each partition (`handleAcknowledgements`).
 fn checked(
     base: &Base,
     rights: &Authorizer,
     renews: bool,
     said: impl Iterator<Item = (TopicPartitionId, Vec<Acknowledgement>)>,
 ) -> Vec<Said> {
-    // Of a partition that is named twice, the last counts.
+    // For a duplicate partition, the last entry wins.
     let said: IndexMap<TopicPartitionId, Vec<Acknowledgement>, BuildHasherDefault<FxHasher>> = said.collect();
     let mut said: Vec<Said> = said
         .into_iter()
         .map(|(id, said)| (id, check_acknowledgements(base, rights, renews, id, said)))
         .collect();
-    // A partition without acknowledgements is in the answer only if another partition has some.
+    // A partition without acknowledgements appears in the response only if another partition has
+    // some.
     let nothing = |said: &Said| said.1.as_ref().is_ok_and(Vec::is_empty);
     if said.iter().all(|partition| partition.1.is_err() || nothing(partition)) {
         said.retain(|partition| !nothing(partition));
@@ -78,7 +78,7 @@ fn checked(
     said
 }
 
-/// Looks at what a request says of one partition's records before anybody takes note of it
+/// Validates one partition's acknowledgements before they are applied
 /// (`validateAcknowledgementBatches`).
 fn check_acknowledgements(
     base: &Base,

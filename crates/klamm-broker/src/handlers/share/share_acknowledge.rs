@@ -1,7 +1,7 @@
-//! ShareAcknowledge (key 79), versions 1 to 2. Answers to `KafkaApis.handleShareAcknowledgeRequest`
-//! (KIP-932).
+//! ShareAcknowledge (key 79), versions 1 to 2. Corresponds to
+//! `KafkaApis.handleShareAcknowledgeRequest` (KIP-932).
 //!
-//! * v2 renewed locks (KIP-1222)
+//! * v2 lock renewal (KIP-1222)
 
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
@@ -13,7 +13,7 @@ use crate::share::acknowledge::Acknowledgement;
 use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH};
 use crate::share::waiting::Kind;
 
-/// Takes note of acknowledgements; answers when the share coordinator keeps them.
+/// Applies the acknowledgements, and responds once the share coordinator has persisted them.
 pub(crate) fn handle(
     broker: &mut Parts,
     ctx: &mut Ctx<'_>,

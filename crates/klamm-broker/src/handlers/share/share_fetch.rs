@@ -1,6 +1,7 @@
-//! ShareFetch (key 78), versions 1 to 2. Answers to `KafkaApis.handleShareFetchRequest` (KIP-932).
+//! ShareFetch (key 78), versions 1 to 2. Corresponds to `KafkaApis.handleShareFetchRequest`
+//! (KIP-932).
 //!
-//! * v2 renewed locks (KIP-1222), a strict limit of records (KIP-1206)
+//! * v2 lock renewal (KIP-1222), a strict record limit (KIP-1206)
 
 use klamm_metadata::{AclOperation, Authorizer};
 use klamm_node::{Ctx, ReplyTo, RequestContext};
@@ -18,12 +19,12 @@ use crate::share::config::isolation;
 use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH, TopicPartitionId};
 use crate::share::waiting::{Fetched, Kind, ShareFetch};
 
-/// How strictly `MaxRecords` is meant (`ShareAcquireMode`): batches of the log are given whole.
+/// `ShareAcquireMode.BATCH_OPTIMIZED`: acquire whole batches, even if that exceeds `MaxRecords`.
 const BATCH_OPTIMIZED: i8 = 0;
-/// No record more.
+/// `ShareAcquireMode.RECORD_LIMIT`: never acquire more than `MaxRecords` records.
 const RECORD_LIMIT: i8 = 1;
 
-/// Takes note of acknowledgements, and gives records.
+/// Applies the acknowledgements and acquires records.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: ShareFetchRequest) {
     let Parts { base, share, replication, .. } = broker;
     let refuse = |ctx: &mut Ctx<'_>, error: ErrorCode| {
@@ -36,7 +37,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
         Err(error) => return refuse(ctx, error),
     };
     let renews = renews(rc.api_version, request.is_renew_ack);
-    // What it asks for would take time, which the locks that it renews may not have.
+    // A renewal must not also fetch, because the locks could expire while the fetch waits.
     let sizes = [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms];
     if renews && sizes != [0; 4] {
         return refuse(ctx, ErrorCode::InvalidRequest);
@@ -91,7 +92,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
         failed: SortedMap::new(),
     };
     op.min_bytes = request.min_bytes.min(op.max_bytes);
-    // Each turn begins with another partition.
+    // Rotate the partitions so that each fetch starts with a different one.
     if epoch > 0 && op.partitions.len() > 1 {
         let first = epoch.unsigned_abs() as usize % op.partitions.len();
         op.partitions.rotate_left(first);
@@ -120,7 +121,8 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
     share.start_fetch(replication, base, ctx, op, request.max_wait_ms);
 }
 
-/// The partitions that the cluster has and the asker may read, and answers for the others.
+/// Returns the partitions that exist and that the principal may read, and error results for the
+/// others.
 fn resolve(
     base: &Base,
     rights: &Authorizer,

@@ -1,7 +1,7 @@
-//! DeleteShareGroupState (key 86), version 0. Answers to `ShareCoordinatorShard` (KIP-932). A group
-//! coordinator lets a share-partition go.
+//! DeleteShareGroupState (key 86), version 0. Corresponds to `ShareCoordinatorShard` (KIP-932).
+//! Sent by a group coordinator to delete a share-partition's state.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_wire::messages::delete_share_group_state_response::{DeleteStateResult, PartitionResult};
 use klamm_wire::messages::{DeleteShareGroupStateRequest, DeleteShareGroupStateResponse};

@@ -1,7 +1,7 @@
-//! InitializeShareGroupState (key 83), version 0. Answers to `ShareCoordinatorShard` (KIP-932). A
-//! group coordinator says where a share-partition begins, or begins anew.
+//! InitializeShareGroupState (key 83), version 0. Corresponds to `ShareCoordinatorShard` (KIP-932).
+//! Sent by a group coordinator to set or reset a share-partition's start offset.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_wire::messages::initialize_share_group_state_response::{InitializeStateResult, PartitionResult};
 use klamm_wire::messages::{InitializeShareGroupStateRequest, InitializeShareGroupStateResponse};

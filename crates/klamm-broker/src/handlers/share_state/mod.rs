@@ -1,15 +1,15 @@
-//! The share coordinator's API keys, one file each: brokers and group coordinators keep share
-//! groups' state there.
+//! Handlers for the share coordinator's APIs, one file each. Brokers and group coordinators use
+//! them to persist share group state.
 
-/// The body of a handler. The five differ in nothing but the types that are generated for their
-/// API, in what they ask of a share-partition, and in what they tell of it besides what went wrong.
+/// Generates a handler. The five handlers differ only in their generated message types, the
+/// operation on each share-partition, and the result fields other than the error.
 macro_rules! state_handler {
     (
         $request:ident, $kind:ident($response:ident), $result:ident, $partition:ident,
         $asked:ident => $ask:expr,
         ($told:ident, $answer:ident) => $tell:expr $(,)?
     ) => {
-        /// Asks the share coordinator.
+        /// Passes the request to the share coordinator.
         pub(crate) fn handle(
             broker: &mut crate::parts::Parts,
             ctx: &mut klamm_node::Ctx<'_>,
@@ -63,7 +63,7 @@ use klamm_wire::{ErrorCode, Request};
 
 use crate::parts::Parts;
 
-/// Answers a request that belongs to the share coordinator.
+/// Dispatches a share coordinator request to its handler.
 pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: Request) {
     match request {
         Request::InitializeShareGroupState(request) => initialize::handle(broker, ctx, rc, &request),
@@ -75,7 +75,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
     }
 }
 
-/// What is said to whoever is no broker.
+/// Builds the result for a principal without `ClusterAction` permission.
 fn refusal(partition: i32) -> Answer {
     let error = ErrorCode::ClusterAuthorizationFailed;
     Answer::error(partition, error, error.message().unwrap_or_default())

@@ -1,7 +1,7 @@
-//! ReadShareGroupState (key 84), version 0. Answers to `ShareCoordinatorShard` (KIP-932). A new
+//! ReadShareGroupState (key 84), version 0. Corresponds to `ShareCoordinatorShard` (KIP-932). A new
 //! leader of a partition reads the state of a share-partition, which fences earlier leaders.
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_wire::messages::read_share_group_state_response::{PartitionResult, ReadStateResult, StateBatch};
 use klamm_wire::messages::{ReadShareGroupStateRequest, ReadShareGroupStateResponse};

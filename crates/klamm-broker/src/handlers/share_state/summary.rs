@@ -1,9 +1,9 @@
-//! ReadShareGroupStateSummary (key 87), versions 0 to 1. Answers to `ShareCoordinatorShard`
-//! (KIP-932). A group coordinator asks how far a share-partition is.
+//! ReadShareGroupStateSummary (key 87), versions 0 to 1. Corresponds to `ShareCoordinatorShard`
+//! (KIP-932). Sent by a group coordinator to read a share-partition's progress.
 //!
-//! * v1 how many records are done with (KIP-1226)
+//! * v1 delivery complete count (KIP-1226)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_wire::messages::read_share_group_state_summary_response::{
     PartitionResult, ReadStateSummaryResult,

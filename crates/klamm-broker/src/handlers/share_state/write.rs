@@ -1,9 +1,9 @@
-//! WriteShareGroupState (key 85), versions 0 to 1. Answers to `ShareCoordinatorShard` (KIP-932). A
-//! leader writes what changed in a share-partition.
+//! WriteShareGroupState (key 85), versions 0 to 1. Corresponds to `ShareCoordinatorShard`
+//! (KIP-932). Sent by a partition leader to persist changes to a share-partition.
 //!
-//! * v1 how many records are done with (KIP-1226)
+//! * v1 delivery complete count (KIP-1226)
 //!
-//! Difference: none known.
+//! Differences from Kafka: none known.
 
 use klamm_wire::messages::write_share_group_state_request::StateBatch;
 use klamm_wire::messages::write_share_group_state_response::{PartitionResult, WriteStateResult};

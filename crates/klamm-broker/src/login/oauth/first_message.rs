@@ -1,13 +1,13 @@
-//! What a client begins with: `n,[a=AUTHZID],\x01auth=Bearer TOKEN\x01[NAME=VALUE\x01…]\x01`
-//! (RFC 7628, KIP-342, `OAuthBearerClientInitialResponse`).
+//! The client's initial response: `n,[a=AUTHZID],\x01auth=Bearer
+//! TOKEN\x01[NAME=VALUE\x01…]\x01` (RFC 7628, KIP-342, `OAuthBearerClientInitialResponse`).
 
 use super::shown;
 use crate::login::exchange::Refusal;
 
-/// A client's first message. Kafka hands its extensions to plug-ins only.
+/// A client's initial response. Extensions are ignored, since Kafka only passes them to plugins.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct FirstMessage {
-    /// The user that the client asks to be; empty for the one that the token names.
+    /// The user that the client wants to act as. Empty means the token's principal.
     pub(super) acts_as: String,
     pub(super) token: String,
 }
@@ -34,14 +34,14 @@ impl FirstMessage {
             return Err(malformed(": invalid 'auth' format"));
         }
         if !scheme.eq_ignore_ascii_case("bearer") {
-            // Kafka fails when it wants to say so.
+            // Kafka throws an exception while building this error message.
             return Err(Refusal::Unheard(format!("it has no Bearer token, but a {}", shown(scheme))));
         }
         Ok(Self { acts_as: acts_as.to_owned(), token: token.to_owned() })
     }
 }
 
-/// The user that the client asks to be, and the pairs, each with its end.
+/// Splits the message into the authorization ID and the key-value pairs, each with its terminator.
 fn parts(text: &str) -> Option<(&str, &str)> {
     let (header, rest) = text.strip_prefix("n,")?.split_once(',')?;
     let acts_as = match header {
@@ -52,7 +52,7 @@ fn parts(text: &str) -> Option<(&str, &str)> {
     (pairs.is_empty() || pairs.ends_with('\x01')).then_some((acts_as, pairs))
 }
 
-/// A name in which `,` is written `=2C` and `=` is written `=3D`.
+/// Whether the name is a valid SASL name, with `,` escaped as `=2C` and `=` as `=3D`.
 fn is_name(name: &str) -> bool {
     let is_escaped = name.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
     !name.is_empty() && is_escaped && name.bytes().all(|byte| (1..0x80).contains(&byte))
@@ -92,7 +92,7 @@ mod tests {
             ("n,,\x01auth=Bearer\x01\x01", "?: invalid 'auth' format"),
             ("n,,\x01auth=Bearer a=b\x01\x01", "?: invalid 'auth' format"),
             ("n,,\x01auth=Bearer ==\x01\x01", "?: invalid 'auth' format"),
-            ("n,,\x01auth=Basic abc\x01\x01", "Unheard(\"it has no Bearer token, but a \\\"Basic\\\"\")"),
+            ("n,,\x01auth=Basic abc\x01\x01", "Fatal(\"it has no Bearer token, but a \\\"Basic\\\"\")"),
         ] {
             assert_eq!(read(text), read_as, "{text:?}");
         }

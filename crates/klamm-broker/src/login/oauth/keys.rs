@@ -1,4 +1,4 @@
-//! The keys of an authority (RFC 7517), and what is signed with them (RFC 7518).
+//! JSON Web Key Sets (RFC 7517) and signature verification (RFC 7518).
 
 use ring::signature::{
     self, RsaParameters, RsaPublicKeyComponents, UnparsedPublicKey, VerificationAlgorithm,
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::json::decoded;
 
-/// How a token is signed.
+/// A JWT signature algorithm.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Algorithm {
     name: &'static str,
@@ -17,7 +17,7 @@ pub(super) struct Algorithm {
 #[derive(Debug, Clone, Copy)]
 enum With {
     Rsa(&'static RsaParameters),
-    /// The curve, and how many bytes a coordinate has.
+    /// The curve name and the size of a coordinate in bytes.
     Curve(&'static str, usize, &'static dyn VerificationAlgorithm),
     Edwards,
 }
@@ -35,7 +35,7 @@ const ALGORITHMS: [Algorithm; 9] = [
 ];
 
 impl Algorithm {
-    /// The one of this name, such as `RS256`. There is none for tokens that nobody has signed.
+    /// Returns the algorithm with this name, such as `RS256`. `none` (unsigned) is not supported.
     pub(super) fn of(name: &str) -> Option<Self> {
         ALGORITHMS.into_iter().find(|known| known.name == name)
     }
@@ -65,7 +65,7 @@ enum Material {
     Edwards { x: Vec<u8> },
 }
 
-/// The keys of a key set; `None` when it is none. Keys of other kinds are passed over.
+/// Parses a JWKS, skipping unsupported key types. Returns `None` if `text` is not a key set.
 pub(super) fn read(text: &str) -> Option<Vec<Key>> {
     let set: Value = serde_json::from_str(text).ok()?;
     Some(set.get("keys")?.as_array()?.iter().filter_map(Key::read).collect())
@@ -76,7 +76,7 @@ impl Key {
         let text = |name: &str| key.get(name).and_then(Value::as_str);
         let bytes = |name: &str| {
             let bytes = decoded(text(name)?)?;
-            // A number, which some write with zeros before it.
+            // Strip the leading zeros that some encoders add to the number.
             let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
             Some(bytes[zeros..].to_vec())
         };
@@ -96,7 +96,7 @@ impl Key {
         })
     }
 
-    /// The key that a token is signed with, if it says what is true (`VerificationJwkSelector`).
+    /// Selects the verification key that matches a token's header (`VerificationJwkSelector`).
     pub(super) fn select<'a>(keys: &'a [Self], algorithm: Algorithm, id: Option<&str>) -> Option<&'a Self> {
         let fits = |key: &&Self| {
             key.is_for_signatures
@@ -133,7 +133,7 @@ impl Key {
                     return false;
                 }
                 let mut point = vec![0; 1 + 2 * size];
-                // A point that is written out.
+                // The prefix of an uncompressed point.
                 point[0] = 4;
                 point[1 + size - x.len()..=size].copy_from_slice(x);
                 point[1 + 2 * size - y.len()..].copy_from_slice(y);

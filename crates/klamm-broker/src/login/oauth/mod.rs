@@ -1,4 +1,5 @@
-//! OAUTHBEARER: a token says who the client is (RFC 7628, KIP-255, `OAuthBearerSaslServer`).
+//! The OAUTHBEARER mechanism, which authenticates with a bearer token (RFC 7628, KIP-255,
+//! `OAuthBearerSaslServer`).
 
 mod first_message;
 mod json;
@@ -15,38 +16,38 @@ use self::first_message::FirstMessage;
 use super::exchange::{Known, Progress, Refusal};
 use crate::base::Base;
 
-/// With which a client confirms that it was told why its token is refused.
+/// The message with which a client acknowledges an error challenge.
 const CONFIRMED: &[u8] = b"\x01";
 
-/// One exchange.
+/// The state of an OAUTHBEARER exchange.
 #[derive(Debug, Clone, Default)]
 pub(in crate::login) struct Exchange {
-    /// What the client was told of its last token, if that is refused.
+    /// The error challenge sent for the last token, if that was rejected.
     refused: Option<String>,
 }
 
-/// What a good token says.
+/// The claims of a valid token.
 #[derive(Debug)]
 struct Token {
     user: String,
     expires: WallTime,
 }
 
-/// What is wrong with a token.
+/// The reason that a token failed validation.
 #[derive(Debug)]
 enum Wrong {
-    /// It is not valid.
+    /// The token is invalid.
     Invalid(String),
-    /// There is no key of this name, which it says that it is signed with.
+    /// No key in the JWKS matches the token's key ID.
     Unsigned { key: Option<String> },
-    /// It lacks one of these scopes.
+    /// The token lacks one of the required scopes.
     Scope { why: String, required: String },
-    /// Kafka's code fails over it, which ends the connection.
+    /// Kafka throws an unexpected exception for this token, which closes the connection.
     Fatal(String),
 }
 
 impl Exchange {
-    /// The client's next message.
+    /// Evaluates the client's next message.
     pub(in crate::login) fn take(
         &mut self,
         base: &Base,
@@ -97,13 +98,12 @@ impl Exchange {
     }
 }
 
-/// How many keys a JSON Web Key Set has that tokens can be signed with; `None` when the text is
-/// none.
+/// Returns the number of signing keys in a JSON Web Key Set, or `None` if `text` is not a key set.
 pub fn signing_keys(text: &str) -> Option<usize> {
     keys::read(text).map(|keys| keys.iter().filter(|key| key.is_for_signatures).count())
 }
 
-/// What a client wrote, as a log line can hold it.
+/// Truncates and quotes client input for a log message.
 fn shown(text: &str) -> String {
     let short: String = text.chars().take(100).collect();
     format!("{short:?}")

@@ -1,5 +1,4 @@
-//! Tokens that an authority has signed (`BrokerJwtValidator`, and the defaults of jose4j, which it
-//! builds on).
+//! Validates signed JWTs (`BrokerJwtValidator`, and the defaults of jose4j, which it uses).
 
 use klamm_node::WallTime;
 use klamm_node::config::SignedTokens;
@@ -8,8 +7,8 @@ use serde_json::{Map, Value};
 use super::keys::{Algorithm, Key};
 use super::{Token, Wrong, json, keys, shown};
 
-/// Looks at a token's signature and its claims. `known` are the authority's keys; `None` while it
-/// has told none.
+/// Verifies a JWT's signature and validates its claims. `jwks` is the issuer's key set, or `None`
+/// if it has not been fetched yet.
 pub(super) fn check(
     rules: &SignedTokens,
     known: Option<&str>,
@@ -104,7 +103,7 @@ impl Claims {
         Err(Wrong::Invalid(format!("it is for {audience} (aud), not for {}", rules.audiences.join(" or "))))
     }
 
-    /// Scopes are not used for anything, but have to make sense.
+    /// Checks that the scopes are well-formed. They are not otherwise used.
     fn check_scopes(&self, name: &str) -> Result<(), Wrong> {
         let scopes = match self.0.get(name) {
             Some(Value::String(scope)) => vec![&**scope],
@@ -136,7 +135,7 @@ impl Claims {
         }
     }
 
-    /// A number of seconds; what is behind its point does not count.
+    /// Returns a numeric date claim in seconds, dropping any fractional part.
     fn seconds(&self, name: &str) -> Result<Option<i64>, Wrong> {
         match self.0.get(name) {
             None | Some(Value::Null) => Ok(None),

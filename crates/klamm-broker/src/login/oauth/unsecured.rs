@@ -1,5 +1,5 @@
-//! Tokens that nobody has signed, for tests (`OAuthBearerUnsecuredValidatorCallbackHandler`,
-//! `OAuthBearerUnsecuredJws`).
+//! Validates unsecured (unsigned) JWTs, which are for testing
+//! (`OAuthBearerUnsecuredValidatorCallbackHandler`, `OAuthBearerUnsecuredJws`).
 
 use klamm_node::WallTime;
 use klamm_node::config::UnsecuredTokens;
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Token, Wrong, json};
 
-/// A claim, as Kafka takes it: of an array it takes the elements' texts, of an object nothing.
+/// A claim as Kafka reads it: array elements become strings, and an object becomes an empty string.
 #[derive(Debug, PartialEq)]
 enum Claim {
     Text(String),
@@ -15,7 +15,7 @@ enum Claim {
     List(Vec<String>),
 }
 
-/// Looks at a token's claims.
+/// Validates an unsecured token's claims.
 pub(super) fn check(rules: &UnsecuredTokens, now: WallTime, token: &str) -> Result<Token, Wrong> {
     let invalid = |why: &str| Wrong::Invalid(why.to_owned());
     let parts: Vec<&str> = token.split('.').take(4).collect();
@@ -39,7 +39,7 @@ pub(super) fn check(rules: &UnsecuredTokens, now: WallTime, token: &str) -> Resu
     let claim = |name: &str| payload.get(name).map(converted);
     let scopes = match claim(&rules.scope_claim) {
         None => Vec::new(),
-        // One text is one scope, whatever spaces it has.
+        // A string is a single scope, even if it contains spaces.
         Some(Claim::Text(scope)) => vec![scope],
         Some(Claim::List(scopes)) => scopes,
         Some(Claim::Number(_)) => return Err(invalid("its scope is a number")),
@@ -72,11 +72,11 @@ pub(super) fn check(rules: &UnsecuredTokens, now: WallTime, token: &str) -> Resu
         let required = format!("[{}]", rules.required_scope.join(", "));
         return Err(Wrong::Scope { why: format!("it lacks the scope {missing}"), required });
     }
-    // As Java, a number that is too large is the largest there is.
+    // The conversion saturates on overflow, as in Java.
     Ok(Token { user, expires: WallTime((1000.0 * expires).round() as i64) })
 }
 
-/// The members of an object. Kafka finds none in anything else.
+/// Parses the members of a JSON object. As in Kafka, any other JSON value has no members.
 fn read(part: &str) -> Result<serde_json::Map<String, Value>, Wrong> {
     match json::value(part) {
         Some(Value::Object(object)) => Ok(object),

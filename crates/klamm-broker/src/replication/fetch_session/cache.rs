@@ -1,4 +1,4 @@
-//! Every fetch session of a broker, and who makes room for whom (`FetchSessionCache`,
+//! A broker's fetch sessions and their eviction policy (`FetchSessionCache`,
 //! `FetchSessionCacheShard`).
 
 use klamm_node::Rng;
@@ -8,8 +8,8 @@ use rustc_hash::FxHashMap;
 
 use super::{FetchSession, INITIAL_EPOCH, next_epoch};
 
-/// How many parts the cache has. New sessions go to one after another, and each has an equal share
-/// of the slots.
+/// The number of cache shards. New sessions are assigned round-robin, and each shard has an equal
+/// share of the slots.
 const SHARDS: usize = 8;
 
 impl FetchSession {
@@ -18,43 +18,42 @@ impl FetchSession {
     }
 }
 
-/// A session that was just created.
+/// A newly created session.
 #[derive(Debug, Clone)]
 pub(crate) struct Created {
-    /// Its id.
     pub(crate) id: i32,
-    /// The session that had to go for it.
+    /// The session that was evicted to make room, if any.
     pub(crate) evicted: Option<FetchSession>,
 }
 
-/// How valuable a session is in its part of the cache, which comes first: followers before
-/// consumers, large before small (`EvictableKey`).
+/// A session's shard, followed by its eviction priority: consumers are evicted before followers,
+/// and small sessions before large ones (`EvictableKey`).
 type EvictableKey = (usize, bool, usize, i32);
 
-/// Every session of the broker.
+/// All fetch sessions of a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct FetchSessionCache {
     sessions: FxHashMap<i32, FetchSession>,
     evictable_by_all: SortedSet<EvictableKey>,
     evictable_by_privileged: SortedSet<EvictableKey>,
-    /// How many sessions each part holds.
+    /// The number of sessions in each shard.
     held: [usize; SHARDS],
-    /// How many each may hold.
+    /// The capacity of each shard.
     slots: usize,
-    /// The part that the next session goes to.
+    /// The shard for the next session.
     next_shard: usize,
     eviction_ms: i64,
 }
 
 impl FetchSessionCache {
-    /// Every session, in no order.
+    /// Returns all sessions, in no particular order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &FetchSession> {
         self.sessions.values()
     }
 
-    /// A cache of `max_entries` sessions (`max.incremental.fetch.session.cache.slots`), which may
-    /// be evicted after `eviction_ms` of idleness. What cannot be shared out evenly is left over:
-    /// fewer than eight make none.
+    /// Creates a cache for `max_entries` sessions (`max.incremental.fetch.session.cache.slots`),
+    /// which may be evicted after `eviction_ms` of inactivity. The capacity is rounded down to a
+    /// multiple of the shard count, so fewer than eight slots allow no sessions.
     pub(crate) fn new(max_entries: usize, eviction_ms: i64) -> Self {
         Self {
             sessions: FxHashMap::default(),
@@ -67,27 +66,24 @@ impl FetchSessionCache {
         }
     }
 
-    /// How many sessions there are.
     pub(crate) fn len(&self) -> usize {
         self.sessions.len()
     }
 
-    /// A session.
     pub(crate) fn get(&self, id: i32) -> Option<&FetchSession> {
         self.sessions.get(&id)
     }
 
-    /// A session.
     pub(crate) fn get_mut(&mut self, id: i32) -> Option<&mut FetchSession> {
         self.sessions.get_mut(&id)
     }
 
-    /// The wall clock at a session's last fetch, in milliseconds.
+    /// Returns the wall-clock time of a session's most recent fetch, in milliseconds.
     pub(crate) fn last_fetch_ms(&self, id: i32) -> Option<i64> {
         self.sessions.get(&id).map(|session| session.last_fetch_ms)
     }
 
-    /// The session that an incremental fetch continues, or why it cannot.
+    /// Checks that an incremental fetch can continue the session.
     pub(crate) fn check(&self, id: i32, epoch: i32, uses_topic_ids: bool) -> Result<(), ErrorCode> {
         let session = self.sessions.get(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.epoch != epoch {
@@ -99,8 +95,8 @@ impl FetchSessionCache {
         Ok(())
     }
 
-    /// Makes room for a session of `size` partitions and creates it, empty. `None` when every other
-    /// session in the part of the cache whose turn it is is worth more.
+    /// Creates an empty session for `size` partitions, evicting another if needed. Returns `None`
+    /// if the next shard is full and none of its sessions can be evicted.
     pub(crate) fn create(
         &mut self,
         rng: &mut Rng,
@@ -148,11 +144,11 @@ impl FetchSessionCache {
         Some(Created { id, evicted })
     }
 
-    /// The session that a new one may take the place of: a stale one, or a less valuable one that
-    /// is not young.
+    /// Returns the session that a new one may evict: a stale one, or a lower-priority one that is
+    /// old enough.
     fn evictable(&self, shard: usize, privileged: bool, size: usize, now_ms: i64) -> Option<i32> {
-        // Looked for only when this part of the cache is full, so that no fetch has to keep them in
-        // order.
+        // Search for the least recently used session only when the shard is full, so that fetches
+        // need not maintain an order.
         let here = self.sessions.iter().filter(|(_, session)| session.shard == shard);
         let (used, id) = here.map(|(id, session)| (session.last_used_ms, *id)).min()?;
         if now_ms - used > self.eviction_ms {
@@ -163,7 +159,7 @@ impl FetchSessionCache {
         if (shard, privileged, size, 0) < least { None } else { Some(least.3) }
     }
 
-    /// Takes note of a session's use and size.
+    /// Updates a session's last-used time and cached size.
     pub(crate) fn note_use(&mut self, id: i32, now_ms: i64) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
         session.last_used_ms = now_ms;
@@ -187,7 +183,6 @@ impl FetchSessionCache {
         }
     }
 
-    /// Ends a session.
     pub(crate) fn remove(&mut self, id: i32) -> Option<FetchSession> {
         let session = self.sessions.remove(&id)?;
         self.held[session.shard] -= 1;

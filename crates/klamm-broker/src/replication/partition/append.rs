@@ -1,4 +1,5 @@
-//! Appends: as leader for clients and coordinators, as follower what the leader sent.
+//! Appends to a partition: as leader for clients and coordinators, and as follower for fetched
+//! records.
 
 use bytes::Bytes;
 use klamm_log::{AppendAs, AppendError, Disk, LogAppendInfo};
@@ -10,7 +11,7 @@ use crate::replication::fetch_session::FetchSessionCache;
 use crate::replication::partition::{Changes, LeaderEnv, Partition};
 
 impl Partition {
-    /// Whether an append may go on: this broker leads, and for acks=all the committed ISR is large
+    /// Checks that this broker is the leader and, for acks=all, that the committed ISR is large
     /// enough.
     pub(crate) fn check_append(&self, me: NodeId, needs_all: bool) -> Result<(), AppendError> {
         if !self.is_leader() {
@@ -36,9 +37,9 @@ impl Partition {
         Ok(())
     }
 
-    /// Appends for a client or coordinator (`Partition.appendRecordsToLeader`). With `needs_all`
-    /// (acks=all) the committed ISR must be as large as `min.insync.replicas` asks: that is checked
-    /// before anything else of the records.
+    /// Appends for a client or coordinator (`Partition.appendRecordsToLeader`). With `acks_all`,
+    /// the committed ISR must have at least `min.insync.replicas` members, which is checked before
+    /// the records are validated.
     pub(crate) fn append_as_leader(
         &mut self,
         disk: &mut dyn Disk,
@@ -60,12 +61,13 @@ impl Partition {
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);
         }
-        // The ISR may be the leader alone.
+        // The leader may be the only ISR member.
         self.maybe_increment_high_watermark(env);
         Ok(info)
     }
 
-    /// Appends what the leader sent (`Partition.appendRecordsToFollowerOrFutureReplica`).
+    /// Appends records fetched from the leader
+    /// (`Partition.appendRecordsToFollowerOrFutureReplica`).
     pub(crate) fn append_as_follower(
         &mut self,
         disk: &mut dyn Disk,
@@ -74,7 +76,7 @@ impl Partition {
         now_ms: i64,
     ) -> Result<LogAppendInfo, AppendError> {
         let log_end = self.log.log_end_offset();
-        // Nothing bounded what a follower took before fetches carried an epoch.
+        // Before fetches carried a leader epoch, followers accepted batches from any epoch.
         let newest_epoch = if self.eras.on(Era::NoFetchFencing) { i32::MAX } else { leader_epoch };
         let info = self.log.append_as_follower(disk, records, newest_epoch, now_ms)?;
         if self.log.log_end_offset() != log_end {

@@ -1,5 +1,5 @@
-//! Reads: for consumers below the high watermark, for followers to the log end, where the epochs of
-//! both allow it.
+//! Reads from a partition, subject to epoch checks: up to the high watermark for consumers, and up
+//! to the log end offset for followers.
 
 use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, LogError, ReadError};
 use klamm_node::NodeId;
@@ -8,26 +8,22 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use crate::replication::partition::proposal::IsrProposal;
 use crate::replication::partition::{Changes, LeaderEnv, LeaderState, Partition};
 
-/// A topic as a fetch names it: by id from version 13 on, by name before.
+/// A topic in a fetch request: by ID from version 13, by name before that.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum TopicRef {
-    /// By id.
     Id(Uuid),
-    /// By name.
     Name(StrBytes),
 }
 
-/// A partition as a fetch names it.
+/// A partition in a fetch request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct PartitionRef {
-    /// The topic.
     pub(crate) topic: TopicRef,
-    /// The partition.
     pub(crate) partition: i32,
 }
 
 impl PartitionRef {
-    /// Whether this is the partition meant.
+    /// Whether this refers to `partition`.
     pub(crate) fn names(&self, partition: &Partition) -> bool {
         self.partition == partition.name.partition
             && match &self.topic {
@@ -37,71 +33,61 @@ impl PartitionRef {
     }
 }
 
-/// What a fetch asks of one partition (`FetchRequest.PartitionData`).
+/// The fetch parameters for one partition (`FetchRequest.PartitionData`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct PartitionFetch {
-    /// Where to read.
     pub(crate) fetch_offset: i64,
-    /// First offset of the follower's log; -1 from a consumer.
+    /// The follower's log start offset, or -1 for a consumer.
     pub(crate) log_start_offset: i64,
-    /// The most to return, in bytes.
     pub(crate) max_bytes: i32,
-    /// The leader epoch that the fetcher knows.
+    /// The leader epoch known to the fetcher.
     pub(crate) current_leader_epoch: Option<i32>,
-    /// The epoch of the last record that the fetcher has.
+    /// The epoch of the fetcher's last record.
     pub(crate) last_fetched_epoch: Option<i32>,
 }
 
-/// Who fetches, and how far it may see (`FetchParams`).
+/// The request-level fetch parameters (`FetchParams`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FetchParams {
-    /// The follower; -1 for a consumer.
+    /// The follower's ID, or -1 for a consumer.
     pub(crate) replica: NodeId,
-    /// The follower's broker epoch; -1 when unknown.
+    /// The follower's broker epoch, or -1 if unknown.
     pub(crate) replica_epoch: i64,
-    /// Whether only the leader may answer: always for followers, and for consumers before version
-    /// 11 (KIP-392).
+    /// Whether only the leader may serve the fetch: always for followers, and for consumers before
+    /// version 11 (KIP-392).
     pub(crate) only_leader: bool,
-    /// How far it may see.
     pub(crate) isolation: FetchIsolation,
-    /// Answer as soon as this many bytes are there.
+    /// Respond as soon as this many bytes are available.
     pub(crate) min_bytes: i32,
-    /// The most to return, in bytes.
     pub(crate) max_bytes: i32,
 }
 
 impl FetchParams {
-    /// Whether a follower asks.
     pub(crate) const fn is_from_follower(&self) -> bool {
         self.replica.0 >= 0
     }
 }
 
-/// What a read found (`LogReadInfo`). Offsets are those from before the read.
+/// The result of a read (`LogReadInfo`). The offsets are from before the read.
 #[derive(Debug, Clone)]
 pub(crate) struct ReadInfo {
-    /// The records.
     pub(crate) data: FetchData,
-    /// Where the fetcher's log leaves ours; nothing was read then.
+    /// The point at which the fetcher's log diverges. If set, nothing was read.
     pub(crate) diverging: Option<EpochEndOffset>,
-    /// The high watermark.
     pub(crate) high_watermark: i64,
-    /// First offset of the log.
     pub(crate) log_start_offset: i64,
-    /// The log end.
     pub(crate) log_end_offset: i64,
-    /// The last stable offset.
     pub(crate) last_stable_offset: i64,
     /// Whether there is more to read than was returned.
     pub(crate) more: bool,
 }
 
-/// Why nothing was read.
+/// The reason that a read failed.
 #[derive(Debug, Clone)]
 pub(crate) enum ReadFailure {
-    /// The fetch is refused with this error.
+    /// The fetch is rejected with this error.
     Refused(ErrorCode),
-    /// The storage failed.
+    /// A storage error occurred.
     Storage(LogError),
 }
 
@@ -121,8 +107,8 @@ impl From<ErrorCode> for ReadFailure {
 }
 
 impl LeaderEnv<'_> {
-    /// Whether a follower has registered anew since the life that fetches: that must not count for
-    /// the present one (KIP-903).
+    /// Whether the fetch carries a stale broker epoch, because the follower has registered again
+    /// since. Such a fetch must not update the replica's state (KIP-903).
     pub(crate) fn knows_later_life(&self, params: &FetchParams) -> bool {
         params.replica_epoch != -1
             && self.cluster.is_unfenced(params.replica)
@@ -131,8 +117,8 @@ impl LeaderEnv<'_> {
 }
 
 impl Partition {
-    /// Reads for a consumer or follower (`Partition.fetchRecords`). `max_bytes` is what is left of
-    /// the request's limit; the records end there, if need be in the middle of a batch.
+    /// Reads for a consumer or follower (`Partition.fetchRecords`). `max_bytes` is the remainder of
+    /// the request's limit. The records are cut off there, even in the middle of a batch.
     pub(crate) fn read(
         &self,
         disk: &dyn Disk,
@@ -168,8 +154,7 @@ impl Partition {
             FetchIsolation::TxnCommitted => offsets.last_stable_offset,
         };
         if fetch.fetch_offset == bound {
-            // The common case of a fetch that waits: nothing to read, and the log need not be
-            // asked.
+            // The common case for a delayed fetch: there is nothing to read, so skip the log.
             return Ok(info);
         }
         info.data = self.log.fetch(disk, fetch.fetch_offset, max_bytes, params.isolation, min_one_batch)?;
@@ -177,8 +162,8 @@ impl Partition {
         Ok(info)
     }
 
-    /// Whether this replica may answer a fetch: its epoch, its role, its follower
-    /// (`Partition.localLogWithEpochOrThrow`).
+    /// Checks that this replica may serve the fetch: the leader epoch, its role, and that the
+    /// follower is a replica (`Partition.localLogWithEpochOrThrow`).
     pub(crate) fn check_fetch(&self, params: &FetchParams, fetch: &PartitionFetch) -> Result<(), ErrorCode> {
         self.check_epoch(fetch.current_leader_epoch)?;
         if params.only_leader && !self.is_leader() {
@@ -186,22 +171,21 @@ impl Partition {
         }
         let is_replica = |state: &LeaderState| state.remote(params.replica).is_some();
         if params.is_from_follower() && !self.leading.as_ref().is_some_and(is_replica) {
-            // With an epoch that matches ours, the follower's metadata is newer: it shall try
-            // again.
+            // If the epoch matches, the follower has newer metadata and should retry.
             return Err(match fetch.current_leader_epoch {
                 Some(_) => ErrorCode::UnknownLeaderEpoch,
                 None => ErrorCode::NotLeaderOrFollower,
             });
         }
         if fetch.max_bytes < 0 {
-            // Kafka's log refuses it with an exception that nobody expects.
+            // Kafka's log rejects this with an unexpected exception.
             return Err(ErrorCode::UnknownServerError);
         }
         Ok(())
     }
 
-    /// Takes note of a follower's fetch (`Partition.updateFollowerFetchState`): it may join the
-    /// ISR, and the high watermark may move. The proposal to send, if it may join.
+    /// Updates a follower's state from its fetch (`Partition.updateFollowerFetchState`), which may
+    /// advance the high watermark. Returns an ISR proposal if the follower can join the ISR.
     pub(crate) fn update_follower(
         &mut self,
         params: &FetchParams,
@@ -235,8 +219,8 @@ impl Partition {
         Ok(proposal)
     }
 
-    /// Whether a follower has nothing to gain from its next fetch: in the ISR, and all of its state
-    /// is told.
+    /// Whether the follower is in the ISR with no ISR change in flight, so that repeating its fetch
+    /// would change nothing.
     pub(crate) fn follower_is_settled(&self, follower: NodeId) -> bool {
         self.isr.contains(&follower) && self.leading.as_ref().is_some_and(|l| !l.isr_state.is_inflight())
     }

@@ -1,26 +1,24 @@
-//! The log in another directory that will take a replica's place (`ReplicaAlterLogDirsThread`'s
-//! side of a partition).
+//! The future log that replaces a replica's log after a move to another directory (the partition
+//! state of `ReplicaAlterLogDirsThread`).
 
 use klamm_log::Log;
 
 use crate::storage::log_dirs::Dir;
 
-/// How far a move has come.
+/// The progress of a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Promotion {
-    /// The future log has less than the replica, or the controller has not been told.
+    /// The future log is still catching up, or its directory has not been reported to the
+    /// controller.
     Copying,
-    /// The controller is being told of the new directory.
+    /// The new directory is being reported to the controller.
     Queued,
 }
 
-/// A log that will take a replica's place.
+/// A future log, which will replace the replica's current log.
 #[derive(Debug, Clone)]
 pub(crate) struct FutureReplica {
-    /// The directory that it is in.
     pub(crate) dir: Dir,
-    /// What it has so far.
     pub(crate) log: Log,
-    /// How far the move has come.
     pub(crate) promotion: Promotion,
 }

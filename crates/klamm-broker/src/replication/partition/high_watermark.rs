@@ -1,5 +1,4 @@
-//! The high watermark of a leader and of a follower, and the low watermark that DeleteRecords waits
-//! for.
+//! The high watermark on leaders and followers, and the low watermark that DeleteRecords waits for.
 
 use klamm_metadata::ClusterImage;
 use klamm_node::Era;
@@ -9,9 +8,10 @@ use crate::replication::partition::replica::Replica;
 use crate::replication::partition::{Changes, LeaderEnv, Partition};
 
 impl Partition {
-    /// Raises the leader's high watermark (`Partition.maybeIncrementLeaderHW`) to the smallest log
-    /// end among the maximal ISR and the replicas that are caught up and may join it. Not at all
-    /// while the committed ISR is below `min.insync.replicas` (KAFKA-15583).
+    /// Advances the leader's high watermark (`Partition.maybeIncrementLeaderHW`) to the smallest
+    /// log end offset among the maximal ISR and the caught-up replicas that are eligible to join
+    /// it. It does not advance while the committed ISR is below `min.insync.replicas`
+    /// (KAFKA-15583).
     pub(crate) fn maybe_increment_high_watermark(&mut self, env: LeaderEnv<'_>) -> bool {
         let Some(state) = &self.leading else { return false };
         if self.is_high_watermark_stopped() {
@@ -33,35 +33,37 @@ impl Partition {
         }
         debug_assert!(
             self.log.high_watermark() <= log_end,
-            "the high watermark of {} is above its leader's log end",
+            "the high watermark of {} is above the leader's log end offset",
             self.name
         );
         moved
     }
 
-    /// Whether too few replicas are in sync for the high watermark to move.
+    /// Whether the high watermark cannot advance because too few replicas are in sync.
     pub(crate) fn is_high_watermark_stopped(&self) -> bool {
         self.is_under_min_isr() && self.eras.on(Era::StrictMinIsr)
     }
 
-    /// Whether the high watermark must not pass what a follower has. `log_end` is the leader's.
+    /// Whether the high watermark must wait for this follower. `log_end` is the leader's log end
+    /// offset.
     pub(crate) fn waits_for(&self, replica: &Replica, log_end: i64, env: LeaderEnv<'_>) -> bool {
         self.in_maximal_isr(replica.id)
             || (replica.is_caught_up(log_end, env.now_ms, env.max_lag_ms)
                 && is_eligible(env.cluster, replica, self.eras))
     }
 
-    /// A follower takes its leader's high watermark, bounded by its own log. It may go back.
+    /// Sets a follower's high watermark to the leader's, capped at its own log end offset. It may
+    /// decrease.
     pub(crate) fn follow_high_watermark(&mut self, leader_high_watermark: i64) {
-        debug_assert!(!self.is_leader(), "the leader of {} follows another's high watermark", self.name);
+        debug_assert!(!self.is_leader(), "follower high watermark update on the leader of {}", self.name);
         let before = self.log.high_watermark();
         if self.log.update_high_watermark(leader_high_watermark) != before {
             self.changes.add(Changes::HIGH_WATERMARK);
         }
     }
 
-    /// The smallest log start among the replicas that live, and this one's copy in another log
-    /// directory (`Partition.lowWatermarkIfLeader`).
+    /// Returns the smallest log start offset among the live replicas and the local future log
+    /// (`Partition.lowWatermarkIfLeader`).
     pub(crate) fn low_watermark(&self, cluster: &ClusterImage) -> Option<i64> {
         let state = self.leading.as_ref()?;
         let live = state.remotes.iter().filter(|r| cluster.is_unfenced(r.id)).map(|r| r.log_start_offset);

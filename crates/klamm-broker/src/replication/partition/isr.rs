@@ -1,5 +1,5 @@
-//! The in-sync replicas: who joins, who leaves, and what is on its way to the controller (KIP-497,
-//! KIP-841, KIP-903).
+//! ISR expansion and shrinking, and the handling of AlterPartition results (KIP-497, KIP-841,
+//! KIP-903).
 
 use klamm_metadata::{ClusterImage, LeaderRecoveryState};
 use klamm_node::{Era, Eras, NodeId};
@@ -9,8 +9,8 @@ use crate::replication::partition::proposal::{IsrProposal, IsrState};
 use crate::replication::partition::replica::Replica;
 use crate::replication::partition::{Changes, LeaderEnv, LeaderState, Partition};
 
-/// Whether a replica may join the ISR: not fenced, not shutting down, and known by the broker epoch
-/// that it fetches with.
+/// Whether a replica may join the ISR: not fenced, not shutting down, and fetching with its
+/// registered broker epoch.
 pub(crate) fn is_eligible(cluster: &ClusterImage, replica: &Replica, eras: Eras) -> bool {
     let Some(stored) = replica.broker_epoch else { return false };
     (cluster.is_active(replica.id) || eras.on(Era::NoIsrFencing))
@@ -18,7 +18,7 @@ pub(crate) fn is_eligible(cluster: &ClusterImage, replica: &Replica, eras: Eras)
 }
 
 impl Partition {
-    /// Whether a replica is in the maximal ISR: committed, or about to join.
+    /// Whether a replica is in the maximal ISR: committed, or proposed to join.
     pub(crate) fn in_maximal_isr(&self, id: NodeId) -> bool {
         let state = self.leading.as_ref().map(|l| &l.isr_state);
         if self.eras.on(Era::NoMaximalIsr) {
@@ -30,7 +30,7 @@ impl Partition {
             || matches!(state, Some(IsrState::PendingExpand { replica, .. }) if *replica == id)
     }
 
-    /// The size of the maximal ISR.
+    /// Returns the size of the maximal ISR.
     pub(crate) fn maximal_isr_len(&self) -> usize {
         let Some(state) = &self.leading else { return self.isr.len() };
         match &state.isr_state {
@@ -40,18 +40,18 @@ impl Partition {
         }
     }
 
-    /// `min.insync.replicas`, but never more than there are replicas.
+    /// Returns `min.insync.replicas`, capped at the number of replicas.
     pub(crate) fn effective_min_isr(&self) -> usize {
         let configured = usize::try_from(self.log.config().min_insync_replicas).unwrap_or(1);
         if self.eras.on(Era::StrictMinIsr) { configured.min(self.replicas.len()) } else { configured }
     }
 
-    /// Whether the committed ISR is smaller than `min.insync.replicas` asks.
+    /// Whether the committed ISR is smaller than `min.insync.replicas`.
     pub(crate) fn is_under_min_isr(&self) -> bool {
         self.isr.len() < self.effective_min_isr()
     }
 
-    /// After a fetch of `follower`, proposes the ISR with it when it is in sync and may join
+    /// Proposes adding `follower` to the ISR after its fetch, if it is in sync and eligible
     /// (`Partition.maybeExpandIsr`).
     pub(crate) fn maybe_expand_isr(&mut self, follower: NodeId, env: LeaderEnv<'_>) -> Option<IsrProposal> {
         let state = self.leading.as_ref()?;
@@ -71,8 +71,8 @@ impl Partition {
         Some(sent)
     }
 
-    /// The log end that a follower needs to join the ISR: the high watermark, and the start of the
-    /// leader's epoch.
+    /// Returns the log end offset that a follower needs to join the ISR: at least the high
+    /// watermark and the start offset of the leader epoch.
     pub(crate) fn needed_to_join(&self, state: &LeaderState) -> i64 {
         let high_watermark = self.log.high_watermark();
         match self.eras.on(Era::IsrExpandHwOnly) {
@@ -81,8 +81,8 @@ impl Partition {
         }
     }
 
-    /// Proposes the ISR without the members that fell behind (`Partition.maybeShrinkIsr`). Not
-    /// while another proposal is on its way.
+    /// Proposes removing lagging members from the ISR (`Partition.maybeShrinkIsr`), unless another
+    /// proposal is in flight.
     pub(crate) fn maybe_shrink_isr(&mut self, env: LeaderEnv<'_>) -> Option<IsrProposal> {
         let state = self.leading.as_ref()?;
         if state.isr_state.is_inflight() {
@@ -122,20 +122,20 @@ impl Partition {
         }
     }
 
-    /// The controller refused a proposal. True when it should be sent again.
+    /// Handles the controller's rejection of a proposal. Returns `true` if it should be retried.
     pub(crate) fn on_alter_partition_error(&mut self, sent: &IsrProposal, error: ErrorCode) -> bool {
         let Some(state) = self.leading.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else {
             return false;
         };
         self.counts.failed_isr_updates += 1;
         match error {
-            // The controller says that our epochs are right and that nothing was applied.
+            // These errors mean that the epochs are current and nothing was applied.
             ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica => {
                 state.isr_state = IsrState::Committed;
                 self.changes.add(Changes::ISR);
                 false
             }
-            // Our view is old: the proposal stays pending until metadata says what is.
+            // The local state is stale. The proposal stays pending until new metadata arrives.
             ErrorCode::UnknownTopicOrPartition
             | ErrorCode::UnknownTopicId
             | ErrorCode::FencedLeaderEpoch
@@ -146,7 +146,7 @@ impl Partition {
         }
     }
 
-    /// The controller committed a proposal, or found it to be the state already.
+    /// Handles a proposal that the controller committed, or that already matched its state.
     pub(crate) fn on_alter_partition_success(
         &mut self,
         sent: &IsrProposal,
@@ -167,7 +167,7 @@ impl Partition {
         self.isr = isr.into();
         self.leader_recovery_state = recovery;
         self.partition_epoch = partition_epoch;
-        // The ISR may be down to the leader alone.
+        // The ISR may have shrunk to just the leader.
         self.maybe_increment_high_watermark(env);
     }
 }

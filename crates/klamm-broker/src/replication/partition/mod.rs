@@ -1,7 +1,7 @@
-//! One partition's replica on this broker: its log and its role (`Partition`).
+//! A partition's replica on this broker: its log and its role (`Partition`).
 //!
-//! A partition only changes itself and notes in [`Changes`] what happened; whoever waits for it is
-//! told by the broker before the step ends.
+//! A partition modifies only its own state, and records what changed in [`Changes`]. The broker
+//! checks the operations waiting on it before the step ends.
 
 pub(crate) mod append;
 pub(crate) mod fetch;
@@ -26,65 +26,62 @@ use crate::quota::replication::Throttled;
 use crate::replication::counts::TopicCounts;
 use crate::storage::log_dirs::Dir;
 
-/// A partition's place in the replica manager's table.
+/// A partition's index in the replica manager's table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Slot(pub(crate) u32);
 
-/// What happened to a partition since anybody looked.
+/// The set of changes to a partition that have not been processed yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Changes(u8);
 
 impl Changes {
-    /// The log end moved.
+    /// The log end offset changed.
     pub(crate) const LOG_END: Self = Self(1);
-    /// The high watermark or the last stable offset moved.
+    /// The high watermark or the last stable offset changed.
     pub(crate) const HIGH_WATERMARK: Self = Self(2);
-    /// The log start of a replica moved.
+    /// The log start offset of a replica changed.
     pub(crate) const LOG_START: Self = Self(4);
-    /// The role, leader or epoch changed, or the replica went away.
+    /// The role, leader or epoch changed, or the replica was removed.
     pub(crate) const ROLE: Self = Self(8);
 
-    /// The ISR changed: a follower may have to join it again.
+    /// The ISR changed, so a follower may need to rejoin it.
     pub(crate) const ISR: Self = Self(16);
 
-    /// Nothing happened.
     pub(crate) const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// These, but for `other`.
+    /// Returns these changes without `other`.
     pub(crate) const fn without(self, other: Self) -> Self {
         Self(self.0 & !other.0)
     }
 
-    /// Whether any of `other` happened.
+    /// Whether any change in `other` is set.
     pub(crate) const fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
     }
 
-    /// Adds.
     pub(crate) const fn add(&mut self, other: Self) {
         self.0 |= other.0;
     }
 }
 
-/// What a leader consults beyond its own state.
+/// The broker-level inputs to a leader's decisions.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct LeaderEnv<'a> {
-    /// This broker.
+    /// This broker's ID.
     pub(crate) me: NodeId,
     /// This broker's epoch.
     pub(crate) my_epoch: i64,
-    /// The brokers, as this one's metadata has them.
+    /// The broker registrations in this broker's metadata.
     pub(crate) cluster: &'a ClusterImage,
-    /// The wall clock, in milliseconds.
+    /// The wall-clock time in milliseconds.
     pub(crate) now_ms: i64,
     /// `replica.lag.time.max.ms`
     pub(crate) max_lag_ms: i64,
 }
 
 impl<'a> LeaderEnv<'a> {
-    /// What a leader consults now.
     pub(crate) fn new(config: &BrokerConfig, control: &'a Control, ctx: &Ctx<'_>) -> Self {
         Self {
             me: config.settings.node,
@@ -96,91 +93,86 @@ impl<'a> LeaderEnv<'a> {
     }
 }
 
-/// A leader's side of a partition.
+/// The leader-only state of a partition.
 #[derive(Debug, Clone)]
 pub(crate) struct LeaderState {
-    /// The log end when this epoch began.
+    /// The log end offset at the start of this leader epoch.
     pub(crate) epoch_start_offset: i64,
     /// The followers.
     pub(crate) remotes: SmallVec<[Replica; 4]>,
-    /// Whether a change of the ISR is on its way to the controller.
+    /// The state of any in-flight ISR change.
     pub(crate) isr_state: IsrState,
 }
 
 impl LeaderState {
-    /// A follower.
     pub(crate) fn remote(&self, id: NodeId) -> Option<&Replica> {
         self.remotes.iter().find(|replica| replica.id == id)
     }
 
-    /// A follower.
     pub(crate) fn remote_mut(&mut self, id: NodeId) -> Option<&mut Replica> {
         self.remotes.iter_mut().find(|replica| replica.id == id)
     }
 }
 
-/// What becoming leader or follower changed.
+/// The effect of becoming leader or follower.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RoleChange {
-    /// The role is another than before.
+    /// Whether the role changed.
     pub(crate) new_role: bool,
-    /// The leader epoch grew.
+    /// Whether the leader epoch increased.
     pub(crate) new_epoch: bool,
 }
 
-/// One partition's replica.
+/// A partition's local replica.
 #[derive(Debug, Clone)]
 pub(crate) struct Partition {
-    /// Its name.
     pub(crate) name: TopicPartition,
-    /// Its topic's id.
     pub(crate) topic_id: Uuid,
-    /// Whether a coordinator keeps its state in it.
+    /// Whether the partition belongs to a coordinator's internal topic.
     pub(crate) is_internal: bool,
-    /// The directory that its log is in.
+    /// The log directory.
     pub(crate) dir: Dir,
-    /// Its log.
     pub(crate) log: Log,
-    /// The log in another directory that is to take its place.
+    /// The future log, while the replica is moving to another directory.
     pub(crate) future: Option<Box<FutureReplica>>,
-    /// Which rules are those of an older Kafka.
+    /// The enabled legacy behaviors.
     pub(crate) eras: Eras,
-    /// The leader, -1 for none.
+    /// The leader's ID, or -1 if there is none.
     pub(crate) leader: NodeId,
-    /// The leader's epoch; -1 before any is known.
+    /// The leader epoch, or -1 if not known yet.
     pub(crate) leader_epoch: i32,
-    /// The epoch of the partition's state; -1 before any is known.
+    /// The partition epoch, or -1 if not known yet.
     pub(crate) partition_epoch: i32,
     /// The replicas, in assignment order.
     pub(crate) replicas: SmallVec<[NodeId; 4]>,
-    /// The ISR that the controller last committed. Kafka empties it on followers; here it stays for
+    /// The last ISR committed by the controller. Kafka clears it on followers; here it is kept for
     /// inspection.
     pub(crate) isr: SmallVec<[NodeId; 4]>,
-    /// Whether the leader recovers from an unclean election.
+    /// Whether the leader is recovering from an unclean election.
     pub(crate) leader_recovery_state: LeaderRecoveryState,
-    /// The leader's side, while this broker leads.
+    /// The leader-only state, while this broker is the leader.
     pub(crate) leading: Option<LeaderState>,
-    /// Whether its replication is throttled here.
+    /// The replication throttles on this broker.
     pub(crate) throttled: Throttled,
-    /// What happened since anybody looked.
+    /// Changes that have not been processed yet.
     pub(crate) changes: Changes,
-    /// What happened since the broker started.
+    /// Counters since the broker started.
     pub(crate) counts: TopicCounts,
-    /// Whether it is queued for those who wait for it.
+    /// Whether the partition is queued for change processing.
     pub(crate) queued: bool,
-    /// The log end that was last traced.
+    /// The log end offset that was last traced.
     pub(crate) seen_log_end: i64,
-    /// The high watermark that was last told.
+    /// The high watermark that was last processed.
     pub(crate) seen_high_watermark: i64,
     /// The last stable offset that was last traced.
     pub(crate) seen_last_stable_offset: i64,
-    /// Fetch sessions that want to be told of the next change, with this partition's place in each.
-    /// Telling ends the subscription: a session that its fetcher forgot costs nothing from then on.
+    /// The fetch sessions to notify of the next change, with this partition's index in each. A
+    /// notification ends the subscription, so an abandoned session has no further cost.
     pub(crate) subscribers: SmallVec<[(i32, u32); 4]>,
 }
 
 impl Partition {
-    /// A replica without a role.
+    /// Creates a replica that has no role yet.
     pub(crate) fn new(name: TopicPartition, topic_id: Uuid, dir: Dir, log: Log, eras: Eras) -> Self {
         let is_internal = klamm_coordinator::host::is_internal(&name.topic);
         Self {
@@ -209,17 +201,16 @@ impl Partition {
         }
     }
 
-    /// Takes over whether its topic throttles its replication at the broker `me`.
+    /// Updates the replication throttles for broker `me` from the topic configuration.
     pub(crate) fn note_throttles(&mut self, me: NodeId) {
         self.throttled = Throttled::of(self.log.config(), self.name.partition, me);
     }
 
-    /// Whether this broker leads.
     pub(crate) const fn is_leader(&self) -> bool {
         self.leading.is_some()
     }
 
-    /// Compares the epoch that a request knows with ours (`Partition.checkCurrentLeaderEpoch`,
+    /// Checks a request's leader epoch against the local one (`Partition.checkCurrentLeaderEpoch`,
     /// KIP-320).
     pub(crate) const fn check_epoch(&self, known: Option<i32>) -> Result<(), ErrorCode> {
         if self.eras.on(Era::NoFetchFencing) {
@@ -232,8 +223,7 @@ impl Partition {
         }
     }
 
-    /// Takes the leader's role for the state that the controller committed
-    /// (`Partition.makeLeader`).
+    /// Becomes the leader, with the state that the controller committed (`Partition.makeLeader`).
     pub(crate) fn make_leader(
         &mut self,
         registration: &PartitionRegistration,
@@ -251,7 +241,7 @@ impl Partition {
         }
         self.replicas = SmallVec::from_slice(&registration.replicas);
         self.isr = SmallVec::from_slice(&registration.isr);
-        // Kafka marks an uncleanly elected leader as recovered at once.
+        // Kafka immediately marks an uncleanly elected leader as recovered.
         self.leader_recovery_state = LeaderRecoveryState::Recovered;
         let log_end = self.log.log_end_offset();
         let mut state = self.leading.take().unwrap_or_else(|| LeaderState {
@@ -259,7 +249,7 @@ impl Partition {
             remotes: SmallVec::new(),
             isr_state: IsrState::Committed,
         });
-        // The metadata may come before the answer to the proposal.
+        // The metadata may arrive before the AlterPartition response.
         let was = std::mem::replace(&mut state.isr_state, IsrState::Committed);
         self.counts.note_isr(&was, &registration.isr);
         state.remotes.retain(|r| registration.replicas.contains(&r.id));
@@ -287,7 +277,7 @@ impl Partition {
         Ok(Some(RoleChange { new_role, new_epoch }))
     }
 
-    /// Takes a follower's role, also when there is no leader to follow (`Partition.makeFollower`).
+    /// Becomes a follower, even if there is no leader (`Partition.makeFollower`).
     pub(crate) fn make_follower(&mut self, registration: &PartitionRegistration) -> Option<RoleChange> {
         if registration.partition_epoch < self.partition_epoch {
             return None;

@@ -1,48 +1,38 @@
-//! Another ISR on its way to the controller.
+//! ISR change proposals sent to the controller.
 
 use klamm_metadata::LeaderRecoveryState;
 use klamm_node::NodeId;
 
-/// An ISR that the leader wants, with each member's broker epoch (-1 where the leader does not know
-/// it).
+/// A proposed ISR, with each member's broker epoch (-1 if the leader does not know it).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct IsrProposal {
-    /// The leader's epoch when it proposed.
+    /// The leader epoch at the time of the proposal.
     pub(crate) leader_epoch: i32,
-    /// The partition's epoch when it proposed.
+    /// The partition epoch at the time of the proposal.
     pub(crate) partition_epoch: i32,
     /// The recovery state to commit.
     pub(crate) leader_recovery_state: LeaderRecoveryState,
-    /// The members.
     pub(crate) isr: Vec<(NodeId, i64)>,
 }
 
-/// Whether the leader has proposed another ISR (`PartitionState`).
+/// The state of the leader's ISR change, if any (`PartitionState`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum IsrState {
-    /// Nothing is on its way.
+    /// No proposal is in flight.
     Committed,
-    /// A follower is to join. It counts already, which is only the stricter.
-    PendingExpand {
-        /// The follower.
-        replica: NodeId,
-        /// What was sent.
-        sent: IsrProposal,
-    },
-    /// Followers are to leave. They count until the controller has committed it.
-    PendingShrink {
-        /// What was sent.
-        sent: IsrProposal,
-    },
+    /// A follower is being added. It already counts as a member, which is only stricter.
+    PendingExpand { replica: NodeId, sent: IsrProposal },
+    /// Followers are being removed. They count as members until the controller commits the change.
+    PendingShrink { sent: IsrProposal },
 }
 
 impl IsrState {
-    /// Whether a proposal is on its way.
+    /// Whether a proposal is in flight.
     pub(crate) const fn is_inflight(&self) -> bool {
         !matches!(self, Self::Committed)
     }
 
-    /// The proposal on its way.
+    /// Returns the in-flight proposal.
     pub(crate) const fn sent(&self) -> Option<&IsrProposal> {
         match self {
             Self::Committed => None,

@@ -1,34 +1,33 @@
-//! What a leader knows of a follower (`Replica`, `ReplicaState`).
+//! The leader's state for a follower (`Replica`, `ReplicaState`).
 
 use klamm_node::NodeId;
 
-/// A log end offset that no fetch has told yet (`UnifiedLog.UNKNOWN_OFFSET`).
+/// The offset of a follower that has not fetched yet (`UnifiedLog.UNKNOWN_OFFSET`).
 pub(crate) const UNKNOWN_OFFSET: i64 = -1;
 
-/// A remote replica as its fetches show it. Times are the leader's wall clock in milliseconds.
+/// A remote replica's state, derived from its fetches. Times are on the leader's wall clock, in
+/// milliseconds.
 #[derive(Debug, Clone)]
 pub(crate) struct Replica {
-    /// The follower.
     pub(crate) id: NodeId,
-    /// First offset of its log.
     pub(crate) log_start_offset: i64,
-    /// Its log end: the offset it last asked for.
+    /// The follower's last fetch offset.
     pub(crate) log_end_offset: i64,
-    /// The leader's log end when it last asked.
+    /// The leader's log end offset at the last fetch.
     pub(crate) last_fetch_leader_log_end_offset: i64,
-    /// When it last asked.
     pub(crate) last_fetch_time_ms: i64,
-    /// The latest time at which it is known to have held everything.
+    /// The latest time at which the follower is known to have been caught up.
     pub(crate) last_caught_up_time_ms: i64,
-    /// The broker epoch that it last asked with.
+    /// The broker epoch in the last fetch.
     pub(crate) broker_epoch: Option<i64>,
-    /// The fetch session that holds this partition, 0 for none. A fetch in it that does not name
-    /// the partition repeats the last position, which [`Replica::note_session_fetch`] makes up for.
+    /// The fetch session that contains this partition, or 0 for none. An incremental fetch that
+    /// omits the partition implicitly repeats its last offset, which
+    /// [`Replica::record_session_fetch`] accounts for.
     pub(crate) session_id: i32,
 }
 
 impl Replica {
-    /// A follower that has not fetched.
+    /// Creates the state of a follower that has not fetched.
     pub(crate) const fn new(id: NodeId) -> Self {
         Self {
             id,
@@ -42,8 +41,8 @@ impl Replica {
         }
     }
 
-    /// Forgets what an earlier leadership knew: its leader was elected (`is_new_leader`) or elected
-    /// again.
+    /// Resets the state for a new leader epoch. `is_new_leader` is `false` if the same leader was
+    /// re-elected.
     pub(crate) const fn reset(
         &mut self,
         now_ms: i64,
@@ -65,8 +64,8 @@ impl Replica {
         }
     }
 
-    /// Takes note of a fetch at `offset`. The follower has caught up now if it asks for the
-    /// leader's end, and had caught up at its previous fetch if it asks for what was the end then.
+    /// Records a fetch at `offset`. The follower is caught up now if that is the leader's log end
+    /// offset, and was caught up at its previous fetch if it is the log end offset from that time.
     pub(crate) fn update_fetch_state(
         &mut self,
         offset: i64,
@@ -87,9 +86,9 @@ impl Replica {
         self.broker_epoch = Some(broker_epoch);
     }
 
-    /// Before the leader's log grows: a follower that held everything has, by the fetches of its
-    /// session that left this partition out, held everything until the last of them. Kafka updates
-    /// every partition of a session at every fetch; this has the same outcome at the cost of the
+    /// Called before the leader's log grows. A caught-up follower remained caught up until its
+    /// session's last fetch, even if that fetch omitted this partition. Kafka updates every
+    /// partition of a session on each fetch; this gives the same result while touching only the
     /// changed ones.
     pub(crate) fn note_session_fetch(&mut self, leader_end_offset: i64, session_fetch_ms: i64) {
         if self.log_end_offset >= leader_end_offset {
@@ -100,8 +99,8 @@ impl Replica {
         }
     }
 
-    /// Whether the follower counts as in sync: at the leader's end, or there within the last
-    /// `max_lag_ms`.
+    /// Whether the follower is in sync: it is at the leader's log end offset, or was within the
+    /// last `max_lag_ms`.
     pub(crate) const fn is_caught_up(&self, leader_end_offset: i64, now_ms: i64, max_lag_ms: i64) -> bool {
         leader_end_offset == self.log_end_offset || now_ms - self.last_caught_up_time_ms <= max_lag_ms
     }

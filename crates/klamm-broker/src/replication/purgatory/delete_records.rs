@@ -1,4 +1,4 @@
-//! DeleteRecords that wait until every live replica has moved its log start
+//! DeleteRecords requests that wait until every live replica has advanced its log start offset
 //! (`DelayedDeleteRecords`).
 
 use klamm_node::{Ctx, ReplyTo};
@@ -8,33 +8,30 @@ use klamm_wire::messages::delete_records_response::DeleteRecordsResponse;
 
 use crate::replication::partition::Slot;
 
-/// One partition that is waited for.
+/// A partition that the request is waiting for.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Awaited {
-    /// The partition.
     pub(crate) slot: Slot,
-    /// What its low watermark must reach.
+    /// The low watermark to wait for.
     pub(crate) required_offset: i64,
-    /// Its topic's place in the response.
+    /// The topic's index in the response.
     pub(crate) topic: usize,
-    /// Its place in the topic.
+    /// The partition's index in the topic's results.
     pub(crate) partition: usize,
 }
 
-/// A DeleteRecords that waits.
+/// A delayed DeleteRecords request.
 #[derive(Debug, Clone)]
 pub(crate) struct DeleteRecordsOp {
-    /// Where the answer goes.
     pub(crate) reply_to: ReplyTo,
-    /// The answer, complete but for the awaited partitions.
+    /// The response, complete except for the pending partitions.
     pub(crate) response: DeleteRecordsResponse,
-    /// What is still awaited.
     pub(crate) awaited: Vec<Awaited>,
 }
 
 impl DeleteRecordsOp {
-    /// Ends the wait for one partition with its low watermark, if that has been reached, or with an
-    /// error. True when nothing is awaited any more.
+    /// Completes one partition if its low watermark has reached the required offset, or on error.
+    /// Returns `true` if no partitions remain.
     pub(crate) fn settle(&mut self, slot: Slot, low_watermark: Result<i64, ErrorCode>) -> bool {
         let response = &mut self.response;
         self.awaited.retain(|awaited| {
@@ -55,7 +52,7 @@ impl DeleteRecordsOp {
         self.awaited.is_empty()
     }
 
-    /// The deadline has come.
+    /// Fails the pending partitions with a timeout.
     pub(crate) fn expire(&mut self) {
         for awaited in std::mem::take(&mut self.awaited) {
             let partition = &mut self.response.topics[awaited.topic].partitions[awaited.partition];
@@ -63,7 +60,7 @@ impl DeleteRecordsOp {
         }
     }
 
-    /// Answers.
+    /// Sends the response.
     pub(crate) fn complete(self, ctx: &mut Ctx<'_>) {
         ctx.reply(self.reply_to, ResponseKind::DeleteRecords(self.response));
     }

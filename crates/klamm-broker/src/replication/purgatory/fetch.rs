@@ -7,28 +7,26 @@ use klamm_wire::StrBytes;
 use crate::replication::partition::Slot;
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};
 
-/// One partition that is fetched from.
+/// One partition of a fetch.
 #[derive(Debug, Clone)]
 pub(crate) struct FetchItem {
-    /// The partition.
     pub(crate) target: PartitionRef,
-    /// What is asked of it.
     pub(crate) fetch: PartitionFetch,
-    /// Where the replica is, when this broker has one.
+    /// The slot of the local replica, if there is one.
     pub(crate) slot: Option<Slot>,
-    /// The name of a topic that is asked for by id, once the cluster was seen to have it.
+    /// The name of a topic requested by ID, once it has been resolved.
     pub(crate) topic_name: Option<StrBytes>,
-    /// Whether the cluster had no such partition when the fetch came.
+    /// Whether the partition did not exist when the fetch arrived.
     pub(crate) unknown: bool,
 }
 
 impl FetchItem {
-    /// A partition that was not read yet.
+    /// Creates an item that has not been resolved yet.
     pub(crate) const fn new(target: PartitionRef, fetch: PartitionFetch) -> Self {
         Self { target, fetch, slot: None, topic_name: None, unknown: false }
     }
 
-    /// The topic's name, if it is known.
+    /// Returns the topic name, if known.
     pub(crate) const fn name(&self) -> Option<&StrBytes> {
         match &self.target.topic {
             TopicRef::Name(name) => Some(name),
@@ -37,59 +35,52 @@ impl FetchItem {
     }
 }
 
-/// What a fetch reads.
+/// The partitions that a fetch reads.
 #[derive(Debug, Clone)]
 pub(crate) enum FetchScope {
-    /// The partitions that the request names.
+    /// The partitions listed in the request.
     Full {
-        /// The partitions.
         items: Vec<FetchItem>,
-        /// Whether the fetcher wants a session for them.
+        /// Whether the fetcher requested a new session.
         wants_session: bool,
     },
-    /// A session's partitions.
+    /// The partitions of a session.
     Session {
-        /// The session.
         id: i32,
-        /// Its epoch after this fetch. Another one means that the fetcher went on without the
-        /// answer.
+        /// The session epoch after this fetch. A different epoch means that the fetcher has sent a
+        /// newer fetch without waiting for the response.
         epoch: i32,
     },
 }
 
-/// Who fetches, and how.
+/// The identity and request-level parameters of a fetcher.
 #[derive(Debug, Clone)]
 pub(crate) struct Asker {
-    /// Where the answer goes.
     pub(crate) reply_to: ReplyTo,
-    /// The request's version.
     pub(crate) api_version: i16,
-    /// Who it is, and how much is wanted.
     pub(crate) params: FetchParams,
-    /// The user that asks.
+    /// The principal's name.
     pub(crate) user: StrBytes,
     /// The fetcher's `client.id`.
     pub(crate) client_id: Option<StrBytes>,
-    /// The rack that a consumer is in, where this broker heeds it.
+    /// The consumer's rack, if this broker uses rack-aware replica selection.
     pub(crate) rack: Option<StrBytes>,
-    /// Which topics it may read; `None` for any.
+    /// The topics that the fetcher may read, or `None` for all.
     pub(crate) reads: Option<Reads>,
 }
 
-/// The topics that somebody may read.
+/// The topics that a fetcher may read.
 #[derive(Debug, Clone)]
 pub(crate) enum Reads {
-    /// None at all: it says that it is a follower, and is no node of the cluster.
+    /// No topics: the fetcher claims to be a follower but lacks `ClusterAction` permission.
     Nothing,
-    /// Those that the authorizer allowed when the fetch came.
+    /// The topics that the authorizer allowed when the fetch arrived.
     Allowed(Box<Authorizer>),
 }
 
-/// A fetch, answered at once or waiting.
+/// A fetch, which either completes immediately or is delayed.
 #[derive(Debug, Clone)]
 pub(crate) struct FetchOp {
-    /// Who fetches.
     pub(crate) asker: Asker,
-    /// What is read.
     pub(crate) scope: FetchScope,
 }

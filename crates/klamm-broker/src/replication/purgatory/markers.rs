@@ -1,4 +1,4 @@
-//! WriteTxnMarkers requests that wait until their last marker is committed.
+//! WriteTxnMarkers requests that wait until all of their markers are committed.
 
 use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
 use klamm_node::{Ctx, ReplyTo, TopicPartition};
@@ -9,17 +9,17 @@ use klamm_wire::messages::write_txn_markers_response::{
 };
 use klamm_wire::messages::{ProducerId, ResponseKind, TopicName, WriteTxnMarkersResponse};
 
-/// A request whose markers are not all committed.
+/// A request with markers that are not committed yet.
 #[derive(Debug, Clone)]
 struct Waiting {
     reply_to: ReplyTo,
-    /// By producer and partition.
+    /// The results so far, by producer and partition.
     errors: SortedMap<i64, SortedMap<TopicPartition, ErrorCode>>,
-    /// How many reports are to come.
+    /// The number of outstanding `on_written` calls.
     outstanding: usize,
 }
 
-/// Requests that are answered when their last marker is committed.
+/// The pending WriteTxnMarkers requests.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct MarkerRequests {
     next: u64,
@@ -27,12 +27,11 @@ pub(crate) struct MarkerRequests {
 }
 
 impl MarkerRequests {
-    /// How many requests wait.
     pub(crate) fn len(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Lets a request wait until so many reports have come.
+    /// Registers a request that completes after `outstanding` calls to `on_written`.
     pub(crate) fn begin(&mut self, reply_to: ReplyTo, outstanding: usize) -> MarkersId {
         let id = MarkersId(self.next);
         self.next += 1;
@@ -40,8 +39,7 @@ impl MarkerRequests {
         id
     }
 
-    /// Some of a request's markers are committed, or have failed to be; answers with the last of
-    /// them.
+    /// Records the outcome of some of a request's markers, and responds if they were the last.
     pub(crate) fn written(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -61,7 +59,7 @@ impl MarkerRequests {
     }
 }
 
-/// The answer that tells these errors, by producer and partition.
+/// Builds the response from the errors by producer and partition.
 pub(crate) fn response(
     errors: SortedMap<i64, SortedMap<TopicPartition, ErrorCode>>,
 ) -> WriteTxnMarkersResponse {

@@ -1,4 +1,4 @@
-//! Operations that wait for a condition or a deadline, and complete exactly once
+//! Delayed operations, which wait for a condition or a deadline and complete exactly once
 //! (`DelayedOperationPurgatory`).
 
 pub(crate) mod delete_records;
@@ -12,24 +12,24 @@ use klamm_node::{EventId, Timestamp};
 use klamm_sorted::SortedSet;
 use rustc_hash::FxHashMap;
 
-/// A waiting operation; never reused within a purgatory's life.
+/// The ID of a delayed operation. A purgatory never reuses one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct OpId(pub(crate) u64);
 
 #[derive(Debug, Clone)]
 struct Waiting<K, O> {
-    /// `None` while it is lent.
+    /// `None` while the operation is checked out.
     op: Option<O>,
     keys: Vec<K>,
     deadline: Timestamp,
-    /// What it follows from when its time is up: what it began to wait in.
+    /// The trace event that parked the operation, used as the cause of its timeout.
     cause: Option<EventId>,
 }
 
-/// Operations of one kind, found by what they watch and by when they end.
+/// Delayed operations of one kind, indexed by watch key and by deadline.
 ///
-/// Taking an operation out is the only way to complete it, so none completes twice; and it leaves
-/// nothing behind under its keys, so none leaks.
+/// An operation can be completed only by taking it out, so it cannot complete twice. Taking it out
+/// also removes all of its watch keys, so nothing leaks.
 #[derive(Debug, Clone)]
 pub(crate) struct Purgatory<K, O> {
     next_id: u64,
@@ -45,8 +45,8 @@ impl<K, O> Default for Purgatory<K, O> {
 }
 
 impl<K: Ord + Clone, O> Purgatory<K, O> {
-    /// Lets an operation wait, watching `keys`, until `deadline` at the latest. What happens then
-    /// follows from `cause`.
+    /// Adds an operation that watches `keys` until `deadline`. `cause` is the trace cause of its
+    /// timeout.
     pub(crate) fn insert(
         &mut self,
         op: O,
@@ -64,17 +64,16 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
         id
     }
 
-    /// A waiting operation.
     pub(crate) fn get_mut(&mut self, id: OpId) -> Option<&mut O> {
         self.ops.get_mut(&id)?.op.as_mut()
     }
 
-    /// Every waiting operation that is not lent, with its deadline, in order of deadlines.
+    /// Returns the operations that are not checked out, with their deadlines, in deadline order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (OpId, &O, Timestamp)> {
         self.deadlines.iter().filter_map(|(at, id)| Some((*id, self.ops.get(id)?.op.as_ref()?, *at)))
     }
 
-    /// Moves an operation's deadline.
+    /// Changes an operation's deadline.
     pub(crate) fn set_deadline(&mut self, id: OpId, deadline: Timestamp) {
         if let Some(waiting) = self.ops.get_mut(&id) {
             self.deadlines.remove(&(waiting.deadline, id));
@@ -83,7 +82,7 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
         }
     }
 
-    /// Takes an operation out to complete it.
+    /// Removes an operation so that it can be completed.
     pub(crate) fn take(&mut self, id: OpId) -> Option<O> {
         let Waiting { op, keys, deadline, .. } = self.ops.remove(&id)?;
         for key in keys {
@@ -93,21 +92,21 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
         op
     }
 
-    /// Lends an operation out to see whether it can complete; it keeps its place, its keys and its
-    /// deadline. Follow with [`Purgatory::give_back`] or [`Purgatory::take`].
+    /// Checks an operation out to test whether it can complete. It keeps its ID, keys and deadline.
+    /// The caller must then call [`Purgatory::check_in`] or [`Purgatory::take`].
     pub(crate) fn lend(&mut self, id: OpId) -> Option<O> {
         self.ops.get_mut(&id)?.op.take()
     }
 
-    /// Takes a lent operation back that could not complete.
+    /// Returns a checked-out operation that could not complete.
     pub(crate) fn give_back(&mut self, id: OpId, op: O) {
         if let Some(waiting) = self.ops.get_mut(&id) {
-            debug_assert!(waiting.op.is_none(), "an operation is given back that was not lent");
+            debug_assert!(waiting.op.is_none(), "checked in an operation that was not checked out");
             waiting.op = Some(op);
         }
     }
 
-    /// Stops an operation's watch on one key.
+    /// Removes one watch key from an operation.
     pub(crate) fn unwatch(&mut self, id: OpId, key: &K) {
         if let Some(waiting) = self.ops.get_mut(&id) {
             waiting.keys.retain(|k| k != key);
@@ -115,7 +114,7 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
         self.watched.remove(&(key.clone(), id));
     }
 
-    /// The operations that watch a key in a range, with the key, in order.
+    /// Returns the operations that watch a key in the range, with that key, in key order.
     pub(crate) fn watchers(&self, keys: impl RangeBounds<K>) -> Vec<(K, OpId)> {
         use std::ops::Bound;
         if self.watched.is_empty() {
@@ -134,28 +133,26 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
         self.watched.range((low, high)).cloned().collect()
     }
 
-    /// The earliest deadline.
+    /// Returns the earliest deadline.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         self.deadlines.first().map(|(at, _)| *at)
     }
 
-    /// The operation whose deadline is due first, and what the end of its wait follows from.
+    /// Returns the earliest expired operation and the trace cause of its timeout.
     pub(crate) fn first_due(&self, now: Timestamp) -> Option<(OpId, Option<EventId>)> {
         let (_, id) = self.deadlines.first().filter(|(at, _)| *at <= now)?;
         Some((*id, self.ops.get(id).and_then(|waiting| waiting.cause)))
     }
 
-    /// Whether nothing waits.
     pub(crate) fn is_idle(&self) -> bool {
         self.ops.is_empty()
     }
 
-    /// How many operations wait.
     pub(crate) fn len(&self) -> usize {
         self.ops.len()
     }
 
-    /// How many keys operations watch, each counted once for each operation.
+    /// Returns the number of (key, operation) watch entries.
     pub(crate) fn watched(&self) -> usize {
         self.watched.len()
     }
@@ -189,8 +186,8 @@ mod tests {
     }
 
     proptest! {
-        /// Against a list of who waits for what: nothing completes twice, nobody is forgotten,
-        /// nothing is left behind.
+        /// Compares against a simple model: no operation completes twice, is lost, or leaves
+        /// entries behind.
         #[test]
         fn operations_complete_once_and_leave_nothing_behind(steps in prop::collection::vec(step(), 1..60)) {
             let mut purgatory: Purgatory<u8, usize> = Purgatory::default();

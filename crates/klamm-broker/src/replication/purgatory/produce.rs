@@ -1,5 +1,5 @@
-//! Produces with acks=all that wait for the high watermark (`DelayedProduce`), and transaction
-//! markers, which do too. The operation ends when every partition's high watermark has passed its
+//! Produce requests with acks=all (`DelayedProduce`) and transaction markers that wait for
+//! replication. An operation completes when the high watermark of every partition has passed its
 //! records.
 
 use klamm_coordinator::marker::{MarkerOutcome, MarkersId};
@@ -10,51 +10,43 @@ use klamm_wire::messages::produce_response::ProduceResponse;
 use crate::quota::Charge;
 use crate::replication::partition::Slot;
 
-/// One partition that a produce waits for.
+/// A partition that a produce is waiting for.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Awaited {
-    /// The partition.
     pub(crate) slot: Slot,
-    /// What its high watermark must reach.
+    /// The high watermark to wait for.
     pub(crate) required_offset: i64,
-    /// Its topic's place in the response.
+    /// The topic's index in the response.
     pub(crate) topic: usize,
-    /// Its place in the topic.
+    /// The partition's index in the topic's results.
     pub(crate) partition: usize,
 }
 
-/// What is known once nothing is awaited any more.
+/// The result to deliver once no partitions are pending.
 #[derive(Debug, Clone)]
 pub(crate) enum Appended {
-    /// The answer to a Produce, complete but for the awaited partitions.
+    /// A Produce response, complete except for the pending partitions.
     Produce {
-        /// Where it goes.
         reply_to: ReplyTo,
-        /// What it says.
         response: ProduceResponse,
-        /// What it counts for, where that is counted.
+        /// The quota usage to record, if a quota applies.
         charge: Option<Charge>,
     },
-    /// The fates of a request's markers; an awaited one is found by its `partition`.
-    Markers {
-        /// The request.
-        id: MarkersId,
-        /// The markers.
-        outcomes: Vec<MarkerOutcome>,
-    },
+    /// The outcomes of a request's markers. A pending marker's `partition` is its index in
+    /// `outcomes`.
+    Markers { id: MarkersId, outcomes: Vec<MarkerOutcome> },
 }
 
-/// A produce that waits.
+/// A delayed produce.
 #[derive(Debug, Clone)]
 pub(crate) struct ProduceOp {
-    /// What is done in the end.
     pub(crate) then: Appended,
-    /// What is still awaited.
     pub(crate) awaited: Vec<Awaited>,
 }
 
 impl ProduceOp {
-    /// Ends the wait for one partition. True when nothing is awaited any more.
+    /// Completes one partition if `reached` is at least its required offset. Returns `true` if no
+    /// partitions remain.
     pub(crate) fn settle(&mut self, slot: Slot, reached: i64, error: ErrorCode) -> bool {
         let then = &mut self.then;
         self.awaited.retain(|awaited| {
@@ -67,7 +59,7 @@ impl ProduceOp {
         self.awaited.is_empty()
     }
 
-    /// The deadline has come: what is still awaited was not replicated in time.
+    /// Fails the pending partitions with a timeout.
     pub(crate) fn expire(&mut self) {
         for awaited in std::mem::take(&mut self.awaited) {
             self.then.fail(&awaited, ErrorCode::RequestTimedOut);

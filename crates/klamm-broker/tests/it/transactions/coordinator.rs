@@ -1,4 +1,4 @@
-//! What the coordinator answers, one request after another.
+//! The transaction coordinator's responses to individual requests.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use klamm_wire::messages::{FindCoordinatorResponse, ResponseKind};
 use super::requests::*;
 use crate::cluster::Cluster;
 
-/// A cluster of one with topic `t`, and the coordinator of `tid`, which is broker 1.
+/// Starts a single broker with the topic `t`. That broker is the coordinator of `tid`.
 fn one() -> Cluster {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 2, 1, &[]);
@@ -21,16 +21,18 @@ fn the_first_find_makes_the_topic_as_kafka_does() {
     let mut c = Cluster::start(3, &[]);
     let sent = send_find(&mut c, 1, "tid");
     let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.answer(sent) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let found = &coordinators[0];
     assert_eq!(error(found.error_code), ErrorCode::None);
     assert_eq!((&*found.host, found.port), ("localhost", 9090 + found.node_id.0));
     let image = c.world.metadata().expect("there is a controller");
-    let topic = image.topics.by_name(STATE).expect("it was made");
+    let topic = image.topics.by_name(STATE).expect("the topic was created");
     assert_eq!(topic.partitions.len(), 50);
-    let configs =
-        image.configs.get(&klamm_metadata::ConfigResource::topic(s(STATE))).expect("it is configured");
+    let configs = image
+        .configs
+        .get(&klamm_metadata::ConfigResource::topic(s(STATE)))
+        .expect("the topic has a configuration");
     let configs: Vec<String> = configs.iter().map(|(key, value)| format!("{key}={value}")).collect();
     assert_eq!(
         configs,
@@ -55,7 +57,7 @@ fn a_producer_begins_and_another_one_takes_its_place() {
     assert_eq!(other.1, 0);
     assert_ne!(other.0, id);
     assert_eq!(state(&mut c, 1, "tid"), format!("Empty {id}:1"));
-    // The first producer is fenced wherever it turns.
+    // The first producer is fenced on every API.
     assert_eq!(add(&mut c, 1, "tid", (id, 0), "t"), ErrorCode::ProducerFenced);
     assert_eq!(add_as(&mut c, 1, 1, "tid", (id, 0), &[("t", 0)]), [ErrorCode::InvalidProducerEpoch]);
     assert_eq!(add_offsets(&mut c, 1, 4, "tid", (id, 0), "g"), ErrorCode::ProducerFenced);
@@ -72,7 +74,7 @@ fn a_producer_recovers_with_its_own_epoch_and_no_other() {
     let (id, _) = init(&mut c, 1, "tid");
     let mut recover = |version, producer| init_as(&mut c, 1, version, init_request("tid", 60_000, producer));
     assert_eq!(recover(5, (id, 0)), Ok((id, 1)));
-    assert_eq!(recover(5, (id, 0)), Ok((id, 1)), "asked again, it gets the same");
+    assert_eq!(recover(5, (id, 0)), Ok((id, 1)), "a retry gets the same epoch");
     assert_eq!(recover(5, (id, 1)), Ok((id, 2)));
     assert_eq!(recover(5, (id, 0)), Err(ErrorCode::ProducerFenced));
     assert_eq!(recover(3, (id, 0)), Err(ErrorCode::InvalidProducerEpoch));
@@ -116,7 +118,7 @@ fn requests_that_make_no_sense_change_nothing() {
     assert_eq!(add(&mut c, 1, "tid", (producer.0, 5), "t"), ErrorCode::ProducerFenced);
     assert_eq!(add(&mut c, 1, "tid", (producer.0, -1), "t"), ErrorCode::ProducerFenced);
     assert_eq!(add(&mut c, 1, "", producer, "t"), ErrorCode::InvalidRequest);
-    // One partition that does not exist, and none is added.
+    // If any partition does not exist, none is added.
     assert_eq!(
         add_as(&mut c, 1, 3, "tid", producer, &[("t", 0), ("t", 2), ("u", 0), ("t", -1)]),
         [
@@ -192,9 +194,9 @@ fn with_kip_890_a_producer_aborts_what_never_began() {
     let (id, _) = init(&mut c, 1, "tid");
     assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 0), false), Ok((id, 1)));
     wait_for_state(&mut c, 1, "tid", &format!("CompleteAbort {id}:1"));
-    assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 0), false), Ok((id, 1)), "asked again");
+    assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 0), false), Ok((id, 1)), "a retry");
     assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 0), true), Err(ErrorCode::InvalidTxnState));
-    assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 1), false), Ok((id, 2)), "and once more");
+    assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 1), false), Ok((id, 2)), "another empty transaction");
     assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 2), true), Err(ErrorCode::InvalidTxnState));
     wait_for_state(&mut c, 1, "tid", &format!("CompleteAbort {id}:2"));
 }
@@ -239,11 +241,15 @@ fn an_id_that_nobody_uses_is_forgotten() {
     c.run(hour + hour / 2);
     let busy = init(&mut c, 1, "busy");
     c.run(hour);
-    assert_eq!(state(&mut c, 1, "idle"), format!("Empty {idle}:0"), "not before the next sweep");
+    assert_eq!(
+        state(&mut c, 1, "idle"),
+        format!("Empty {idle}:0"),
+        "the ID expires only at the next cleanup"
+    );
     c.run(hour);
     assert_eq!(state(&mut c, 1, "idle"), "TRANSACTIONAL_ID_NOT_FOUND");
     assert_eq!(state(&mut c, 1, "busy"), format!("Empty {}:0", busy.0));
-    // Its name begins again with another producer.
+    // The ID can be reused, with a new producer ID.
     let again = init(&mut c, 1, "idle");
     assert_eq!((again.1, again.0 > busy.0), (0, true));
 }

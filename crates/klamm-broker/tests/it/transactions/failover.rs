@@ -1,4 +1,4 @@
-//! What becomes of a coordinator's knowledge when brokers come and go.
+//! Transaction coordinator state across broker failures.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use klamm_world::{Command, FaultId};
 use super::requests::*;
 use crate::cluster::Cluster;
 
-/// A cluster of three with topic `t`, and the coordinator of `tid`.
+/// Starts three brokers with the topic `t`. Also returns the coordinator of `tid`.
 fn three() -> (Cluster, i32) {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
@@ -53,14 +53,14 @@ fn below_min_isr_nothing_is_decided() {
         c.command(Command::Crash(NodeId(other)));
     }
     c.run(Duration::from_secs(20));
-    // TXN-11: the coordinator is there, and can write nothing down.
+    // TXN-11: the coordinator is running, but cannot write to its log.
     assert_eq!(
         init_as(&mut c, at, 5, init_request("tid", 1000, (-1, -1))),
         Err(ErrorCode::CoordinatorNotAvailable)
     );
     assert_eq!(add(&mut c, at, "tid", (id, 0), "t"), ErrorCode::CoordinatorNotAvailable);
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), false), Err(ErrorCode::CoordinatorNotAvailable));
-    assert_eq!(state(&mut c, at, "tid"), format!("Empty {id}:0"), "and nothing is pending");
+    assert_eq!(state(&mut c, at, "tid"), format!("Empty {id}:0"), "no transition is pending");
     for other in others(at) {
         c.command(Command::Start(NodeId(other)));
     }
@@ -73,7 +73,7 @@ fn below_min_isr_nothing_is_decided() {
 fn a_change_that_is_not_committed_in_time_fails_and_may_be_tried_again() {
     let (mut c, at) = three();
     let (id, _) = init(&mut c, at, "tid");
-    // The followers are in the ISR, and silent: the record is in the log and is not committed.
+    // The followers are in the ISR but paused, so the record is appended but not committed.
     for (id, other) in (1..).zip(others(at)) {
         let fault = Fault::Node { node: NodeId(other), fault: NodeFault::Pause };
         c.command(Command::Inject { id: FaultId(id), fault: Box::new(fault) });
@@ -88,7 +88,7 @@ fn a_change_that_is_not_committed_in_time_fails_and_may_be_tried_again() {
         "one change at a time"
     );
     c.run(Duration::from_secs(5));
-    assert!(c.outcome(sent).is_some(), "the transaction's timeout is over");
+    assert!(c.outcome(sent).is_some(), "the transaction timeout has elapsed");
     assert_eq!(state(&mut c, at, "tid"), format!("Empty {id}:0"));
     c.command(Command::HealAll);
     c.run(Duration::from_secs(20));

@@ -1,5 +1,5 @@
-//! Transactions to their end: every partition learns the decision, whatever becomes of its leader
-//! and of the coordinator.
+//! Transaction markers: every partition receives the outcome, despite failures of its leader or the
+//! coordinator.
 
 use std::time::Duration;
 
@@ -12,7 +12,8 @@ use super::requests::*;
 use crate::cluster::Cluster;
 use crate::features::set_transaction_version;
 
-/// A cluster of three, the coordinator of `tid`, and topic `t`, which another broker leads.
+/// Starts three brokers with the topic `t`. Also returns the coordinator of `tid`, and the leader
+/// of `t`, which is another broker.
 fn three() -> (Cluster, i32, i32) {
     let mut c = Cluster::start(3, &[]);
     let at = coordinator(&mut c, 1, "tid");
@@ -21,7 +22,7 @@ fn three() -> (Cluster, i32, i32) {
     (c, at, leader)
 }
 
-/// Keeps all markers on their way, until healed.
+/// Holds all WriteTxnMarkers requests until the fault is healed.
 fn hold_markers(c: &mut Cluster) {
     let on = RequestMatch::api(ApiKey::WriteTxnMarkers);
     let fault = Fault::Request(RequestFault { on, action: RequestAction::Hold });
@@ -36,11 +37,11 @@ fn a_transaction_is_seen_once_it_is_committed() {
         let producer = init(&mut c, at, "tid");
         assert_eq!(add(&mut c, at, "tid", producer, "t"), ErrorCode::None);
         assert_eq!(produce_in(&mut c, 11, "tid", producer, 0, "t"), ErrorCode::None);
-        assert_eq!(committed(&mut c, "t"), (0, 0), "nothing yet");
+        assert_eq!(committed(&mut c, "t"), (0, 0), "nothing is visible yet");
         assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Ok((-1, -1)));
         wait_for_committed(&mut c, "t", (1, 2));
         wait_for_state(&mut c, at, "tid", &format!("CompleteCommit {}:0", producer.0));
-        assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Ok((-1, -1)), "asked again");
+        assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Ok((-1, -1)), "a retry");
         assert_eq!(end_as(&mut c, at, 4, "tid", producer, false), Err(ErrorCode::InvalidTxnState));
         // The next one is aborted.
         assert_eq!(add(&mut c, at, "tid", producer, "t"), ErrorCode::None);
@@ -58,9 +59,9 @@ fn with_kip_890_partitions_join_by_being_produced_to_and_each_transaction_has_it
     assert_eq!(state(&mut c, at, "tid"), format!("Ongoing {id}:0 t[0]"));
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Ok((id, 1)));
     wait_for_committed(&mut c, "t", (1, 2));
-    assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Ok((id, 1)), "asked again");
+    assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Ok((id, 1)), "a retry");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 1), 0, "t"), ErrorCode::None);
-    // TXN-06: the first transaction's end arrives once more, late, and does not end the second.
+    // TXN-06: a late duplicate of the first EndTxn does not end the second transaction.
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Err(ErrorCode::ProducerFenced));
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), false), Err(ErrorCode::ProducerFenced));
     assert_eq!(committed(&mut c, "t"), (1, 2));
@@ -79,7 +80,7 @@ fn without_kip_890_a_late_end_tears_the_next_transaction() {
     wait_for_committed(&mut c, "t", (1, 2));
     assert_eq!(add(&mut c, at, "tid", producer, "t"), ErrorCode::None);
     assert_eq!(produce_in(&mut c, 11, "tid", producer, 1, "t"), ErrorCode::None);
-    // The first one's end, again: nothing tells it from the second one's.
+    // A duplicate of the first EndTxn is indistinguishable from the second transaction's.
     assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Ok((-1, -1)));
     wait_for_committed(&mut c, "t", (2, 4));
 }
@@ -116,7 +117,8 @@ fn a_transaction_that_is_open_for_too_long_is_aborted() {
         assert_eq!(produce_in(&mut c, 11, "tid", (id, 0), 0, "t"), ErrorCode::None);
         c.run(Duration::from_secs(55));
         assert_eq!(state(&mut c, at, "tid"), format!("Ongoing {id}:0 t[0]"));
-        // TXN-10: its minute is over, and the next sweep at most ten seconds away.
+        // TXN-10: the one-minute timeout has elapsed, and the next check is at most ten seconds
+        // later.
         c.run(Duration::from_secs(16));
         assert_eq!(state(&mut c, at, "tid"), format!("CompleteAbort {id}:1"));
         assert_eq!(committed(&mut c, "t"), (0, 2));
@@ -131,7 +133,7 @@ fn the_next_coordinator_carries_a_decision_out() {
     let (mut c, at, leader) = three();
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
-    // TXN-08: the decision is committed; the markers do not get through.
+    // TXN-08: the decision is committed, but the markers are held.
     hold_markers(&mut c);
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Ok((id, 1)));
     assert_eq!(state(&mut c, at, "tid"), format!("PrepareCommit {id}:1 t[0]"));
@@ -146,9 +148,10 @@ fn the_next_coordinator_carries_a_decision_out() {
     let next = coordinator(&mut c, leader, "tid");
     assert_ne!(next, at);
     wait_for_state(&mut c, next, "tid", &format!("CompleteCommit {id}:1"));
-    // The first coordinator's marker got through after all, and the second one's changes nothing.
+    // The first coordinator's marker was eventually delivered, and the second one's changes
+    // nothing.
     wait_for_committed(&mut c, "t", (1, 3));
-    assert_eq!(end_as(&mut c, next, 5, "tid", (id, 0), true), Ok((id, 1)), "the client asks again");
+    assert_eq!(end_as(&mut c, next, 5, "tid", (id, 0), true), Ok((id, 1)), "the client retries");
 }
 
 #[test]
@@ -157,7 +160,7 @@ fn markers_follow_a_partition_to_its_next_leader() {
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
     c.command(Command::Crash(NodeId(leader)));
-    // The leader is gone before the decision; nobody has noticed yet.
+    // The leader crashed before the decision, and the cluster has not detected it yet.
     let ended = c.send(at, 5, end_request("tid", (id, 0), true));
     c.run(Duration::from_secs(20));
     assert!(c.outcome(ended).is_some());
@@ -220,7 +223,11 @@ fn what_one_partition_refuses_for_good_the_others_get_nevertheless() {
     c.command(Command::HealAll);
     wait_for_committed(&mut c, "t", (1, 2));
     assert!(state(&mut c, at, "tid").starts_with("PrepareCommit"));
-    assert_eq!(committed(&mut c, "refuses"), (0, 0), "until another coordinator tells it");
+    assert_eq!(
+        committed(&mut c, "refuses"),
+        (0, 0),
+        "the marker is not resent until the coordinator changes"
+    );
 }
 
 #[test]
@@ -232,7 +239,7 @@ fn the_next_transaction_waits_for_the_markers_of_the_last() {
     assert_eq!(produce_in(&mut c, 11, "tid", producer, 0, "t"), ErrorCode::None);
     hold_markers(&mut c);
     assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Ok((-1, -1)));
-    // TXN-07: the client backs off, and comes again.
+    // TXN-07: the client backs off and retries.
     assert_eq!(add(&mut c, at, "tid", producer, "t"), ErrorCode::ConcurrentTransactions);
     assert_eq!(end_as(&mut c, at, 4, "tid", producer, true), Err(ErrorCode::ConcurrentTransactions));
     assert_eq!(end_as(&mut c, at, 4, "tid", producer, false), Err(ErrorCode::ConcurrentTransactions));

@@ -1,4 +1,4 @@
-//! Offsets that are committed in transactions, their topics named by id (TxnOffsetCommit 6).
+//! Transactional offset commits with topic IDs (TxnOffsetCommit version 6).
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ fn topic(id: Uuid, partitions: &[i32]) -> TxnOffsetCommitRequestTopic {
     TxnOffsetCommitRequestTopic::default().with_topic_id(id).with_partitions(partitions.collect())
 }
 
-/// A commit of the group `g`.
+/// Builds a commit for the group `g`.
 fn commit(producer: Producer, topics: Vec<TxnOffsetCommitRequestTopic>) -> TxnOffsetCommitRequest {
     TxnOffsetCommitRequest::default()
         .with_transactional_id(tid("T"))
@@ -35,9 +35,11 @@ fn commit(producer: Producer, topics: Vec<TxnOffsetCommitRequestTopic>) -> TxnOf
         .with_topics(topics)
 }
 
-/// What is said of each partition.
+/// Sends a commit and returns each partition's error code.
 fn said(c: &mut Cluster, at: i32, request: TxnOffsetCommitRequest) -> Vec<(Uuid, i32, ErrorCode)> {
-    let ResponseKind::TxnOffsetCommit(answer) = c.ask(at, 6, request) else { panic!("another answer") };
+    let ResponseKind::TxnOffsetCommit(answer) = c.ask(at, 6, request) else {
+        panic!("unexpected response type")
+    };
     let told = answer.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|p| (topic.topic_id, p.partition_index, error(p.error_code)))
     });
@@ -50,7 +52,7 @@ fn committed(c: &mut Cluster, at: i32) -> i64 {
     let group =
         OffsetFetchRequestGroup::default().with_group_id(GroupId(s("g"))).with_topics(Some(vec![topic]));
     let request = OffsetFetchRequest::default().with_groups(vec![group]);
-    let ResponseKind::OffsetFetch(answer) = c.ask(at, 9, request) else { panic!("another answer") };
+    let ResponseKind::OffsetFetch(answer) = c.ask(at, 9, request) else { panic!("unexpected response type") };
     answer.groups[0].topics[0].partitions[0].committed_offset
 }
 
@@ -63,7 +65,7 @@ fn topics_are_named_by_their_ids() {
     let transactions = coordinator(&mut c, 1, "T");
     let producer = init(&mut c, transactions, "T");
 
-    // Nothing that the cluster has: the coordinators are not asked.
+    // No partition exists, so the request does not reach the coordinators.
     let nothing = commit(producer, vec![topic(NOWHERE, &[0]), topic(t, &[5]), topic(Uuid::nil(), &[0])]);
     assert_eq!(
         said(&mut c, at, nothing),
@@ -82,8 +84,8 @@ fn topics_are_named_by_their_ids() {
             (t, 0, ErrorCode::None),
         ]
     );
-    assert_eq!(committed(&mut c, at), -1, "its transaction is open");
-    end_as(&mut c, transactions, 5, "T", producer, true).expect("it commits");
+    assert_eq!(committed(&mut c, at), -1, "the transaction is still open");
+    end_as(&mut c, transactions, 5, "T", producer, true).expect("the commit succeeds");
     for _ in 0..100 {
         if committed(&mut c, at) == 7 {
             return;

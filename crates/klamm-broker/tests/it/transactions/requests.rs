@@ -1,4 +1,4 @@
-//! A client of the transaction coordinator, in requests.
+//! Request helpers for testing the transaction coordinator.
 
 use std::time::Duration;
 
@@ -17,12 +17,12 @@ use klamm_wire::{BatchIter, ErrorCode, StrBytes};
 
 use crate::cluster::{Cluster, Sent, fetch, topic_name};
 
-/// The topic that the coordinator keeps.
+/// The coordinator's internal topic.
 pub(super) const STATE: &str = "__transaction_state";
 /// The key type of transactional ids.
 const TRANSACTION: i8 = 1;
 
-/// A producer: its id and epoch.
+/// A producer ID and epoch.
 pub(super) type Producer = (i64, i16);
 
 pub(super) fn s(text: &str) -> StrBytes {
@@ -34,7 +34,7 @@ pub(super) fn tid(text: &str) -> TransactionalId {
 }
 
 pub(super) fn error(code: i16) -> ErrorCode {
-    ErrorCode::from_code(code).expect("the codes are Kafka's")
+    ErrorCode::from_code(code).expect("a known error code")
 }
 
 pub(super) fn send_find(c: &mut Cluster, broker: i32, id: &str) -> Sent {
@@ -43,12 +43,14 @@ pub(super) fn send_find(c: &mut Cluster, broker: i32, id: &str) -> Sent {
     c.send(broker, 6, request)
 }
 
-/// Where a transactional id's coordinator is, once one is known.
+/// Returns a transactional ID's coordinator, retrying until one is available.
 pub(super) fn coordinator(c: &mut Cluster, ask: i32, id: &str) -> i32 {
     for _ in 0..200 {
         let sent = send_find(c, ask, id);
-        c.wait_for("an answer", Duration::from_secs(5), |c| c.outcome(sent).is_some());
-        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else { panic!("another answer") };
+        c.wait_for("a response", Duration::from_secs(5), |c| c.outcome(sent).is_some());
+        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else {
+            panic!("unexpected response type")
+        };
         let found = &answer.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
@@ -56,7 +58,7 @@ pub(super) fn coordinator(c: &mut Cluster, ask: i32, id: &str) -> i32 {
         assert_eq!(error(found.error_code), ErrorCode::CoordinatorNotAvailable);
         c.run(Duration::from_millis(100));
     }
-    panic!("no coordinator of {id}");
+    panic!("no coordinator for {id}");
 }
 
 pub(super) fn init_request(id: &str, timeout_ms: i32, producer: Producer) -> InitProducerIdRequest {
@@ -67,7 +69,7 @@ pub(super) fn init_request(id: &str, timeout_ms: i32, producer: Producer) -> Ini
         .with_producer_epoch(producer.1)
 }
 
-/// One InitProducerId in a version of its own.
+/// Sends one InitProducerId request in the given version.
 pub(super) fn init_as(
     c: &mut Cluster,
     broker: i32,
@@ -89,8 +91,8 @@ pub(super) fn init_as(
     }
 }
 
-/// A new producer, as `initTransactions` gets one: it comes again while an older transaction is
-/// being ended.
+/// Initializes a producer as `initTransactions` does, retrying while an older transaction is
+/// completing.
 pub(super) fn init(c: &mut Cluster, broker: i32, id: &str) -> Producer {
     for _ in 0..100 {
         match init_as(c, broker, 5, init_request(id, 60_000, (-1, -1))) {
@@ -99,7 +101,7 @@ pub(super) fn init(c: &mut Cluster, broker: i32, id: &str) -> Producer {
             Err(error) => panic!("{error}"),
         }
     }
-    panic!("the transaction of {id} does not end");
+    panic!("the previous transaction of {id} did not complete");
 }
 
 fn topics(partitions: &[(&'static str, i32)]) -> Vec<AddPartitionsToTxnTopic> {
@@ -109,7 +111,7 @@ fn topics(partitions: &[(&'static str, i32)]) -> Vec<AddPartitionsToTxnTopic> {
     partitions.iter().map(topic).collect()
 }
 
-/// AddPartitionsToTxn as clients send it: the error of each partition.
+/// Sends AddPartitionsToTxn as a client does, and returns each partition's error code.
 pub(super) fn add_as(
     c: &mut Cluster,
     broker: i32,
@@ -124,14 +126,14 @@ pub(super) fn add_as(
         .with_v3_and_below_producer_epoch(producer.1)
         .with_v3_and_below_topics(topics(partitions));
     let ResponseKind::AddPartitionsToTxn(answer) = c.ask(broker, version, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert!(answer.results_by_transaction.is_empty());
     let results = answer.results_by_topic_v3_and_below.iter().flat_map(|t| &t.results_by_partition);
     results.map(|partition| error(partition.partition_error_code)).collect()
 }
 
-/// AddPartitionsToTxn of one partition.
+/// Sends AddPartitionsToTxn for one partition.
 pub(super) fn add(
     c: &mut Cluster,
     broker: i32,
@@ -142,7 +144,7 @@ pub(super) fn add(
     add_as(c, broker, 3, id, producer, &[(topic, 0)])[0]
 }
 
-/// One transaction of an AddPartitionsToTxn as brokers send it.
+/// Builds one transaction of a broker's AddPartitionsToTxn request.
 pub(super) fn transaction(
     id: &str,
     producer: Producer,
@@ -157,7 +159,8 @@ pub(super) fn transaction(
         .with_topics(topics(partitions))
 }
 
-/// AddPartitionsToTxn as brokers send it: for each transaction its id and its partitions' errors.
+/// Sends AddPartitionsToTxn as a broker does, and returns each transaction's ID and partition
+/// errors.
 pub(super) fn add_batch(
     c: &mut Cluster,
     broker: i32,
@@ -165,7 +168,7 @@ pub(super) fn add_batch(
 ) -> Vec<(String, Vec<ErrorCode>)> {
     let request = AddPartitionsToTxnRequest::default().with_transactions(transactions);
     let ResponseKind::AddPartitionsToTxn(answer) = c.ask(broker, 5, request) else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.error_code, 0);
     let one = |result: &klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult| {
@@ -203,7 +206,7 @@ pub(super) fn end_request(id: &str, producer: Producer, commit: bool) -> EndTxnR
         .with_committed(commit)
 }
 
-/// EndTxn: the producer of the next transaction (version 5), or the error.
+/// Sends EndTxn. Returns the producer for the next transaction (version 5), or the error.
 pub(super) fn end_as(
     c: &mut Cluster,
     broker: i32,
@@ -235,7 +238,8 @@ pub(super) fn describe(c: &mut Cluster, broker: i32, id: &str) -> TransactionSta
     }
 }
 
-/// State, producer and partitions of a transactional id, as DescribeTransactions tells them.
+/// Formats the state, producer and partitions that DescribeTransactions reports for a transactional
+/// ID.
 pub(super) fn state(c: &mut Cluster, broker: i32, id: &str) -> String {
     let described = describe(c, broker, id);
     if described.error_code != 0 {
@@ -249,7 +253,7 @@ pub(super) fn state(c: &mut Cluster, broker: i32, id: &str) -> String {
     line
 }
 
-/// Lets time pass until a transactional id is as [`state`] shows it.
+/// Advances time until [`state`] returns `expected` for the transactional ID.
 pub(super) fn wait_for_state(c: &mut Cluster, broker: i32, id: &str, expected: &str) {
     for _ in 0..600 {
         if state(c, broker, id) == expected {
@@ -259,10 +263,10 @@ pub(super) fn wait_for_state(c: &mut Cluster, broker: i32, id: &str, expected: &
     }
     let now = state(c, broker, id);
     let trace: Vec<String> = c.world.trace().events().map(ToString::to_string).collect();
-    panic!("{id} does not become {expected}, it is {now}:\n{}", trace.join("\n"));
+    panic!("expected {id} to become {expected}, but it is {now}:\n{}", trace.join("\n"));
 }
 
-/// The transactional ids that ListTransactions lists, and the filters that it did not know.
+/// Sends ListTransactions. Returns the listed transactions and the unknown state filters.
 pub(super) fn list(
     c: &mut Cluster,
     broker: i32,
@@ -276,7 +280,9 @@ pub(super) fn list(
         .with_producer_id_filters(producers.iter().copied().map(ProducerId).collect())
         .with_duration_filter(duration)
         .with_transactional_id_pattern(pattern.map(s));
-    let ResponseKind::ListTransactions(answer) = c.ask(broker, 2, request) else { panic!("another answer") };
+    let ResponseKind::ListTransactions(answer) = c.ask(broker, 2, request) else {
+        panic!("unexpected response type")
+    };
     error(answer.error_code).into_result()?;
     let mut listed: Vec<String> = answer
         .transaction_states
@@ -287,8 +293,8 @@ pub(super) fn list(
     Ok((listed, answer.unknown_state_filters.iter().map(ToString::to_string).collect()))
 }
 
-/// Sends one record of a transaction: with version 11 to a partition that was added, with version
-/// 12 to one that is added so.
+/// Sends one transactional record. In version 11 the partition must already have been added;
+/// version 12 adds it implicitly.
 pub(super) fn send_in(
     c: &mut Cluster,
     broker: i32,
@@ -311,7 +317,7 @@ pub(super) fn send_in(
     c.send(broker, version, request)
 }
 
-/// As [`send_in`], to partition 0's leader, and waits for the answer.
+/// Like [`send_in`], but sends to the leader of partition 0 and waits for the response.
 pub(super) fn produce_in(
     c: &mut Cluster,
     version: i16,
@@ -326,7 +332,7 @@ pub(super) fn produce_in(
     error(c.produced(sent).error_code)
 }
 
-/// How many records a consumer of committed data sees in partition 0 of a topic, and the last
+/// Returns the number of records that a `read_committed` consumer sees in partition 0, and the last
 /// stable offset.
 pub(super) fn committed(c: &mut Cluster, topic: &'static str) -> (usize, i64) {
     let leader = c.leader(topic, 0);
@@ -337,7 +343,7 @@ pub(super) fn committed(c: &mut Cluster, topic: &'static str) -> (usize, i64) {
     let mut open: Vec<i64> = Vec::new();
     let mut seen = 0;
     for batch in BatchIter::new(partition.records.concat().into()) {
-        let header = batch.expect("whole batches").header;
+        let header = batch.expect("complete batches").header;
         let starts = aborted.iter().filter(|txn| txn.first_offset <= header.last_offset());
         open.extend(
             starts.filter(|txn| txn.producer_id.0 == header.producer_id).map(|txn| txn.producer_id.0),
@@ -351,8 +357,8 @@ pub(super) fn committed(c: &mut Cluster, topic: &'static str) -> (usize, i64) {
     (seen, partition.last_stable_offset)
 }
 
-/// Lets time pass until consumers of committed data see this many records, and the last stable
-/// offset is here.
+/// Advances time until a `read_committed` consumer sees the expected record count and last stable
+/// offset.
 pub(super) fn wait_for_committed(c: &mut Cluster, topic: &'static str, expected: (usize, i64)) {
     for _ in 0..600 {
         if committed(c, topic) == expected {

@@ -1,5 +1,5 @@
-//! Transactions and share groups: with `share.isolation.level=read_committed` a group gets what was
-//! committed, and nothing else.
+//! Transactions and share groups: with `share.isolation.level=read_committed` a group receives only
+//! committed records.
 
 use std::time::Duration;
 
@@ -12,12 +12,12 @@ use crate::share::{Member, cluster};
 /// `group.share.record.lock.duration.ms`
 const LOCK: Duration = Duration::from_secs(30);
 
-/// The topic `t` with records of a committed, an aborted and an open transaction, and the open
-/// one's coordinator and producer:
+/// Fills the topic `t` with records of a committed, an aborted and an open transaction. Returns the
+/// open transaction's coordinator and producer. The log by offset:
 ///
 /// | 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 |
 /// |---|---|---|---|---|---|---|---|
-/// | none | aborted | committed | aborted | its marker | the committed one's | open | none |
+/// | plain | aborted | committed | aborted | abort marker | commit marker | open | plain |
 fn log(c: &mut Cluster) -> (i32, (i64, i16)) {
     c.produce("t", 0, "plain");
     let mut producers = Vec::new();
@@ -27,7 +27,7 @@ fn log(c: &mut Cluster) -> (i32, (i64, i16)) {
         assert_eq!(add(c, at, id, producer, "t"), ErrorCode::None);
         producers.push((at, producer));
     }
-    let [aborted, committed, open] = producers[..] else { panic!("three of them") };
+    let [aborted, committed, open] = producers[..] else { panic!("expected three producers") };
     assert_eq!(produce_in(c, 11, "aborted", aborted.1, 0, "t"), ErrorCode::None);
     assert_eq!(produce_in(c, 11, "committed", committed.1, 0, "t"), ErrorCode::None);
     assert_eq!(produce_in(c, 11, "aborted", aborted.1, 1, "t"), ErrorCode::None);
@@ -49,14 +49,14 @@ fn a_group_that_reads_committed_gets_no_aborted_and_no_open_transaction() {
     let committed = |deliveries| [(0, 0, deliveries), (2, 2, deliveries), (4, 5, deliveries)];
     assert_eq!(member.fetch(&mut c), committed(1));
     c.run(LOCK);
-    assert_eq!(member.fetch(&mut c), committed(2), "what was aborted does not come back either");
+    assert_eq!(member.fetch(&mut c), committed(2), "aborted records are not redelivered either");
     let accept: Vec<_> = committed(2).iter().map(|(first, last, _)| (*first, *last, &[1][..])).collect();
     assert_eq!(member.acknowledge(&mut c, &accept), ErrorCode::None);
 
     let waiting = member.send(&mut c, &[]);
     assert!(c.outcome(waiting).is_none(), "a transaction is open");
     assert_eq!(end_as(&mut c, at, 4, "open", open, true), Ok((-1, -1)));
-    assert_eq!(member.received(&mut c, waiting), [(6, 8, 1)], "its marker ends the wait");
+    assert_eq!(member.received(&mut c, waiting), [(6, 8, 1)], "the commit marker completes the fetch");
 }
 
 #[test]

@@ -1,32 +1,32 @@
-//! A node's two clocks.
+//! A node's monotonic clock and wall clock.
 
 use std::time::Duration;
 
 use klamm_node::{Timestamp, WallTime};
 
-/// A node's two clocks, as functions of the world's time.
+/// A node's monotonic clock and wall clock, as functions of world time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Clocks {
-    /// How long the node's machine had been up when the world began.
+    /// The machine's uptime when the world started.
     uptime: Duration,
-    /// What the wall clock showed when the world began, in milliseconds since the epoch.
+    /// The wall clock time when the world started, in milliseconds since the Unix epoch.
     wall_epoch: i64,
-    /// How far the wall clock is ahead, in milliseconds.
+    /// The wall clock's skew in milliseconds. Positive means ahead.
     pub(crate) wall_skew: i64,
-    /// By how much the monotonic clock has jumped.
+    /// The sum of all jumps of the monotonic clock.
     jumped: Duration,
-    /// What both clocks had gained by drifting when the present drift began, in nanoseconds.
+    /// The drift accumulated before `drift_start`, in nanoseconds.
     gained: i64,
-    /// When the present drift began.
+    /// The time at which the current drift rate took effect.
     drifts_since: Timestamp,
-    /// By how many millionths both clocks run faster.
+    /// The drift rate of both clocks, in parts per million. Positive means faster.
     ppm: i32,
 }
 
 const MILLION: i128 = 1_000_000;
 
 impl Clocks {
-    /// The clocks of a machine that starts with the world.
+    /// Creates the clocks of a machine that boots when the world starts.
     pub(crate) const fn new(wall_epoch: i64) -> Self {
         Self {
             uptime: Duration::ZERO,
@@ -39,19 +39,18 @@ impl Clocks {
         }
     }
 
-    /// Whether the monotonic clock shows the world's time.
+    /// Returns `true` if the monotonic clock equals world time.
     pub(crate) const fn is_true(&self) -> bool {
         self.uptime.is_zero() && self.jumped.is_zero() && self.gained == 0 && self.ppm == 0
     }
 
-    /// What the monotonic clock shows.
+    /// Returns the monotonic clock's reading at world time `now`.
     pub(crate) fn monotonic(&self, now: Timestamp) -> Timestamp {
         let shown = now + self.uptime + self.jumped;
         Timestamp(shown.0.saturating_add_signed(self.gained(now)))
     }
 
-    /// The moment in the world at which the monotonic clock shows `at`, or the first at which it
-    /// shows more.
+    /// Returns the earliest world time at which the monotonic clock reads `at` or later.
     pub(crate) fn to_world(self, at: Timestamp) -> Timestamp {
         if self.is_true() {
             return at;
@@ -67,14 +66,14 @@ impl Clocks {
         let passes = (to_go * MILLION + rate - 1) / rate;
         let mut moment =
             Timestamp(u64::try_from(i128::from(self.drifts_since.0) + passes).unwrap_or(u64::MAX));
-        // The gain is rounded down.
+        // `gained` rounds down, so the estimate can be slightly early.
         while self.monotonic(moment) < at && moment != Timestamp::MAX {
             moment = Timestamp(moment.0 + 1);
         }
         moment
     }
 
-    /// What the wall clock shows.
+    /// Returns the wall clock's reading at world time `now`.
     pub(crate) fn wall(&self, now: Timestamp) -> WallTime {
         let gained = self.gained(now).div_euclid(1_000_000);
         WallTime(
@@ -85,19 +84,19 @@ impl Clocks {
         )
     }
 
-    /// Has the monotonic clock jump ahead.
+    /// Moves the monotonic clock forward.
     pub(crate) fn jump(&mut self, by: Duration) {
         self.jumped += by;
     }
 
-    /// Has both clocks run faster by so many millionths from now on.
+    /// Sets the drift rate of both clocks from `now` on, in parts per million.
     pub(crate) fn drift(&mut self, now: Timestamp, ppm: i32) {
         self.gained = self.gained(now);
         self.drifts_since = now;
         self.ppm = ppm;
     }
 
-    /// What both clocks have gained by drifting, in nanoseconds.
+    /// Returns the total drift accumulated by `now`, in nanoseconds.
     fn gained(&self, now: Timestamp) -> i64 {
         if self.ppm == 0 {
             return self.gained;
@@ -126,7 +125,7 @@ mod tests {
                 if moment > Timestamp(10_000_000) {
                     assert!(clocks.monotonic(Timestamp(moment.0 - 1)) < at, "{ppm} {at:?}");
                 }
-                assert!(clocks.monotonic(moment) >= last, "{ppm}: it never runs back");
+                assert!(clocks.monotonic(moment) >= last, "{ppm}: the monotonic clock went backwards");
                 last = clocks.monotonic(moment);
             }
         }

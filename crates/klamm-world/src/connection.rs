@@ -1,5 +1,5 @@
-//! Clients' connections. A connection's requests are handled one at a time, in order: Kafka mutes
-//! the channel.
+//! Client connections. Requests on a connection are handled one at a time and in order, because
+//! Kafka mutes the channel while a request is in flight.
 
 use std::collections::VecDeque;
 
@@ -10,27 +10,27 @@ use klamm_wire::ApiKey;
 use crate::input::ClientRequest;
 use crate::requests::Timing;
 
-/// How many requests may wait on one connection. A driver stops reading long before; one that does
-/// not loses the connection.
+/// The maximum number of requests queued on one connection. The driver stops reading long before
+/// this limit. If it does not, the connection is closed.
 pub(crate) const MAX_QUEUED: usize = 4096;
 
-/// One connection.
+/// A client's connection to a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct Connection {
-    /// The broker it leads to.
     pub(crate) broker: NodeId,
-    /// Where the client connects from.
+    /// The client's address.
     pub(crate) source: Source,
-    /// The request that the broker is at.
+    /// The request that the broker is handling.
     pub(crate) in_flight: Option<InFlight>,
-    /// The next is not begun before: the client was throttled (KIP-219).
+    /// The next request does not start before this time, because the client was throttled
+    /// (KIP-219).
     pub(crate) muted_until: Timestamp,
-    /// The requests behind it.
+    /// The requests queued after the one in flight.
     pub(crate) queue: VecDeque<ClientRequest>,
     next_ordinal: u64,
 }
 
-/// What is needed to send a response.
+/// The state needed to send the response to an in-flight request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct InFlight {
     pub(crate) ordinal: u64,
@@ -41,7 +41,7 @@ pub(crate) struct InFlight {
 }
 
 impl Connection {
-    /// Notes that the broker is at `request` now, and returns its ordinal.
+    /// Marks `request` as in flight and returns its ordinal.
     pub(crate) fn begin(&mut self, request: &ClientRequest, now: Timestamp) -> u64 {
         let ordinal = self.next_ordinal;
         self.next_ordinal += 1;
@@ -55,13 +55,13 @@ impl Connection {
         ordinal
     }
 
-    /// Ends the request `ordinal`; `None` when the broker is not at it.
+    /// Completes the request `ordinal`. Returns `None` if it is not the one in flight.
     pub(crate) fn end(&mut self, ordinal: u64) -> Option<InFlight> {
         self.in_flight.take_if(|request| request.ordinal == ordinal)
     }
 }
 
-/// Every open connection.
+/// All open connections.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Connections {
     by_id: SortedMap<ConnectionId, Connection>,
@@ -94,7 +94,7 @@ impl Connections {
         Some(connection)
     }
 
-    /// Closes every connection of a broker; their ids in order.
+    /// Closes all connections of a broker and returns their ids in order.
     pub(crate) fn close_all(&mut self, broker: NodeId) -> SortedSet<ConnectionId> {
         let ids = self.by_broker.remove(&broker).unwrap_or_default();
         for id in &ids {
@@ -103,12 +103,12 @@ impl Connections {
         ids
     }
 
-    /// Every connection with its broker, in order.
+    /// Iterates over all connections and their brokers, ordered by connection id.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (ConnectionId, NodeId)> {
         self.by_id.iter().map(|(id, connection)| (*id, connection.broker))
     }
 
-    /// How many are open to a broker.
+    /// Returns the number of open connections to a broker.
     pub(crate) fn of(&self, broker: NodeId) -> usize {
         self.by_broker.get(&broker).map_or(0, SortedSet::len)
     }

@@ -1,5 +1,4 @@
-//! A node's door. While the node's process is stopped, or at a step that takes time, the door is
-//! shut: what comes for the node waits outside.
+//! A node's inbox. Events queue here while the node is paused or busy with a slow step.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -9,38 +8,39 @@ use klamm_node::{EventId, Incoming, Timestamp};
 use crate::event::Event;
 use crate::fault::FaultId;
 
-/// A node's door.
+/// The queue of events that a node cannot process yet.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Door {
-    /// The fault that stopped the node's process.
+    /// The fault that paused the node's process.
     pub(crate) paused: Option<FaultId>,
-    /// Until when the node is at a step.
+    /// The time at which the current step ends.
     busy_until: Timestamp,
-    /// How much longer each step takes, and why.
+    /// The extra time that each step takes, per fault.
     pub(crate) slow: Vec<(FaultId, Duration)>,
-    /// What waits outside, in order of arrival, with what it follows from.
+    /// The queued events in arrival order, each with the trace event that caused it.
     waiting: VecDeque<(Event, Option<EventId>)>,
-    /// An event that waited is on its way in.
+    /// Set while a dequeued event is being processed.
     admitting: bool,
-    /// That event is an expired request, which the node only refuses. That takes no time.
+    /// Set if that event is an expired request. The node only rejects it, which takes no time.
     turning_away: bool,
-    /// The node's own timers went first the last time, so an event that waits is next.
+    /// Set if the node's timers ran last, so that a queued event goes next.
     timers_had_turn: bool,
 }
 
 impl Door {
-    /// Whether an event that comes now must wait: the node cannot step, or other events wait
-    /// already.
+    /// Returns `true` if a new event must be queued: the node cannot step, or other events are
+    /// already queued.
     pub(crate) fn is_shut(&self, now: Timestamp) -> bool {
         !self.can_step(now) || !self.waiting.is_empty() && !self.admitting
     }
 
-    /// Whether the node can step.
+    /// Returns `true` if the node is neither paused nor busy.
     pub(crate) fn can_step(&self, now: Timestamp) -> bool {
         self.paused.is_none() && self.busy_until <= now
     }
 
-    /// When a node that has something to do at `due` can next step.
+    /// Returns the earliest time at which the node can step, given that its next timer is due at
+    /// `due`.
     pub(crate) fn opens_for(&self, due: Timestamp) -> Timestamp {
         if self.paused.is_some() {
             return Timestamp::MAX;
@@ -49,15 +49,16 @@ impl Door {
         due.max(self.busy_until)
     }
 
-    /// Adds an event to those that wait; `cause` is what it follows from.
+    /// Queues an event. `cause` is the trace event that caused it.
     pub(crate) fn wait(&mut self, event: Event, cause: Option<EventId>) {
         self.waiting.push_back((event, cause));
     }
 
-    /// Lets in one event that waits, if the node can step: the request that expired first
-    /// (`expired` tells when), or else the event that came first. Timers that are due, the first
-    /// at `timer`, take turns with the events that wait, so that neither waits for ever.
-    /// [`Door::admitted`] must follow.
+    /// Dequeues one event if the node can step: the request that expired first (`expired` returns
+    /// its expiry time), or else the oldest event.
+    ///
+    /// Due timers, the first of which is at `timer`, alternate with queued events so that neither
+    /// starves. The caller must call [`Self::admitted`] after processing the event.
     pub(crate) fn admit(
         &mut self,
         now: Timestamp,
@@ -83,7 +84,7 @@ impl Door {
         self.waiting.remove(first.unwrap_or_default())
     }
 
-    /// The requests that wait, with what they follow from.
+    /// Iterates over the queued requests and their causes.
     pub(crate) fn requests_mut(&mut self) -> impl Iterator<Item = (&mut Incoming, Option<EventId>)> {
         self.waiting.iter_mut().filter_map(|(event, cause)| match event {
             Event::Handle { incoming, .. } => Some((&mut **incoming, *cause)),
@@ -91,19 +92,19 @@ impl Door {
         })
     }
 
-    /// The event that was let in has happened.
+    /// Marks the dequeued event as processed.
     pub(crate) const fn admitted(&mut self) {
         self.admitting = false;
         self.turning_away = false;
     }
 
-    /// Makes the node's step take `cost` longer. Returns when the step is done.
+    /// Extends the current step by `cost` and returns the time at which it ends.
     pub(crate) fn spend(&mut self, now: Timestamp, cost: Duration) -> Timestamp {
         self.busy_until = self.busy_until.max(now) + cost;
         self.busy_until
     }
 
-    /// How much longer a step takes now.
+    /// Returns the extra time that a step currently takes.
     pub(crate) fn slowness(&self) -> Duration {
         if self.turning_away {
             return Duration::ZERO;
@@ -111,13 +112,13 @@ impl Door {
         self.slow.iter().map(|(_, by)| *by).sum()
     }
 
-    /// How many events wait.
+    /// Returns the number of queued events.
     pub(crate) fn waiting(&self) -> usize {
         self.waiting.len()
     }
 
-    /// The process has ended, and the events that waited for it are gone. Returns the fault that
-    /// had stopped the process, which is over.
+    /// Discards the queued events after the process has exited. Returns the fault that had paused
+    /// the process, which ends with it.
     pub(crate) fn reset(&mut self) -> Option<FaultId> {
         self.busy_until = Timestamp::ZERO;
         self.waiting.clear();

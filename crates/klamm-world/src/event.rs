@@ -1,4 +1,4 @@
-//! What the schedule holds: everything that happens in a world at its time.
+//! The events that a world's schedule holds.
 
 use bytes::Bytes;
 use klamm_client::{ClientEvent, ClientId};
@@ -9,48 +9,49 @@ use klamm_wire::{Request, Response};
 use crate::input::{ClientRequest, Output};
 use crate::network::{Body, Message, OUTSIDE, client_of};
 
-/// What a message weighs besides its records, in bytes, where bandwidth is short.
+/// The assumed size of a message without its records, in bytes. Used by bandwidth limits.
 const ENVELOPE: u64 = 128;
 
-/// Something that happens at its time.
+/// A scheduled event.
 #[derive(Debug, Clone)]
 pub(crate) enum Event {
     /// A message between two nodes arrives.
     Arrival(Message),
-    /// A connection's broker turns to the next request.
+    /// A broker starts the next request queued on a connection.
     NextRequest(ConnectionId),
-    /// A simulated client's request arrives; `opens` says that it is the first on its connection.
+    /// A simulated client's request arrives. `opens` is set for the first request on a connection.
     FromClient { broker: NodeId, opens: bool, request: Box<ClientRequest> },
     /// A simulated client has closed a connection.
     ClosedByClient(ConnectionId),
-    /// Something happens to a simulated client.
+    /// An event is delivered to a simulated client.
     ToClient(ClientId, ClientEvent),
-    /// A node handles a request that request faults are done with.
+    /// A node handles a request that has already passed the request faults.
     Handle { node: NodeId, incarnation: u32, incoming: Box<Incoming> },
-    /// An answer leaves its node, once answer faults are done with it.
+    /// A node sends a response that has already passed the response faults.
     Reply { node: NodeId, to: ReplyTo, response: Response },
-    /// A step that took time is done, and its effects are carried out.
+    /// A slow step ends, and its effects are applied.
     CarryOut { node: NodeId, incarnation: u32, effects: Vec<Effect> },
-    /// A client's request arrives from outside, over a network with faults.
+    /// An external client's request arrives over a network with faults.
     FromOutside { broker: NodeId, request: Box<ClientRequest> },
-    /// Something for a client outside gets through a network with faults.
+    /// An output for an external client is delivered over a network with faults.
     ToOutside { broker: NodeId, output: Output },
-    /// A broker learns that a client's connection is closed.
+    /// A broker is notified that a client's connection has closed.
     ConnectionClosed { broker: NodeId, connection: ConnectionId },
-    /// A broker closes a connection that it did not serve.
+    /// A broker closes a connection that it rejected.
     Refuse { broker: NodeId, connection: ConnectionId },
-    /// A broker is done with a client that could not log in.
+    /// A broker closes the connection of a client that failed authentication, after sending
+    /// `response` if there is one.
     Dismiss { broker: NodeId, to: ReplyTo, response: Option<Response> },
-    /// An fsync that a node's disk asked for is done.
+    /// An fsync requested by a node's disk completes.
     Flushed { node: NodeId, outcome: FlushOutcome },
-    /// A node is told to stop in order.
+    /// A node starts a graceful shutdown.
     Stop(NodeId),
-    /// A node that has stopped in order starts again.
+    /// A node starts again after a graceful shutdown.
     Restart(NodeId),
 }
 
 impl Event {
-    /// The sender and the receiver, if the event is a message on its way over a connection.
+    /// Returns the sender and the receiver if the event is a message in transit on a connection.
     pub(crate) fn link(&self) -> Option<(NodeId, NodeId)> {
         match self {
             Self::Arrival(message) => Some((message.from, message.to)),
@@ -61,7 +62,7 @@ impl Event {
         }
     }
 
-    /// The connection, if a client outside is to hear that its broker has closed it.
+    /// Returns the connection if the event notifies an external client that the broker closed it.
     pub(crate) const fn closes(&self) -> Option<ConnectionId> {
         match self {
             Self::ToOutside { output: Output::Close { connection }, .. } => Some(*connection),
@@ -69,7 +70,7 @@ impl Event {
         }
     }
 
-    /// About how many bytes a message has.
+    /// Returns the approximate size of a message in bytes.
     pub(crate) fn weight(&self) -> u64 {
         let records = match self {
             Self::Arrival(message) => match &message.body {
@@ -87,14 +88,14 @@ impl Event {
     }
 }
 
-/// How many bytes of records a response brings.
+/// Returns the size of the records in a Fetch response, in bytes.
 fn fetched(response: &Response) -> u64 {
     let Response::Fetch(fetch) = response else { return 0 };
     let partitions = fetch.topics.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|partition| partition.records_len() as u64).sum()
 }
 
-/// How many bytes of records a request brings.
+/// Returns the size of the records in a Produce request, in bytes.
 fn produced(request: &Request) -> u64 {
     let Request::Produce(produce) = request else { return 0 };
     let partitions = produce.topic_data.iter().flat_map(|topic| &topic.partition_data);

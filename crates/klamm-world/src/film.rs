@@ -1,5 +1,5 @@
-//! What somebody sees who watches the network: every request and answer that leaves, and what
-//! becomes of it on its way.
+//! Message capture: records every request and response that is sent, and whether and when it
+//! arrives.
 
 use std::collections::VecDeque;
 
@@ -14,50 +14,48 @@ use crate::fault::Fate;
 use crate::input::{ClientRequest, Output};
 use crate::network::Body;
 
-/// How many messages are kept for somebody who does not take them: the newest.
+/// The maximum number of captured messages to buffer. The oldest are dropped first.
 const MOST: usize = 20_000;
 
-/// A message on its way.
+/// A captured message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Flight {
-    /// When it left.
+    /// The time at which the message was sent.
     pub sent: Timestamp,
-    /// When it arrives, or why it does not. What is held leaves again when its fault is healed.
+    /// The arrival time, or the reason why the message does not arrive. A held message is sent
+    /// again when its fault is healed.
     pub arrives: Result<Timestamp, Fate>,
     /// The sender. Clients that are not simulated are [`OUTSIDE`](crate::fault::OUTSIDE).
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// What it says.
     pub says: Says,
-    /// What is asked, or was: Kafka's name of the request, such as `Fetch`.
+    /// Kafka's name for the request's API, such as `Fetch`.
     pub api: &'static str,
-    /// The client's `client.id`, where a client asks.
+    /// The `client.id`, if a client sent the request.
     pub client: Option<StrBytes>,
 }
 
-/// What a message says.
+/// The kind of a captured message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Says {
-    /// The sender asks.
     Request,
-    /// The sender answers.
     Answer,
-    /// The receiver finds its connection broken.
+    /// A notification that the receiver's connection has failed.
     Failure,
 }
 
-/// A request and what comes of it.
+/// The key that pairs a request with its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Exchange {
     Nodes(NodeId, CallId),
     Client(ConnectionId, i32),
 }
 
-/// Kafka's name of a request, and the `client.id` of the client that asks.
+/// A request's API name and the `client.id` of its sender.
 type Asked = (&'static str, Option<StrBytes>);
 
-/// What was seen, and what is asked and not answered yet.
+/// The captured messages, and the requests that are waiting for a response.
 #[derive(Debug, Default)]
 pub(crate) struct Film {
     pub(crate) flights: VecDeque<Flight>,
@@ -65,8 +63,8 @@ pub(crate) struct Film {
 }
 
 impl Film {
-    /// Sees something that leaves. Only requests, and what comes of one that was seen, are
-    /// messages.
+    /// Captures an event that is being sent. Ignores everything except requests, and responses and
+    /// failures for captured requests.
     pub(crate) fn see(
         &mut self,
         sent: Timestamp,
@@ -131,7 +129,8 @@ impl Film {
         }
     }
 
-    /// What was asked that is answered now. An answer that is held leaves once more.
+    /// Returns the request that a response belongs to. The request stays pending if the response is
+    /// held, because it will be sent again.
     fn end(&mut self, exchange: Exchange, arrives: Result<Timestamp, Fate>) -> Option<Asked> {
         if arrives == Err(Fate::Held) {
             self.open.get(&exchange).cloned()
@@ -140,7 +139,7 @@ impl Film {
         }
     }
 
-    /// Sees a request of a client outside that arrives at once.
+    /// Captures an external client's request that arrives immediately.
     pub(crate) fn see_request(
         &mut self,
         now: Timestamp,
@@ -151,7 +150,7 @@ impl Film {
         self.keep(Flight { sent: now, arrives: Ok(now), from, to, says: Says::Request, api, client });
     }
 
-    /// Sees an answer to a client outside that arrives at once.
+    /// Captures a response to an external client that arrives immediately.
     pub(crate) fn see_answer(&mut self, now: Timestamp, (from, to): (NodeId, NodeId), output: &Output) {
         if let Some((api, client)) = self.answer(output, Ok(now)) {
             self.keep(Flight { sent: now, arrives: Ok(now), from, to, says: Says::Answer, api, client });

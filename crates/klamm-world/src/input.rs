@@ -1,4 +1,4 @@
-//! What goes into a world, and what comes out.
+//! The inputs and outputs of a world.
 
 use klamm_client::scripted::ClientOp;
 use klamm_client::{ClientId, ClientSpec};
@@ -11,167 +11,172 @@ use crate::fault::{Fault, FaultError, FaultId};
 use crate::settings::LinkSettings;
 use crate::stall::Stall;
 
-/// Something that happens to a world from outside.
+/// An external event that is passed to a world.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "nearly every input is a request")]
 pub enum Input {
-    /// Nothing but the passing of time.
+    /// Only advances time.
     Tick,
-    /// Time passes. From `from` on, [idle](crate::World::skip_idle) stretches are skipped.
+    /// Advances time, skipping [idle](crate::World::skip_idle) periods after `from`.
     Pass {
-        /// Until then time passes event by event.
+        /// Up to this time, every event is processed.
         from: Timestamp,
     },
     /// A client opened a connection.
     Connect {
-        /// The new connection; never used before.
+        /// The new connection's id. It must not have been used before.
         connection: ConnectionId,
-        /// The broker it leads to.
+        /// The broker that the client connected to.
         broker: NodeId,
-        /// The host that the client connects from, and its port where one is known.
+        /// The client's host, and its port if known.
         host: Source,
-        /// The listener that it comes by, if clients have to log in there.
+        /// The listener's name, if the listener requires SASL authentication.
         login: Option<StrBytes>,
     },
-    /// A client has shown a certificate, right after it connected, and need not log in.
+    /// A client presented a TLS certificate right after connecting, and needs no SASL
+    /// authentication.
     Certificate {
-        /// Its connection.
+        /// The client's connection.
         connection: ConnectionId,
-        /// The listener that it came by.
+        /// The listener that the client connected to.
         listener: StrBytes,
         /// The certificate's distinguished name, such as `CN=alice,OU=Orders`.
         name: StrBytes,
     },
-    /// A client is shown the wrong certificate that a fault asks for
+    /// A broker presented the invalid certificate of a fault to a client
     /// ([`World::wrong_certificate`](crate::World::wrong_certificate)).
     WrongCertificate {
-        /// The fault.
+        /// The certificate fault.
         fault: FaultId,
     },
-    /// A client's connection is gone. Requests that came over it are still handled, and their
-    /// answers are dropped.
+    /// A client's connection closed. Requests already received on it are still handled, but their
+    /// responses are dropped.
     Disconnect {
         /// The connection.
         connection: ConnectionId,
     },
     /// A client sent a request.
     Request(ClientRequest),
-    /// The cluster's owner does something to it.
+    /// A command from the test or tool that controls the cluster.
     Command(Command),
-    /// An fsync that a node's disk asked for is done. A controller commits nothing before it is.
+    /// An fsync requested by a node's disk completed. A controller commits nothing until then.
     Flushed {
         /// The node.
         node: NodeId,
-        /// How it went.
+        /// The result of the fsync.
         outcome: FlushOutcome,
     },
 }
 
-/// One request from a client.
+/// A request from a client.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientRequest {
-    /// The connection it came over.
+    /// The connection that the request arrived on.
     pub connection: ConnectionId,
-    /// The header's correlation id, given back with the answer.
+    /// The header's correlation id, which is echoed in the response.
     pub correlation_id: i32,
-    /// What is asked.
+    /// The request's API.
     pub api_key: ApiKey,
-    /// The request's version.
+    /// The request's API version.
     pub api_version: i16,
     /// The header's `client.id`.
     pub client_id: Option<StrBytes>,
-    /// The request.
+    /// The decoded request body.
     pub request: Request,
-    /// For a Produce request: its records, inspected outside the world.
+    /// For a Produce request, the result of inspecting its records outside the world.
     pub inspected: Option<InspectedProduce>,
 }
 
-/// What the cluster's owner can do to it.
+/// A command that controls the cluster.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Command {
-    /// Starts a node that is down, on the disk that it left behind.
+    /// Starts a stopped node with its existing disk.
     Start(NodeId),
-    /// Stops a node in order: a broker hands over its leaderships first (controlled shutdown).
+    /// Shuts a node down gracefully. A broker hands over its leaderships first (controlled
+    /// shutdown).
     Stop(NodeId),
-    /// Kills a node's process. What it had written stays.
+    /// Kills a node's process. All written data survives.
     Crash(NodeId),
-    /// Cuts a node's power. What it had flushed stays.
+    /// Cuts a node's power. Flushed data survives.
     PowerLoss(NodeId),
-    /// Changes the link from one node to another, for the messages to come.
+    /// Changes the settings of the link from one node to another, for future messages.
     SetLink {
-        /// Where messages leave.
+        /// The sender.
         from: NodeId,
-        /// Where they arrive.
+        /// The receiver.
         to: NodeId,
-        /// How they travel.
+        /// The new settings.
         link: LinkSettings,
     },
-    /// Sets how far a node's wall clock is ahead of the world's, in milliseconds.
+    /// Sets the skew of a node's wall clock relative to the world's.
     SetWallSkew {
         /// The node.
         node: NodeId,
-        /// Milliseconds ahead; negative for behind.
+        /// The skew in milliseconds. Positive is ahead, and negative is behind.
         millis: i64,
     },
-    /// Says where clients reach a controller, also one that is about to come.
+    /// Sets the address at which clients reach a controller, including one that is about to be
+    /// added.
     SetControllerAddress {
         /// The controller.
         node: NodeId,
-        /// Where it listens.
+        /// The address that it listens on.
         address: Address,
     },
-    /// An authority signs tokens with these keys from now on.
+    /// Replaces the signing keys (JWKS) of an OAuth issuer.
     SetKeys {
-        /// Their URL, as `sasl.oauthbearer.jwks.endpoint.url` has it.
+        /// The JWKS URL, as configured in `sasl.oauthbearer.jwks.endpoint.url`.
         url: StrBytes,
         /// The JSON Web Key Set.
         keys: StrBytes,
     },
-    /// Adds a simulated client. The first is [`ClientId`] 0, the next 1.
+    /// Adds a simulated client. [`ClientId`]s are assigned in order, starting at 0.
     AddClient(ClientSpec),
-    /// Asks a scripted client to do something: its next [`OpId`](crate::scripted::OpId). How it
-    /// goes is told by [`World::client_op`](crate::World::client_op).
+    /// Starts an operation on a scripted client, under its next [`OpId`](crate::scripted::OpId).
+    /// [`World::client_op`](crate::World::client_op) returns the result.
     Client {
         /// The client.
         client: ClientId,
-        /// What it does.
+        /// The operation.
         op: Box<ClientOp>,
     },
-    /// Ends a simulated client: it closes its connections and does nothing more.
+    /// Stops a simulated client. It closes its connections and does nothing further.
     StopClient(ClientId),
-    /// Makes something go wrong. Refused with [`Output::FaultRefused`] if it cannot be; then
-    /// nothing of it happens.
+    /// Injects a fault. An invalid fault is rejected with [`Output::FaultRefused`] and has no
+    /// effect.
     Inject {
-        /// The fault's name, which no other fault has had.
+        /// The fault's id. It must not have been used before.
         id: FaultId,
-        /// What goes wrong.
+        /// The fault.
         fault: Box<Fault>,
     },
-    /// Ends a fault: it fires no more, and what it holds is let go.
+    /// Heals a fault: it stops firing and releases the messages that it holds.
     Heal(FaultId),
-    /// Ends every fault.
+    /// Heals all faults.
     HealAll,
 }
 
-/// What is done to a response's frame on its way.
+/// A corruption to apply to an encoded response frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Damage {
-    /// Only its first bytes are sent, its length among them; then the connection is to be closed.
+    /// Sends only the first bytes of the frame. The connection must then be closed.
     Truncate {
-        /// How many.
+        /// The number of bytes to send, including the length prefix.
         bytes: u32,
     },
-    /// Bits of one byte are flipped.
+    /// Flips bits of one byte.
     Corrupt {
-        /// Which byte behind length and correlation id, counted around when there are fewer.
+        /// The position of the byte after the length prefix and correlation id. It wraps around if
+        /// the frame is shorter.
         byte: u32,
-        /// Which bits.
+        /// The bits to flip.
         mask: u8,
     },
 }
 
 impl Damage {
-    /// Damages a frame. Whether the connection is to be closed behind it.
+    /// Applies the corruption to a frame. Returns `true` if the connection must be closed after
+    /// sending it.
     pub fn apply(self, frame: &mut Vec<u8>) -> bool {
         const HEAD: usize = 8;
         match self {
@@ -190,91 +195,93 @@ impl Damage {
     }
 }
 
-/// Something that a world wants its driver to do or know.
+/// An instruction or notification from a world to its driver.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Output {
     /// Send a response.
     Response {
-        /// The connection to send it over.
+        /// The connection to send it on.
         connection: ConnectionId,
         /// The request's correlation id.
         correlation_id: i32,
-        /// What was asked.
+        /// The request's API.
         api_key: ApiKey,
-        /// The version to encode it in.
+        /// The API version to encode the response in.
         api_version: i16,
         /// The response.
         response: Response,
     },
-    /// Send a response whose frame is damaged.
+    /// Send a response with a truncated or corrupted frame.
     Damaged {
-        /// The connection to send it over. The world has forgotten it if the frame is cut.
+        /// The connection to send it on. If the frame is truncated, the world has already removed
+        /// the connection.
         connection: ConnectionId,
         /// The request's correlation id.
         correlation_id: i32,
-        /// What was asked.
+        /// The request's API.
         api_key: ApiKey,
-        /// The version to encode it in.
+        /// The API version to encode the response in.
         api_version: i16,
         /// The response.
         response: Response,
-        /// What is done to its bytes.
+        /// The corruption to apply to the encoded frame.
         damage: Damage,
     },
-    /// A request was handled and has no response: a produce with acks=0.
+    /// A request was handled and has no response (Produce with `acks=0`).
     NoResponse {
-        /// The connection that it came over.
+        /// The connection that the request arrived on.
         connection: ConnectionId,
         /// The request's correlation id.
         correlation_id: i32,
     },
-    /// Close a connection. The world has forgotten it already.
+    /// Close a connection. The world has already removed it.
     Close {
         /// The connection.
         connection: ConnectionId,
     },
-    /// A node is up: a broker's listener may accept connections.
+    /// A node started. A broker's listener may now accept connections.
     NodeStarted {
         /// The node.
         node: NodeId,
     },
-    /// A node is down. Its connections were closed with an [`Output::Close`] each.
+    /// A node stopped. An [`Output::Close`] was emitted for each of its connections.
     NodeStopped {
         /// The node.
         node: NodeId,
-        /// `crash`, `shutdown`, `power loss`.
+        /// The cause: `crash`, `shutdown` or `power loss`.
         cause: &'static str,
     },
-    /// A node could not start, or had to stop.
+    /// A node failed to start, or stopped because of an error.
     NodeFailed {
         /// The node.
         node: NodeId,
-        /// Why, for a person.
+        /// A human-readable error message.
         message: String,
     },
-    /// A client's token was refused, since the authority has told no key of the name that it says
-    /// that it is signed with. There may be newer ones ([`Command::SetKeys`]).
+    /// A client's JWT was rejected because its key id is not in the issuer's JWKS. The driver may
+    /// refresh the keys with [`Command::SetKeys`].
     KeyMissing {
-        /// Where the authority's keys are.
+        /// The issuer's JWKS URL.
         url: StrBytes,
-        /// The key's name.
+        /// The key id (`kid`).
         key: StrBytes,
     },
-    /// A fault could not be injected or healed. Nothing happened.
+    /// A fault could not be injected or healed. The command had no effect.
     FaultRefused {
-        /// The fault's name.
+        /// The fault's id.
         id: FaultId,
-        /// Why.
+        /// The reason.
         error: FaultError,
     },
-    /// A client could not log in. Its connection is closed after a while, unless it comes with a
-    /// better token.
+    /// A client failed authentication. Its connection is closed after a delay, unless it presents a
+    /// valid token first.
     LoginRefused {
-        /// Where it connected from.
+        /// The client's address.
         client: Source,
-        /// Why, for whoever looks after it; `None` where that was said before.
+        /// The reason, for the operator's log, or `None` if it was already reported.
         cause: Option<String>,
     },
-    /// The world has stopped: its nodes answered each other without end. It does nothing more.
+    /// The world detected a livelock: its nodes kept exchanging messages without time advancing. It
+    /// processes nothing further.
     Stalled(Stall),
 }

@@ -1,19 +1,20 @@
-//! The whole cluster as one value: schedule, network, nodes, clients, recording.
+//! The whole cluster as one deterministic value: schedule, network, nodes, clients and recording.
 //!
-//! A [`World`] is a function of its inputs. It is handed the time and one [`Input`] after another,
-//! pushes [`Output`]s into a buffer that the caller owns, and says when it next wants to be woken.
-//! It never blocks and never asks what time it is; the same settings and the same (time, input)
-//! pairs give the same history, byte for byte.
+//! A [`World`] is a pure function of its inputs. The caller passes the current time and one
+//! [`Input`] at a time. The world pushes [`Output`]s into a buffer that the caller owns and reports
+//! its next deadline. It never blocks and never reads a clock, so the same settings and the same
+//! (time, input) pairs produce the same history, byte for byte.
 //!
-//! - `world/` lets things happen. `world/messages.rs` follows a message from one node to another.
-//! - The files beside it are the world's parts, and know nothing of the world: the schedule and
-//!   its events, the network, a node with its clocks and its door, a client's connection.
-//! - [`fault`] says what can go wrong. How a fault takes effect is in `world/fault/`.
-//! - `status.rs`, `quorum.rs` and `snapshot.rs` tell how a world is doing, and `why/` why.
-//! - [`invariant`] checks a world from outside, after each step.
-//! - [`recording`] writes a run down, and has it again.
+//! - `world/` is the event loop. `world/messages.rs` delivers messages between nodes.
+//! - The top-level modules are components that do not depend on `World`: the schedule and its
+//!   events, the network, a node with its clocks and inbox, and client connections.
+//! - [`fault`] defines the faults. `world/fault/` applies them.
+//! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state, and `explain/`
+//!   explains it.
+//! - [`invariant`] checks a world from the outside after each step.
+//! - [`recording`] records and replays a run.
 //!
-//! Simulated clients are in the crate `klamm-client`, which knows no world.
+//! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
 
 mod clocks;
 mod connection;
@@ -54,10 +55,10 @@ pub use klamm_broker::{
 };
 #[doc(inline)]
 pub use klamm_client::login;
-/// Clients that do what they are told. [`Command::AddClient`] adds one with a
-/// [`ClientSpec::ScriptedProducer`], `ScriptedConsumer` or `Admin`, and [`Command::Client`] asks
-/// it to do something. [`World::client_op`] tells how that ended, and [`World::client_history`]
-/// what all clients did and saw.
+/// Scripted clients, which run one requested operation at a time. [`Command::AddClient`] adds one
+/// with a [`ClientSpec::ScriptedProducer`], `ScriptedConsumer` or `Admin`, and [`Command::Client`]
+/// starts an operation. [`World::client_op`] returns its result, and [`World::client_history`]
+/// returns the history of all clients.
 #[doc(inline)]
 pub use klamm_client::scripted;
 pub use klamm_client::{

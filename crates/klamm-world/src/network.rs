@@ -1,4 +1,4 @@
-//! The network between nodes: directed links that take time, and messages that travel as values.
+//! The network between nodes: directed links with latency, and messages that are passed as values.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -12,59 +12,51 @@ use rustc_hash::FxHashMap;
 use crate::requests::Asked;
 use crate::settings::LinkSettings;
 
-/// A message on its way from one node to another.
+/// A message in transit between two nodes.
 #[derive(Debug, Clone)]
 pub(crate) struct Message {
-    /// The sender.
     pub(crate) from: NodeId,
-    /// The receiver.
     pub(crate) to: NodeId,
-    /// What it says.
     pub(crate) body: Body,
 }
 
-/// What a message says.
+/// The content of a message.
 #[derive(Debug, Clone)]
 pub(crate) enum Body {
-    /// The sender asks.
     Request {
-        /// The sender's name for the call.
+        /// The sender's id for the call.
         call: CallId,
-        /// The receiver's incarnation when the message left, if the receiver was up. A later
-        /// incarnation does not have this connection.
+        /// The receiver's incarnation when the message was sent, if it was up. The connection does
+        /// not exist in a later incarnation.
         incarnation: Option<u32>,
-        /// The request's version.
         api_version: i16,
-        /// The client that it is passed on for.
+        /// The client on whose behalf the request is forwarded.
         asker: Option<Box<Asker>>,
-        /// The request.
         request: Box<Request>,
     },
-    /// The sender answers a call of the receiver's.
+    /// A response to one of the receiver's calls.
     Response {
-        /// The receiver's name for the call.
+        /// The receiver's id for the call.
         call: CallId,
-        /// The answer.
         response: Response,
     },
-    /// The receiver's connection for a call is found broken.
+    /// A notification that the connection for one of the receiver's calls has failed.
     Failure {
-        /// The receiver's name for the call.
+        /// The receiver's id for the call.
         call: CallId,
-        /// How.
         error: SendError,
     },
 }
 
-/// The network's name for every client behind a real socket.
+/// The node id that represents all external clients (those on real sockets) in the network.
 pub const OUTSIDE: NodeId = NodeId(i32::MIN);
 
-/// The network's name for the client of a connection.
+/// Returns the node id that represents a connection's client in the network.
 pub(crate) fn client_of(connection: ConnectionId) -> NodeId {
     klamm_client::owner(connection).map_or(OUTSIDE, klamm_client::node_of)
 }
 
-/// A name on the network, for a person.
+/// Displays a network node id as a node or a client.
 pub(crate) struct Name(pub(crate) NodeId);
 
 impl fmt::Display for Name {
@@ -77,12 +69,12 @@ impl fmt::Display for Name {
     }
 }
 
-/// Every directed link between two nodes.
+/// All directed links between nodes.
 #[derive(Debug, Clone)]
 pub(crate) struct Network {
     seed: u64,
     default: LinkSettings,
-    /// Looked up for every message, and never walked through.
+    /// A hash map, because it is accessed for every message and never iterated.
     links: FxHashMap<(NodeId, NodeId), Link>,
     sent: u64,
 }
@@ -95,38 +87,39 @@ struct Link {
 }
 
 impl Network {
-    /// A network whose links are all like `default`.
+    /// Creates a network in which every link has the settings `default`.
     pub(crate) fn new(seed: u64, default: LinkSettings) -> Self {
         Self { seed, default, links: FxHashMap::default(), sent: 0 }
     }
 
-    /// Changes a link for the messages to come.
+    /// Changes a link's settings for future messages.
     pub(crate) fn set(&mut self, from: NodeId, to: NodeId, settings: LinkSettings) {
         self.link(from, to).settings = settings;
     }
 
-    /// How many messages were ever sent.
+    /// Returns the total number of messages sent.
     pub(crate) const fn sent(&self) -> u64 {
         self.sent
     }
 
-    /// Whether every message arrives when it leaves.
+    /// Returns `true` if all messages arrive without delay.
     pub(crate) fn is_direct(&self) -> bool {
         self.links.is_empty() && self.default == LinkSettings::default()
     }
 
-    /// How long a message takes; `None` where that is drawn.
+    /// Returns a link's latency, or `None` if it has jitter.
     pub(crate) fn latency(&self, from: NodeId, to: NodeId) -> Option<Duration> {
         let settings = self.links.get(&(from, to)).map_or(self.default, |link| link.settings);
         settings.jitter.is_zero().then_some(settings.latency)
     }
 
-    /// How long a message and its answer take; `None` where that is drawn.
+    /// Returns the round-trip time, or `None` if either direction has jitter.
     pub(crate) fn round_trip(&self, from: NodeId, to: NodeId) -> Option<Duration> {
         Some(self.latency(from, to)? + self.latency(to, from)?)
     }
 
-    /// When a message that leaves now arrives. Messages on one link do not overtake each other.
+    /// Returns the arrival time of a message that is sent now. Messages on one link are never
+    /// reordered.
     pub(crate) fn arrival(&mut self, now: Timestamp, from: NodeId, to: NodeId) -> Timestamp {
         self.sent += 1;
         if self.is_direct() {
@@ -140,7 +133,7 @@ impl Network {
         link.last_arrival
     }
 
-    /// As [`Network::arrival`], for a message that takes `extra` longer.
+    /// Like [`Network::arrival`], for a message with an `extra` delay.
     pub(crate) fn arrival_after(
         &mut self,
         now: Timestamp,
@@ -148,7 +141,7 @@ impl Network {
         to: NodeId,
         extra: Duration,
     ) -> Timestamp {
-        // So that later messages on the link do not overtake this one.
+        // Create the link's state, so that later messages do not overtake this one.
         self.link(from, to);
         self.arrival(now + extra, from, to)
     }
@@ -157,20 +150,22 @@ impl Network {
         let (seed, settings) = (self.seed, self.default);
         self.links.entry((from, to)).or_insert_with(|| Link {
             settings,
-            // Keyed by the link, so that traffic elsewhere does not shift this link's draws.
+            // Seeded per link, so that traffic on other links does not shift this link's random
+            // sequence.
             rng: Rng::stream(seed, &format!("link {from}->{to}")),
             last_arrival: Timestamp::ZERO,
         })
     }
 }
 
-/// A node's calls to others that are not answered yet.
+/// A node's outgoing calls that are waiting for a response.
 #[derive(Debug, Clone)]
 pub(crate) struct Calls {
-    /// In order of ids, which is nearly always the order of opening. There are only a few.
+    /// Sorted by id, which is almost always the order in which they were sent. There are only a
+    /// few.
     open: VecDeque<(CallId, Call)>,
-    /// No call times out before this. It does not move when calls are answered: nearly all are,
-    /// and soon.
+    /// A lower bound on the timeouts. It is not updated when a call completes, because almost all
+    /// calls complete quickly.
     earliest: Timestamp,
 }
 
@@ -178,9 +173,9 @@ pub(crate) struct Calls {
 struct Call {
     to: NodeId,
     times_out: Timestamp,
-    /// What it follows from that it times out: what it was sent in.
+    /// The trace event in which the call was sent. It becomes the cause of a timeout.
     cause: Option<EventId>,
-    /// What the one who is asked knows of it, once it has arrived.
+    /// The receiver's state for the request metrics, once the request has arrived.
     asked: Option<Asked>,
 }
 
@@ -191,7 +186,7 @@ impl Default for Calls {
 }
 
 impl Calls {
-    /// Notes a call.
+    /// Registers a call.
     pub(crate) fn open(&mut self, call: CallId, to: NodeId, times_out: Timestamp, cause: Option<EventId>) {
         let opened = Call { to, times_out, cause, asked: None };
         match self.find(call) {
@@ -201,12 +196,12 @@ impl Calls {
         self.earliest = self.earliest.min(times_out);
     }
 
-    /// Ends a call; false when it has ended already.
+    /// Completes a call. Returns `false` if it was already completed.
     pub(crate) fn close(&mut self, call: CallId) -> bool {
         self.find(call).is_ok_and(|at| self.open.remove(at).is_some())
     }
 
-    /// What the one who is asked knows of a call that is open.
+    /// Returns the receiver's state for an open call.
     pub(crate) fn asked(&mut self, call: CallId) -> Option<&mut Option<Asked>> {
         let at = self.find(call).ok()?;
         Some(&mut self.open.get_mut(at)?.1.asked)
@@ -216,18 +211,19 @@ impl Calls {
         self.open.binary_search_by_key(&call, |(id, _)| *id)
     }
 
-    /// No call times out before this.
+    /// Returns a lower bound on the calls' timeouts.
     pub(crate) const fn earliest_timeout(&self) -> Timestamp {
         self.earliest
     }
 
-    /// When the first call times out that is not in `but`; [`Timestamp::MAX`] for never.
+    /// Returns the earliest timeout of the calls not in `excluded`, or [`Timestamp::MAX`] if there
+    /// is none.
     pub(crate) fn earliest_timeout_but(&self, but: &SortedSet<CallId>) -> Timestamp {
         let others = self.open.iter().filter(|(id, _)| !but.contains(id)).map(|(_, call)| call.times_out);
         others.min().unwrap_or(Timestamp::MAX)
     }
 
-    /// Has a call time out later: it was answered and made again.
+    /// Postpones a call's timeout, as if the call had completed and been sent again.
     pub(crate) fn delay(&mut self, call: CallId, by: Duration) {
         if let Ok(at) = self.find(call) {
             self.open[at].1.times_out += by;
@@ -235,7 +231,7 @@ impl Calls {
         self.earliest = self.open.iter().map(|(_, call)| call.times_out).min().unwrap_or(Timestamp::MAX);
     }
 
-    /// Ends and returns the calls that have timed out, each with what that follows from.
+    /// Removes and returns the calls that have timed out, each with its cause.
     pub(crate) fn expire(&mut self, now: Timestamp) -> Vec<(CallId, Option<EventId>)> {
         let mut expired = Vec::new();
         let mut earliest = Timestamp::MAX;
@@ -251,12 +247,12 @@ impl Calls {
         expired
     }
 
-    /// The open calls to a node.
+    /// Iterates over the open calls to a node.
     pub(crate) fn to(&self, node: NodeId) -> impl Iterator<Item = CallId> {
         self.open.iter().filter(move |(_, call)| call.to == node).map(|(id, _)| *id)
     }
 
-    /// Brings every timeout nearer: the caller's clock jumped.
+    /// Moves all timeouts earlier, after the caller's clock jumped forward.
     pub(crate) fn hasten(&mut self, by: Duration) {
         let nearer =
             |at: Timestamp| Timestamp(at.0.saturating_sub(u64::try_from(by.as_nanos()).unwrap_or(u64::MAX)));
@@ -268,7 +264,7 @@ impl Calls {
         }
     }
 
-    /// How many are open.
+    /// Returns the number of open calls.
     pub(crate) fn len(&self) -> usize {
         self.open.len()
     }
@@ -294,7 +290,7 @@ mod tests {
             spread |= arrival > now + millis(2);
             last = arrival;
         }
-        assert!(spread, "jitter was never drawn");
+        assert!(spread, "no jitter was applied");
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! A node's place in the world: its process while it runs, its disk while it does not, its clocks
-//! and its open calls.
+//! A node's slot in the world: its process while it runs, its disk while it is down, its clocks and
+//! its open calls.
 
 use klamm_broker::Broker;
 use klamm_controller::Controller;
@@ -21,11 +21,9 @@ use crate::requests::Requests;
 /// A running node.
 #[derive(Debug, Clone)]
 pub(crate) enum Node {
-    /// A broker.
     Broker(Box<Broker>),
-    /// A controller.
     Controller(Box<Controller>),
-    /// A node that a test of the world itself plays.
+    /// A scripted node for the world's own unit tests.
     #[cfg(test)]
     Probe(crate::probe::Probe),
 }
@@ -63,7 +61,7 @@ impl Node {
         }
     }
 
-    /// Ends a step: the deadlines that it set follow from `cause`.
+    /// Records `cause` as the cause of the timers that were set in this step.
     fn stamp_timers(&mut self, cause: Option<EventId>) {
         match self {
             Self::Broker(node) => node.stamp_timers(cause),
@@ -97,7 +95,7 @@ impl Node {
         }
     }
 
-    /// Begins to stop in order; false when such a node just stops.
+    /// Starts a graceful shutdown. Returns `false` if the node has none and stops immediately.
     pub(crate) fn begin_shutdown(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self {
             Self::Broker(node) => {
@@ -122,7 +120,7 @@ impl Node {
         }
     }
 
-    /// A client connects from an address: when it is served, if at all.
+    /// Applies connection quotas to a new connection from `address`: whether and when it is served.
     pub(crate) fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
         match self {
             Self::Broker(node) => node.admit(now, address),
@@ -132,7 +130,7 @@ impl Node {
         }
     }
 
-    /// The traffic of the node that may be idle.
+    /// Returns the node's periodic traffic that can be skipped while the cluster is idle.
     pub(crate) fn idle_traffic(&self) -> IdleTraffic {
         match self {
             Self::Broker(node) => node.idle_traffic(),
@@ -142,7 +140,7 @@ impl Node {
         }
     }
 
-    /// Until when the node does nothing that is not idle.
+    /// Returns the time until which the node has only idle work.
     pub(crate) fn idle_until(&self, clock: IdleClock, peers: &IdlePeers) -> Timestamp {
         match self {
             Self::Broker(node) => node.idle_until(clock, peers),
@@ -162,7 +160,7 @@ impl Node {
     }
 }
 
-/// How a node's process ends.
+/// The way in which a node's process exits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
     Shutdown,
@@ -171,7 +169,7 @@ pub(crate) enum End {
 }
 
 impl End {
-    /// As the trace tells it.
+    /// Returns the name used in the trace.
     pub(crate) const fn cause(self) -> &'static str {
         match self {
             Self::Shutdown => "shutdown",
@@ -181,25 +179,25 @@ impl End {
     }
 }
 
-/// A node's place.
+/// All state of one node, whether it is running or not.
 #[derive(Debug, Clone)]
 pub(crate) struct Slot {
     pub(crate) id: NodeId,
-    /// The process, while it runs.
+    /// The process, while the node is running.
     pub(crate) node: Option<Node>,
-    /// The disk, while it does not.
+    /// The disk, while the node is down.
     pub(crate) disk: Option<Box<dyn Disk>>,
-    /// How often the node was started.
+    /// The number of times the node has been started.
     pub(crate) incarnation: u32,
-    /// When the node's next timer is due, in the world's time.
+    /// The time at which the node's next timer is due, in world time.
     pub(crate) deadline: Timestamp,
     pub(crate) clocks: Clocks,
     pub(crate) calls: Calls,
-    /// Keeps out what comes while the node cannot step.
+    /// Queues events while the node cannot step.
     pub(crate) door: Door,
-    /// Whether it starts again when it has stopped in order.
+    /// Whether the node starts again after its graceful shutdown.
     pub(crate) restarts: bool,
-    /// What the process was asked since it began.
+    /// The request metrics since the process started.
     pub(crate) requests: Requests,
     rng: Rng,
     next_call: u64,
@@ -223,7 +221,7 @@ impl Slot {
         }
     }
 
-    /// Runs one step of the node with its context; nothing when the node is down.
+    /// Runs one step of the node with its context. Returns `None` if the node is down.
     pub(crate) fn step<T>(
         &mut self,
         now: Timestamp,
@@ -251,26 +249,26 @@ impl Slot {
         Some(result)
     }
 
-    /// The node's clocks, for time that is passed over.
+    /// Returns the node's clock readings for skipping idle time.
     pub(crate) fn idle_clock(&self, now: Timestamp) -> IdleClock {
         IdleClock { now: self.clocks.monotonic(now), wall: self.clocks.wall(now) }
     }
 
-    /// Works out again when the node's next timer is due.
+    /// Recomputes the time at which the node's next timer is due.
     pub(crate) fn refresh_deadline(&mut self) {
         let next = self.node.as_ref().and_then(Node::next_deadline);
         self.deadline = next.map_or(Timestamp::MAX, |at| self.clocks.to_world(at));
     }
 
-    /// Notes a request that must wait. A stopped process does not know of it yet. Any other
-    /// process has read it, and does at once what needs no waiting.
+    /// Records the arrival of a request that must be queued. A paused process has not read it yet.
+    /// Any other process has, and immediately does the work that needs no waiting.
     pub(crate) fn note_arrival(&mut self, now: Timestamp, incoming: &mut Incoming, cause: Option<EventId>) {
         if self.door.paused.is_none() {
             note_arrival(&mut self.node, self.clocks.monotonic(now), incoming, cause);
         }
     }
 
-    /// Lets the process go on. It reads what has come meanwhile.
+    /// Resumes a paused process, which reads the requests that arrived in the meantime.
     pub(crate) fn resume(&mut self, now: Timestamp) {
         self.door.paused = None;
         for (incoming, cause) in self.door.requests_mut() {
@@ -278,8 +276,7 @@ impl Slot {
         }
     }
 
-    /// Lets in one event that waits at the door, if one can be let in. [`Door::admitted`] must
-    /// follow.
+    /// Dequeues one event from the inbox, if possible. The caller must then call `Inbox::admitted`.
     pub(crate) fn admit(&mut self, now: Timestamp) -> Option<(Event, Option<EventId>)> {
         let shown = self.clocks.monotonic(now);
         let node = &self.node;
@@ -292,12 +289,12 @@ impl Slot {
         self.door.admit(now, self.deadline.min(self.calls.earliest_timeout()), expired)
     }
 
-    /// When the node next has something to do.
+    /// Returns the time at which the node next has work to do.
     pub(crate) fn next(&self) -> Timestamp {
         self.door.opens_for(self.deadline.min(self.calls.earliest_timeout()))
     }
 
-    /// Starts the node's process with `boot`, which is handed the disk.
+    /// Starts the node's process by passing its disk to `boot`.
     pub(crate) fn boot<E>(
         &mut self,
         now: Timestamp,
@@ -332,7 +329,7 @@ impl Slot {
         Some(Ok(()))
     }
 
-    /// Ends the process and returns its disk to its place.
+    /// Ends the process and moves its disk back into the slot.
     pub(crate) fn end(&mut self) -> Option<&mut Box<dyn Disk>> {
         let node = self.node.take()?;
         self.deadline = Timestamp::MAX;

@@ -1,4 +1,5 @@
-//! A node for tests of the world itself: it does what its orders say and remembers what it saw.
+//! A scripted node for the world's unit tests. It has a fixed behavior and logs the events that it
+//! receives.
 
 use klamm_node::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, SendError, Timestamp};
 use klamm_sorted::SortedMap;
@@ -9,26 +10,25 @@ use crate::input::Output;
 use crate::node::Node;
 use crate::world::World;
 
-/// What a probe does with a request.
+/// A probe's way of handling requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Order {
-    /// Answers at once.
+    /// Responds immediately.
     Answer,
-    /// Never answers.
+    /// Never responds.
     Ignore,
-    /// Asks that node first, and answers when it has answered or failed.
+    /// Sends a request to the given node, and responds when that call completes or fails.
     Ask(NodeId),
-    /// Asks that node, never answers: two such never come to rest.
+    /// Sends a request to the given node and never responds. Two such probes livelock.
     Bounce(NodeId),
-    /// Answers after so many milliseconds.
+    /// Responds after this many milliseconds.
     AnswerAfter(u64),
 }
 
-/// A node that follows orders.
 #[derive(Debug, Clone)]
 pub(crate) struct Probe {
     pub(crate) order: Order,
-    /// (when, what), in milliseconds.
+    /// The received events, as (time in milliseconds, description).
     pub(crate) seen: Vec<(i64, String)>,
     asked_for: SortedMap<CallId, ReplyTo>,
     later: Vec<(Timestamp, ReplyTo)>,
@@ -47,7 +47,7 @@ impl Probe {
         let from = match &incoming.origin {
             Origin::Node(node) => format!("request from {node}"),
             Origin::Client { connection, .. } => format!("request from client {}", connection.0),
-            Origin::Forwarded { by, .. } => format!("request passed on by {by}"),
+            Origin::Forwarded { by, .. } => format!("request forwarded by {by}"),
         };
         self.note(ctx, from);
         match self.order {
@@ -99,7 +99,7 @@ fn answer() -> Response {
 }
 
 impl World {
-    /// Puts a probe in a node's place.
+    /// Starts a probe in a node's slot.
     pub(crate) fn install(&mut self, id: NodeId, order: Order, out: &mut Vec<Output>) {
         let (slot, now) = (self.slot(id).unwrap(), self.now());
         let booted = self.slots[slot].boot(now, &mut klamm_node::Trace::new(0), &mut Vec::new(), |_, _| {
@@ -109,11 +109,11 @@ impl World {
         out.push(Output::NodeStarted { node: id });
     }
 
-    /// What a probe has seen.
+    /// Returns the events that a probe has received.
     pub(crate) fn seen(&self, id: NodeId) -> &[(i64, String)] {
         match &self.slots[self.slot(id).unwrap()].node {
             Some(Node::Probe(probe)) => &probe.seen,
-            other => panic!("node {id} is no probe: {other:?}"),
+            other => panic!("node {id} is not a probe: {other:?}"),
         }
     }
 }

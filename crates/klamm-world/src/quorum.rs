@@ -1,4 +1,4 @@
-//! The controllers' quorum, for those who look at a world from outside.
+//! Inspection of the metadata quorum.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::node::Node;
 use crate::world::World;
 
 impl World {
-    /// The controllers that run.
+    /// Iterates over the running controllers.
     pub(crate) fn controllers(&self) -> impl Iterator<Item = (NodeId, &Controller)> {
         self.slots.iter().filter_map(|slot| match &slot.node {
             Some(Node::Controller(controller)) => Some((slot.id, &**controller)),
@@ -20,26 +20,26 @@ impl World {
         })
     }
 
-    /// Each running controller's part in the quorum.
+    /// Returns each running controller's view of the quorum.
     pub fn quorum(&self) -> BTreeMap<NodeId, QuorumView> {
         self.controllers().map(|(id, controller)| (id, controller.quorum_view())).collect()
     }
 
-    /// Batches of a running controller's metadata log from the one that holds `from`, committed or
-    /// not; empty at its end.
+    /// Returns batches of a running controller's metadata log, committed or not, starting with the
+    /// one that contains `from`. The result is empty at the end of the log.
     pub fn metadata_log(&self, controller: NodeId, from: i64) -> Vec<Bytes> {
         let controller = self.controllers().find(|(id, _)| *id == controller);
         controller.map(|(_, controller)| controller.metadata_batches(from)).unwrap_or_default()
     }
 
-    /// The controller that decides for the cluster; of two that both believe so, the one in the
-    /// later epoch.
+    /// Returns the active controller. If two controllers both consider themselves active, returns
+    /// the one with the later epoch.
     pub fn active_controller(&self) -> Option<NodeId> {
         let active = self.controllers().filter(|(_, controller)| controller.is_active());
         active.max_by_key(|(_, controller)| controller.epoch()).map(|(id, _)| id)
     }
 
-    /// The id of the log directory of a controller that runs, by which a voter is known.
+    /// Returns the directory id of a running controller's log, which identifies it as a voter.
     pub fn controller_directory(&self, node: NodeId) -> Option<Uuid> {
         self.controller(node).map(Controller::directory_id)
     }

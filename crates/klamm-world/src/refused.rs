@@ -1,4 +1,4 @@
-//! Requests that one node refuses another.
+//! Traces error responses between nodes.
 
 use klamm_node::{CallId, NodeId, TraceKind};
 use klamm_wire::Response;
@@ -6,7 +6,7 @@ use klamm_wire::Response;
 use crate::world::World;
 
 impl World {
-    /// Tells of an answer that is an error, if its caller still waits for it.
+    /// Records a trace event for an error response, if the caller is still waiting for it.
     pub(crate) fn note_refusal(&mut self, by: NodeId, caller: NodeId, call: CallId, response: &Response) {
         let Some(refusal) = TraceKind::refusal(by, response) else { return };
         let waits = |slot: usize| self.slots[slot].calls.to(by).any(|open: CallId| open == call);

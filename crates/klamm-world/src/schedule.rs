@@ -1,26 +1,26 @@
-//! What will happen, in order of (time, insertion). Time jumps from one entry to the next; there
-//! are no ticks.
+//! The event schedule, ordered by (time, insertion). Time jumps from one event to the next, without
+//! ticks.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
 use klamm_node::{EventId, Timestamp};
 
-/// A queue of events. Events for the present do not pass through the heap. The heap orders places
-/// instead of events, which are too large to be moved about.
+/// An event queue. Events for the current instant bypass the heap. The heap stores slot indexes
+/// because events are too large to move.
 #[derive(Debug, Clone)]
 pub(crate) struct Schedule<E> {
     later: BinaryHeap<Reverse<Entry>>,
-    /// The events of `later`, each in its entry's place.
+    /// The events of `later`, indexed by `Entry::slot`.
     places: Vec<Option<(Option<EventId>, E)>>,
     free: Vec<usize>,
     present: VecDeque<(Option<EventId>, E)>,
     inserted: u64,
-    /// What the events to be added follow from.
+    /// The cause attached to newly added events.
     cause: Option<EventId>,
 }
 
-/// In order of time, then of insertion.
+/// A heap entry, ordered by time and then by insertion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     at: Timestamp,
@@ -42,7 +42,7 @@ impl<E> Default for Schedule<E> {
 }
 
 impl<E> Schedule<E> {
-    /// Adds an event that happens at `at`, seen from `now`.
+    /// Schedules an event at `at`. `now` is the current time.
     pub(crate) fn push(&mut self, now: Timestamp, at: Timestamp, event: E) {
         if at <= now {
             self.present.push_back((self.cause, event));
@@ -63,27 +63,27 @@ impl<E> Schedule<E> {
         self.later.push(Reverse(Entry { at, ordinal: self.inserted, place }));
     }
 
-    /// Adds an event that happens before everything else that waits for the present.
+    /// Schedules an event before all other events of the current instant.
     pub(crate) fn push_first(&mut self, cause: Option<EventId>, event: E) {
         self.present.push_front((cause, event));
     }
 
-    /// The events to be added follow from `cause`.
+    /// Sets the cause attached to events added from now on.
     pub(crate) const fn follow(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
 
-    /// What the events that are added now follow from: after [`Schedule::pop_due`], what its event
-    /// follows from.
+    /// Returns the cause attached to newly added events. After [`Schedule::pop_due`], it is the
+    /// cause of the popped event.
     pub(crate) const fn cause(&self) -> Option<EventId> {
         self.cause
     }
 
-    /// Takes the next event that is due at `now`.
+    /// Removes and returns the next event that is due at `now`.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<E> {
         self.cause = None;
-        // An entry of the heap that is due now was added before now, so it comes before everything
-        // in `present`.
+        // A heap entry that is due was added before this instant, so it precedes everything in
+        // `present`.
         if self.later.peek().is_some_and(|Reverse(entry)| entry.at <= now) {
             let Reverse(entry) = self.later.pop()?;
             let (cause, event) = self.places[entry.place].take()?;
@@ -96,8 +96,8 @@ impl<E> Schedule<E> {
         Some(event)
     }
 
-    /// When the next event is due: [`Timestamp::ZERO`] for the present, [`Timestamp::MAX`] when
-    /// there is none.
+    /// Returns the time of the next event: [`Timestamp::ZERO`] for the current instant, or
+    /// [`Timestamp::MAX`] if there is none.
     pub(crate) fn next(&self) -> Timestamp {
         if !self.present.is_empty() {
             return Timestamp::ZERO;
@@ -105,7 +105,7 @@ impl<E> Schedule<E> {
         self.later.peek().map_or(Timestamp::MAX, |Reverse(entry)| entry.at)
     }
 
-    /// Forgets the events that `keep` says no to.
+    /// Removes the events for which `keep` returns `false`.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&E) -> bool) {
         let (places, free) = (&mut self.places, &mut self.free);
         self.later.retain(|Reverse(entry)| {
@@ -120,12 +120,12 @@ impl<E> Schedule<E> {
         self.present.retain(|(_, event)| keep(event));
     }
 
-    /// How many events wait.
+    /// Returns the number of scheduled events.
     pub(crate) fn len(&self) -> usize {
         self.later.len() + self.present.len()
     }
 
-    /// Forgets everything.
+    /// Removes all events.
     pub(crate) fn clear(&mut self) {
         self.later.clear();
         self.places.clear();
@@ -183,7 +183,7 @@ mod tests {
         schedule.push(at(0), at(5), "planned second");
         assert_eq!(schedule.pop_due(at(5)), Some("planned first"));
         schedule.push(at(5), at(5), "added now");
-        assert_eq!(schedule.next(), Timestamp::ZERO, "there is something to do at once");
+        assert_eq!(schedule.next(), Timestamp::ZERO, "an event is due immediately");
         assert_eq!(schedule.pop_due(at(5)), Some("planned second"));
         assert_eq!(schedule.pop_due(at(5)), Some("added now"));
         assert_eq!(schedule.len(), 0);

@@ -1,5 +1,5 @@
-//! A consistent cut of the whole cluster at one moment: what every replica, every node and the
-//! quorum know.
+//! Consistent snapshots of the whole cluster: the state of every replica, every node and the quorum
+//! at one instant.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,46 +14,47 @@ use crate::node::Node;
 use crate::status::{GroupStatus, NodeRole, NodeStatus};
 use crate::world::World;
 
-/// The cluster at one moment. Offsets are exclusive ends.
+/// The cluster's state at one instant. End offsets are exclusive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshot {
-    /// When, on the world's clock.
+    /// The world time at which the snapshot was taken.
     pub at: Timestamp,
-    /// The controllers that run, by node id.
+    /// The running controllers, by node id.
     pub quorum: BTreeMap<NodeId, QuorumView>,
-    /// The brokers that run, by node id.
+    /// The running brokers, by node id.
     pub brokers: BTreeMap<NodeId, BrokerSnapshot>,
-    /// Every node, in order of node ids.
+    /// All nodes, ordered by node id.
     pub nodes: Vec<NodeStatus>,
-    /// Every partition that the controller or a broker knows.
+    /// All partitions known to the controller or to a broker.
     pub partitions: BTreeMap<TopicPartition, PartitionSnapshot>,
-    /// Every group, by its id.
+    /// All groups, by group id.
     pub groups: BTreeMap<StrBytes, GroupStatus>,
-    /// Things on their way between nodes, and calls that are not answered.
+    /// The number of messages in transit and of calls waiting for a response.
     pub pending: usize,
-    /// Connections of clients that are open.
+    /// The number of open client connections.
     pub connections: usize,
 }
 
-/// What a broker knows and has open.
+/// A broker's state in a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BrokerSnapshot {
-    /// Its epoch; -1 before it registered.
+    /// The broker epoch, or -1 before the broker has registered.
     pub epoch: i64,
-    /// The offset after the last metadata record that it applied.
+    /// The offset after the last metadata record that the broker applied.
     pub applied: i64,
-    /// Requests that wait: acks=all, long polls, deletions of records.
+    /// The number of requests in purgatories: `acks=all` produces, long-polling fetches and record
+    /// deletions.
     pub waiting: usize,
-    /// Fetch sessions that are open.
+    /// The number of open fetch sessions.
     pub sessions: usize,
 }
 
-/// A partition as the controller has it, and as each replica has it.
+/// A partition's state according to the controller and to each replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionSnapshot {
-    /// As the controller has it; `None` where it knows of none such.
+    /// The controller's registration, or `None` if the controller does not know the partition.
     pub registration: Option<PartitionRegistration>,
-    /// The replicas whose broker runs, by broker.
+    /// The replicas on running brokers, by broker id.
     pub replicas: BTreeMap<NodeId, ReplicaView>,
 }
 
@@ -102,11 +103,11 @@ impl BrokerSnapshot {
     }
 }
 
-/// One thing that a snapshot says: what of what, and its value.
+/// One value in a snapshot: ((subject, property), value).
 type Fact = ((String, &'static str), String);
 
 impl Snapshot {
-    /// Everything that the snapshot says, thing by thing.
+    /// Flattens the snapshot into a list of values.
     fn facts(&self) -> Vec<Fact> {
         let mut facts = Facts::default();
         for node in &self.nodes {
@@ -139,7 +140,7 @@ impl Snapshot {
         facts.0
     }
 
-    /// What is otherwise in `later`.
+    /// Returns the changes from this snapshot to `later`.
     pub fn diff(&self, later: &Self) -> SnapshotDiff {
         let (mut before, after) = (BTreeMap::from_iter(self.facts()), later.facts());
         let mut changes = Vec::new();
@@ -202,7 +203,7 @@ impl PartitionSnapshot {
             facts.add(&of, "epochs", epochs.collect::<Vec<_>>().join(" "));
             if let Some(leading) = &replica.leading {
                 facts.add_ids(&of, "maximal ISR", &leading.maximal_isr);
-                facts.add(&of, "ISR change on its way", if leading.in_flight { "yes" } else { "no" });
+                facts.add(&of, "ISR change in flight", if leading.in_flight { "yes" } else { "no" });
             }
         }
     }
@@ -216,7 +217,7 @@ impl fmt::Display for Ids<'_> {
     }
 }
 
-/// A line for each thing, and what is known of it.
+/// Prints one line per subject, with all of its properties.
 impl fmt::Display for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "at {}", self.at)?;
@@ -233,32 +234,32 @@ impl fmt::Display for Snapshot {
     }
 }
 
-/// What is otherwise in one snapshot than in another.
+/// The differences between two snapshots.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotDiff {
-    /// When the first was taken.
+    /// The time of the first snapshot.
     pub from: Timestamp,
-    /// When the second was taken.
+    /// The time of the second snapshot.
     pub to: Timestamp,
-    /// What is otherwise.
+    /// The values that differ.
     pub changes: Vec<SnapshotChange>,
 }
 
-/// One thing that is otherwise.
+/// One value that differs between two snapshots.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotChange {
-    /// Of what: `t-0`, `t-0 on 2`, `broker 1`.
+    /// The subject, such as `t-0`, `t-0 on 2` or `broker 1`.
     pub of: String,
-    /// What: `leader`, `high watermark`.
+    /// The property, such as `leader` or `high watermark`.
     pub what: &'static str,
-    /// Its value in the first; `None` where it has none.
+    /// The value in the first snapshot, or `None` if it is absent.
     pub before: Option<String>,
-    /// Its value in the second; `None` where it has none.
+    /// The value in the second snapshot, or `None` if it is absent.
     pub after: Option<String>,
 }
 
 impl SnapshotDiff {
-    /// Whether nothing is otherwise.
+    /// Returns `true` if there are no differences.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }

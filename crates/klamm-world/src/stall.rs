@@ -1,18 +1,18 @@
-//! What to tell a person when nodes answer each other without end.
+//! Livelock detection: reports nodes that exchange messages endlessly without time advancing.
 
 use std::fmt;
 
 use klamm_node::Timestamp;
 use klamm_sorted::SortedMap;
 
-/// The world took more steps at one moment than its budget allows.
+/// A livelock: the world exceeded its step budget at a single instant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct Stall {
-    /// When.
+    /// The time at which the world stopped.
     pub at: Timestamp,
-    /// How many steps were taken without time moving.
+    /// The number of steps taken without time advancing.
     pub steps: u64,
-    /// What the last of them were, most frequent first.
+    /// Descriptions of the last steps with their counts, most frequent first.
     pub culprits: Vec<(String, u64)>,
 }
 
@@ -26,7 +26,8 @@ impl fmt::Display for Stall {
     }
 }
 
-/// Counts the steps taken at one moment, and names them shortly before the budget is used up.
+/// A counter of the steps at one instant. It starts describing them shortly before the budget runs
+/// out.
 #[derive(Debug, Clone)]
 pub(crate) struct StepBudget {
     limit: u64,
@@ -35,14 +36,14 @@ pub(crate) struct StepBudget {
 }
 
 impl StepBudget {
-    /// How many of the last steps are named.
+    /// The number of final steps that are described.
     const NAMED: u64 = 1_000;
 
     pub(crate) const fn new(limit: u64) -> Self {
         Self { limit, taken: 0, seen: SortedMap::new() }
     }
 
-    /// Time moved, or something came from outside.
+    /// Resets the budget, after time advanced or an external input arrived.
     pub(crate) fn reset(&mut self) {
         self.taken = 0;
         if !self.seen.is_empty() {
@@ -50,7 +51,7 @@ impl StepBudget {
         }
     }
 
-    /// Counts a step. `name` is asked only when the end is near.
+    /// Counts a step. `name` is called only when the budget is almost exhausted.
     pub(crate) fn take(&mut self, at: Timestamp, name: impl FnOnce() -> String) -> Result<(), Stall> {
         self.taken += 1;
         if self.taken + Self::NAMED < self.limit {

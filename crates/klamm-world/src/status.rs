@@ -1,4 +1,4 @@
-//! Looking into a world: what a person, a test or a condition asks it.
+//! Status queries on a world, for people, tests and wait conditions.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +13,7 @@ use klamm_wire::StrBytes;
 use crate::node::{Node, Slot};
 use crate::world::World;
 
-/// What a node is.
+/// The role of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeRole {
     /// A broker.
@@ -22,21 +22,21 @@ pub enum NodeRole {
     Controller,
 }
 
-/// How a node stands, in one word for a person.
+/// A one-word summary of a node's state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NodeState {
-    /// Its process does not run.
+    /// The process is not running.
     Down,
-    /// Its process is stopped, as by `SIGSTOP`: its connections are open, and nothing happens.
+    /// The process is paused, as by `SIGSTOP`. Its connections stay open, but it does nothing.
     Paused,
-    /// It is a broker that the controller has not let in since it started: it registers, or waits
-    /// to be unfenced.
+    /// The broker has not been unfenced since it started. It is registering or waiting to be
+    /// unfenced.
     Waiting,
-    /// It runs, and does not do its work: a broker that shuts down, a controller that knows of no
-    /// active one.
+    /// The node is running but not serving: a broker that is shutting down, or a controller that
+    /// knows of no active controller.
     NotReady,
-    /// It does its work.
+    /// The node is running and serving.
     Up,
 }
 
@@ -52,86 +52,87 @@ impl fmt::Display for NodeState {
     }
 }
 
-/// How a node is doing.
+/// The status of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeStatus {
-    /// The node.
+    /// The node's id.
     pub node: NodeId,
-    /// What it is.
+    /// The node's role.
     pub role: NodeRole,
-    /// Whether its process runs.
+    /// Whether the process is running.
     pub up: bool,
-    /// Whether it does its work: a broker is registered, unfenced and has the metadata; a
-    /// controller is active, or follows the one that is.
+    /// Whether the node is ready. A broker is ready when it is registered, unfenced and has the
+    /// metadata. A controller is ready when it is active or follows the active one.
     pub ready: bool,
-    /// The same, and what keeps it from its work.
+    /// The node's state, which shows why it is not ready.
     pub state: NodeState,
-    /// How often it was started.
+    /// The number of times the node has been started.
     pub incarnation: u32,
 }
 
-/// One partition, as the controller and each of its replicas have it.
+/// A partition's status according to the controller and to each replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionStatus {
-    /// The leader; `None` for none.
+    /// The leader, or `None` if there is none.
     pub leader: Option<NodeId>,
-    /// The leader's epoch.
+    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The partition's epoch.
+    /// The partition epoch.
     pub partition_epoch: i32,
-    /// The replicas, the preferred leader first.
+    /// The replicas, with the preferred leader first.
     pub replicas: Vec<NodeId>,
     /// The in-sync replicas.
     pub isr: Vec<NodeId>,
     /// The eligible leader replicas (KIP-966).
     pub elr: Vec<NodeId>,
-    /// The last leader, while there is none and nobody is eligible (KIP-966).
+    /// The last known leader, while there is no leader and no eligible replica (KIP-966).
     pub last_known_elr: Vec<NodeId>,
-    /// The replicas that a reassignment brings in (KIP-455).
+    /// The replicas that a reassignment is adding (KIP-455).
     pub adding_replicas: Vec<NodeId>,
-    /// The replicas that a reassignment takes away (KIP-455).
+    /// The replicas that a reassignment is removing (KIP-455).
     pub removing_replicas: Vec<NodeId>,
-    /// Whether the leader came from an unclean election and has not said that it recovered
+    /// Whether the leader was elected uncleanly and has not yet reported that it recovered
     /// (KIP-704).
     pub leader_recovery_state: LeaderRecoveryState,
-    /// The replicas whose broker runs and has the partition, by broker.
+    /// The replicas on running brokers that have the partition, by broker id.
     pub logs: BTreeMap<NodeId, ReplicaStatus>,
 }
 
-/// One replica, as its broker has it. Offsets are exclusive ends.
+/// A replica's status according to its broker. End offsets are exclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplicaStatus {
-    /// The leader's epoch that the broker knows.
+    /// The leader epoch known to the broker.
     pub leader_epoch: i32,
-    /// The first offset of its log.
+    /// The log start offset.
     pub log_start: i64,
-    /// The next offset of its log.
+    /// The log end offset.
     pub log_end: i64,
-    /// Its high watermark.
+    /// The high watermark.
     pub high_watermark: i64,
-    /// Its last stable offset: below it every transaction is decided.
+    /// The last stable offset. All transactions below it are complete.
     pub last_stable_offset: i64,
 }
 
 impl PartitionStatus {
-    /// The high watermark, as the leader has it.
+    /// Returns the leader's high watermark.
     pub fn high_watermark(&self) -> Option<i64> {
         Some(self.logs.get(&self.leader?)?.high_watermark)
     }
 
-    /// The log end, as the leader has it.
+    /// Returns the leader's log end offset.
     pub fn log_end(&self) -> Option<i64> {
         Some(self.logs.get(&self.leader?)?.log_end)
     }
 
-    /// Whether fewer replicas are in sync than there should be. Those that a reassignment brings
-    /// in do not count (`Partition.isUnderReplicated`).
+    /// Returns `true` if the ISR is smaller than the replica set, excluding the replicas that a
+    /// reassignment is adding (`Partition.isUnderReplicated`).
     pub fn is_under_replicated(&self) -> bool {
         let adding = self.adding_replicas.iter().filter(|id| self.replicas.contains(id)).count();
         self.isr.len() < self.replicas.len() - adding
     }
 
-    /// Whether every replica is in sync, and has all that the leader has.
+    /// Returns `true` if every replica is in the ISR, and its log end offset and high watermark
+    /// equal the leader's log end offset.
     pub fn is_settled(&self) -> bool {
         let end = self.log_end();
         end.is_some()
@@ -143,28 +144,28 @@ impl PartitionStatus {
     }
 }
 
-/// Everything that a recorded run and its replay must agree on.
+/// The status of a whole cluster. A recorded run and its replay must agree on all of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterStatus {
-    /// Every node, in order of node ids.
+    /// All nodes, ordered by node id.
     pub nodes: Vec<NodeStatus>,
-    /// Every partition.
+    /// All partitions.
     pub partitions: BTreeMap<TopicPartition, PartitionStatus>,
-    /// Every group, by its id.
+    /// All groups, by group id.
     pub groups: BTreeMap<StrBytes, GroupStatus>,
 }
 
-/// One group.
+/// The status of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupStatus {
-    /// The broker that coordinates it.
+    /// The group's coordinator.
     pub coordinator: NodeId,
-    /// The group, as its coordinator has it.
+    /// The group's state at its coordinator.
     pub group: GroupView,
 }
 
 impl Slot {
-    /// Whether the node does its work; true for one that is paused, and would.
+    /// Returns `true` if the node is ready, ignoring whether it is paused.
     fn is_ready(&self) -> bool {
         match &self.node {
             Some(Node::Broker(broker)) => broker.is_ready(),
@@ -187,7 +188,7 @@ impl Slot {
 }
 
 impl World {
-    /// Every node, in order of node ids.
+    /// Returns the status of all nodes, ordered by node id.
     pub fn nodes(&self) -> Vec<NodeStatus> {
         let controllers = &self.settings.controllers;
         let status = |slot: &Slot| NodeStatus {
@@ -201,18 +202,18 @@ impl World {
         self.slots.iter().map(status).collect()
     }
 
-    /// Whether every node runs and does its work.
+    /// Returns `true` if every node is running and ready.
     pub fn is_ready(&self) -> bool {
         self.nodes().iter().all(|node| node.ready)
     }
 
-    /// Whether a node's process runs.
+    /// Returns `true` if a node's process is running.
     pub fn is_up(&self, node: NodeId) -> bool {
         self.slot(node).is_some_and(|slot| self.slots[slot].node.is_some())
     }
 
-    /// Whether a topic exists, each partition has a leader, and every running broker in its ISR
-    /// serves it.
+    /// Returns `true` if a topic exists, each of its partitions has a leader, and every running
+    /// broker in the ISR serves the partition.
     pub fn is_topic_ready(&self, topic: &str) -> bool {
         let Some(image) = self.metadata().and_then(|metadata| metadata.topics.by_name(topic)) else {
             return false;
@@ -225,14 +226,15 @@ impl World {
         })
     }
 
-    /// Whether each broker that is up knows a password of a user for SCRAM.
+    /// Returns `true` if every running broker has a SCRAM credential for `user`.
     pub fn is_user_known(&self, user: &str) -> bool {
         let brokers = self.settings.brokers.iter().filter_map(|spec| self.broker(spec.node));
         brokers.into_iter().all(|broker| broker.knows_user(user))
     }
 
-    /// What was set for a listener of a broker while the cluster runs, by the keys' own names, and
-    /// how often the broker's configuration has changed. `None` while the broker is down.
+    /// Returns the number of times a broker's configuration has changed, and the dynamic
+    /// configuration of one of its listeners, keyed without the listener prefix. Returns `None` if
+    /// the broker is down.
     pub fn listener_config(
         &self,
         broker: NodeId,
@@ -241,7 +243,7 @@ impl World {
         Some(self.broker(broker)?.listener_config(listener))
     }
 
-    /// How much of the metadata log each broker that is up knows at least: the last offset.
+    /// Returns the last metadata offset that all running brokers have applied.
     pub fn metadata_known(&self) -> i64 {
         let brokers = self.settings.brokers.iter().filter_map(|spec| self.broker(spec.node));
         let known = brokers.map(|broker| broker.image().provenance.last_contained_offset);
@@ -255,8 +257,8 @@ impl World {
         }
     }
 
-    /// The cluster's metadata, as the active controller has it; where none is, as the one that
-    /// knows most.
+    /// Returns the cluster's metadata from the active controller, or else from the most up-to-date
+    /// one.
     pub fn metadata(&self) -> Option<&MetadataImage> {
         let knows = |controller: &Controller| {
             let epoch = if controller.is_active() { controller.epoch() } else { -1 };
@@ -266,7 +268,8 @@ impl World {
         most.map(|(_, controller)| controller.image())
     }
 
-    /// One partition; `None` when the controller knows of none such, or none runs.
+    /// Returns a partition's status, or `None` if the controller does not know the partition or no
+    /// controller is running.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
         let registration = self.metadata()?.topics.partition_by_name(topic, partition)?;
         let logs = self
@@ -300,13 +303,13 @@ impl World {
         })
     }
 
-    /// The log of a partition's replica, record by record; `None` when the broker does not run or
-    /// holds none such.
+    /// Returns the records of a replica's log, or `None` if the broker is down or has no such
+    /// replica.
     pub fn stored_log(&self, node: NodeId, topic: &str, partition: i32) -> Option<StoredLog> {
         self.broker(node)?.stored_log(topic, partition)
     }
 
-    /// The same, with the records from an offset on.
+    /// Like `stored_log`, but returns only the records from offset `first` on.
     pub fn stored_log_from(
         &self,
         node: NodeId,
@@ -317,21 +320,21 @@ impl World {
         self.broker(node)?.stored_log_from(topic, partition, first)
     }
 
-    /// How many bytes are on a node's disk, those of deleted files among them until they are
-    /// removed; `None` for a node that is not in this world.
+    /// Returns the number of bytes on a node's disk, including deleted files that have not been
+    /// removed yet. Returns `None` if the node does not exist.
     pub fn disk_used_bytes(&self, node: NodeId) -> Option<u64> {
         let slot = self.slots.iter().find(|slot| slot.id == node)?;
         slot.disk_ref().map(|disk| disk.used_bytes())
     }
 
-    /// Every topic with its number of partitions, by name.
+    /// Returns all topics with their partition counts, by name.
     pub fn topics(&self) -> BTreeMap<StrBytes, i32> {
         let Some(metadata) = self.metadata() else { return BTreeMap::new() };
         let count = |count: usize| i32::try_from(count).unwrap_or(i32::MAX);
         metadata.topics.iter().map(|topic| (topic.name.clone(), count(topic.iter().len()))).collect()
     }
 
-    /// Every group, by its id, as the broker has it that last became its coordinator.
+    /// Returns all groups by id, each as seen by its most recent coordinator.
     pub fn groups(&self) -> BTreeMap<StrBytes, GroupStatus> {
         let mut groups: BTreeMap<StrBytes, GroupStatus> = BTreeMap::new();
         for slot in &self.slots {
@@ -346,7 +349,8 @@ impl World {
         groups
     }
 
-    /// Everything that a recorded run and its replay must agree on.
+    /// Returns the status of the whole cluster. A recorded run and its replay must agree on all of
+    /// it.
     pub fn status(&self) -> ClusterStatus {
         let mut partitions = BTreeMap::new();
         for (topic, count) in self.topics() {
@@ -360,7 +364,7 @@ impl World {
     }
 }
 
-/// Node ids as Kafka prints them: `[1, 2, 3]`.
+/// Formats node ids as Kafka does: `[1, 2, 3]`.
 struct Ids<'a>(&'a [NodeId]);
 
 impl fmt::Display for Ids<'_> {

@@ -1,37 +1,30 @@
-//! What somebody hears who listens at nodes' doors: every request that reaches a node, and every
-//! answer that leaves it.
+//! The tap, which observes every request that reaches a node and every response that it sends.
 
 use klamm_node::{NodeId, ReplyTo, Timestamp};
 use klamm_wire::{Request, Response};
 
-/// One message at a node's door.
+/// A request or response observed at a node.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Tapped {
-    /// When, on the world's clock.
+    /// The world time at which it was observed.
     pub at: Timestamp,
-    /// The node that was asked.
+    /// The node that received the request.
     pub node: NodeId,
-    /// Who asked: the same for a request and its answer.
+    /// The request's sender. It is the same for a request and its response.
     pub peer: ReplyTo,
-    /// What was said.
     pub traffic: Traffic,
 }
 
-/// What was said.
+/// The content of a tapped message.
 #[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "it lives until the end of the step that it is of")]
+#[expect(clippy::large_enum_variant, reason = "values live only until the end of their step")]
 pub enum Traffic {
-    /// The node is asked.
-    Request {
-        /// The request's version.
-        api_version: i16,
-        /// The request.
-        request: Request,
-    },
-    /// The node answers. What another node fetches from it is left out of the answer.
+    /// The node receives a request.
+    Request { api_version: i16, request: Request },
+    /// The node sends a response. Records are omitted from Fetch responses to other nodes.
     Response(Response),
-    /// The node is done, and there is nothing to answer.
+    /// The node completes a request that has no response.
     NoResponse,
-    /// The node closes the connection instead of an answer.
+    /// The node closes the connection instead of responding.
     Closed,
 }

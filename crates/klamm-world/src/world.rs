@@ -1,4 +1,4 @@
-//! The world itself: what it is made of, and which thing happens next.
+//! The `World` type and its event loop.
 
 use std::sync::Arc;
 
@@ -26,24 +26,23 @@ use crate::tap::Tapped;
 
 use self::at_once::AtOnce;
 
-/// The listener by which simulated clients come that log in.
+/// The listener used by simulated clients that authenticate with SASL.
 const LOGINS: StrBytes = StrBytes::from_static_str("SASL_PLAINTEXT");
 
-/// A whole cluster: every broker and controller, their disks, and the network between them.
+/// A whole cluster: all brokers and controllers, their disks, and the network between them.
 ///
-/// The contract with whoever drives it:
-/// 1. call [`World::handle`] with a time that does not go back, whenever something happens
-///    outside;
-/// 2. perform the [`Output`]s it pushed, in order;
+/// The driver must:
+/// 1. call [`World::handle`] for every external event, with a time that never decreases;
+/// 2. perform the resulting [`Output`]s in order;
 /// 3. call it with [`Input::Tick`] no later than [`World::next_deadline`].
 ///
-/// A late call is no problem: everything happens at the time at which it was due.
+/// A late call is harmless, because every event is processed at the time at which it was due.
 #[derive(Debug)]
 pub struct World {
     pub(crate) settings: WorldSettings,
     cluster_id: StrBytes,
     now: Timestamp,
-    /// Every node, in order of node ids.
+    /// All nodes, ordered by node id.
     pub(crate) slots: Vec<Slot>,
     pub(crate) network: Network,
     pub(crate) schedule: Schedule<Event>,
@@ -54,34 +53,35 @@ pub struct World {
     pub(crate) faults: Faults,
     budget: StepBudget,
     stall: Option<Stall>,
-    /// Empty between steps; kept for its capacity.
+    /// A buffer that is empty between steps and kept for its capacity.
     effects: Vec<Effect>,
-    /// As `effects`, for what comes of clients' steps.
+    /// Like `effects`, for the actions of simulated clients.
     client_actions: Actions,
-    /// The brokers' ids: the `bootstrap.servers` of simulated clients.
+    /// The brokers' ids, which simulated clients use as `bootstrap.servers`.
     brokers: Vec<NodeId>,
-    /// The controllers that the world began with: the quorum's voters until its log names others.
+    /// The initial controllers. They are the quorum's voters until the metadata log changes the
+    /// voter set.
     first_voters: Vec<NodeId>,
-    /// The client's request that a node handles, and its client's id, while steps take time.
+    /// The client request being handled and its `client.id`, tracked while steps take time.
     asked: Option<(ReplyTo, StrBytes)>,
-    /// What authorities sign tokens with, by the URLs of their keys.
+    /// The signing keys (JWKS) of OAuth issuers, by URL.
     keys: SortedMap<StrBytes, StrBytes>,
     /// See [`World::take_up`].
     ended_before: i64,
-    /// What passed between nodes and whoever talks to them, while somebody listens.
+    /// The tapped requests and responses, while a tap is attached.
     pub(crate) tap: Option<Vec<Tapped>>,
-    /// What was on its way, while somebody watches.
+    /// The captured messages, while capture is enabled.
     pub(crate) film: Option<Box<Film>>,
-    /// The node that last took a step.
+    /// The node that took the last step.
     pub(crate) stepped: Option<NodeId>,
-    /// The request that a node handles in this step.
+    /// The request being handled in the current step.
     handling: Option<ReplyTo>,
     at_once: AtOnce,
 }
 
 impl World {
-    /// A world in which nothing runs yet: [`Command::Start`] starts each node. A node without a
-    /// disk in `disks` gets an empty one in memory.
+    /// Creates a world with no running nodes. Start each one with [`Command::Start`]. A node
+    /// without an entry in `disks` gets an empty in-memory disk.
     pub fn new(settings: WorldSettings, mut disks: SortedMap<NodeId, Box<dyn Disk>>) -> Self {
         let cluster_id = settings.cluster_id.clone().unwrap_or_else(|| cluster_id(settings.seed));
         let mut ids: Vec<_> = settings.brokers.iter().map(|broker| broker.node).collect();
@@ -125,16 +125,18 @@ impl World {
         }
     }
 
-    /// Tells a world whose nodes have not started that its disks come from an earlier run, all of
-    /// whose processes have ended. `metadata_end` is the end offset of its metadata log. Brokers
-    /// can then register without waiting for their old sessions to end.
+    /// Declares that the disks come from an earlier run whose processes have all exited, so that
+    /// brokers can register without waiting for their old sessions to expire.
+    ///
+    /// Call this before starting any node. `metadata_end` is the end offset of the earlier run's
+    /// metadata log.
     pub const fn take_up(&mut self, metadata_end: i64) {
         self.ended_before = metadata_end;
     }
 
-    /// Lets everything happen that is due by `now`, each thing at its own time. Then lets `input`
-    /// happen, and what follows from it at that moment. A `now` that lies before an earlier call's
-    /// counts as that call's.
+    /// Processes all events due by `now`, each at its own time, then processes `input` and all of
+    /// its immediate consequences. If `now` is earlier than in a previous call, the previous time
+    /// is used.
     pub fn handle(&mut self, now: Timestamp, input: Input, out: &mut Vec<Output>) {
         self.budget.reset();
         self.at_once.is_whole = true;
@@ -152,8 +154,8 @@ impl World {
         self.at_once.is_whole = false;
     }
 
-    /// Drives the world through virtual time until `end`, jumping from one event to the next.
-    /// `observe` sees the world after each, and takes what it wants of the outputs.
+    /// Runs the world in virtual time until `end`, jumping from one event to the next. `observe` is
+    /// called after each event and may drain the outputs.
     pub fn run_until(&mut self, end: Timestamp, mut observe: impl FnMut(&Self, &mut Vec<Output>)) {
         let mut out = Vec::new();
         while let Some(at) = self.next_deadline().filter(|at| *at <= end) {
@@ -165,64 +167,65 @@ impl World {
         observe(self, &mut out);
     }
 
-    /// When the world next wants to be handed an [`Input::Tick`]; `None` when nothing will happen
-    /// by itself.
+    /// Returns the time of the next required [`Input::Tick`], or `None` if nothing will happen
+    /// without input.
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let at = self.next_event();
         (at != Timestamp::MAX && self.stall.is_none()).then_some(at.max(self.now))
     }
 
-    /// The time of the last call of [`World::handle`].
+    /// Returns the time of the last call to [`World::handle`].
     pub const fn now(&self) -> Timestamp {
         self.now
     }
 
-    /// What the world is made of.
+    /// Returns the world's settings.
     pub const fn settings(&self) -> &WorldSettings {
         &self.settings
     }
 
-    /// The cluster's id.
+    /// Returns the cluster id.
     pub const fn cluster_id(&self) -> &StrBytes {
         &self.cluster_id
     }
 
-    /// What was decided so far.
+    /// Returns the trace of the run so far.
     pub const fn trace(&self) -> &Trace {
         &self.trace
     }
 
-    /// Begins or ends to set trace events aside for [`World::take_heard`].
+    /// Enables or disables buffering of trace events for [`World::take_heard`].
     pub fn listen_to_trace(&mut self, on: bool) {
         self.trace.listen(on);
     }
 
-    /// Begins to digest the trace: [`Trace::begin_digest`].
+    /// Starts computing a digest of the trace. See [`Trace::begin_digest`].
     pub fn digest_trace(&mut self, counts: impl Fn(&str) -> bool) {
         self.trace.begin_digest(counts);
     }
 
-    /// The trace events since the last call, while somebody listens.
+    /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
     pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
         self.trace.take_heard()
     }
 
-    /// Why the world has stopped, if it has.
+    /// Returns the livelock that stopped the world, if any.
     pub const fn stall(&self) -> Option<&Stall> {
         self.stall.as_ref()
     }
 
-    /// How many clients' connections are open.
+    /// Returns the number of open client connections.
     pub fn connections(&self) -> usize {
         self.connections.len()
     }
 
-    /// How many messages nodes have sent each other: requests, responses, broken connections.
+    /// Returns the number of messages that nodes have sent: requests, responses and connection
+    /// failures.
     pub const fn messages(&self) -> u64 {
         self.network.sent()
     }
 
-    /// Things that wait: events on their way and calls that are not answered.
+    /// Returns the number of scheduled events plus the number of calls waiting for a response.
     pub fn pending(&self) -> usize {
         self.schedule.len() + self.slots.iter().map(|slot| slot.calls.len()).sum::<usize>()
     }
@@ -247,7 +250,8 @@ impl World {
         self.now = self.now.max(now);
     }
 
-    /// Lets `input` happen now, but nothing that follows from it; [`World::step_next`] does that.
+    /// Applies `input` at the current time without processing its consequences. Use
+    /// [`World::step_next`] for those.
     pub fn input(&mut self, input: Input, out: &mut Vec<Output>) {
         self.stepped = None;
         self.budget.reset();
@@ -258,8 +262,8 @@ impl World {
         }
     }
 
-    /// Lets the next thing happen that is due by `end`, and only that. Returns false when there is
-    /// none; then it is `end`. This is for callers that look at the world after each step.
+    /// Processes exactly one event that is due by `end`, for callers that inspect the world after
+    /// each step. If there is none, advances time to `end` and returns `false`.
     pub fn step_next(&mut self, end: Timestamp, out: &mut Vec<Output>) -> bool {
         self.stepped = None;
         let next = self.next_event();
@@ -275,22 +279,22 @@ impl World {
         true
     }
 
-    /// Lets happen what is due at this moment, until nothing is.
+    /// Processes events until none is due at the current instant.
     fn settle(&mut self, out: &mut Vec<Output>) {
         while self.stall.is_none() && self.settle_one(out) {}
     }
 
-    /// Lets one thing happen that is due at this moment; false when nothing is.
+    /// Processes one event that is due at the current instant. Returns `false` if there is none.
     ///
-    /// Events of the schedule come first, then what waits at a node's door, then nodes' timers,
-    /// then calls that have timed out, then clients' timers.
+    /// The priority order is: scheduled events, events queued in a node's inbox, node timers, call
+    /// timeouts, client timers.
     fn settle_one(&mut self, out: &mut Vec<Output>) -> bool {
         let due = self.schedule.pop_due(self.now);
         self.trace.begin(self.schedule.cause());
         if let Some(event) = due {
             self.handle_event(event, out);
         } else if self.faults.doors && self.admit_one(out) {
-            // An event that waited at a node's door has happened.
+            // An event from a node's inbox was processed.
         } else if let Some(slot) =
             self.slots.iter().position(|slot| slot.deadline <= self.now && slot.door.can_step(self.now))
         {
@@ -335,15 +339,15 @@ impl World {
         }
     }
 
-    /// The fsyncs that nodes have asked for and nobody has performed. Run each of them outside the
-    /// world, and report it with [`Input::Flushed`]. Disks in memory ask only where
-    /// [`WorldSettings::deferred_flush`] says so.
+    /// Drains the fsyncs that nodes have requested. Perform each one outside the world and report
+    /// it with [`Input::Flushed`]. In-memory disks request fsyncs only if
+    /// [`WorldSettings::deferred_flush`] is set.
     pub fn take_flush_jobs(&mut self) -> Vec<(NodeId, FlushJob)> {
         let mut jobs = Vec::new();
         for slot in &mut self.slots {
             let disk = match &mut slot.node {
                 Some(node) => node.disk_mut(),
-                // What a process wrote before it ended may still have to reach the files.
+                // Data written before the process exited may still have to reach the files.
                 None => slot.disk.as_deref_mut().map(|disk| disk as &mut dyn Disk),
             };
             if let Some(disk) = disk {
@@ -442,7 +446,7 @@ impl World {
     }
 
     pub(crate) fn slot(&self, id: NodeId) -> Option<usize> {
-        // Most ids follow one another.
+        // Fast path: most node ids are consecutive.
         let guess = id.0.wrapping_sub(self.slots.first()?.id.0) as usize;
         if self.slots.get(guess).is_some_and(|slot| slot.id == id) {
             return Some(guess);
@@ -455,7 +459,7 @@ fn empty_disk(settings: &WorldSettings) -> Box<dyn Disk> {
     Box::new(if settings.deferred_flush { MemoryDisk::with_deferred_flush() } else { MemoryDisk::new() })
 }
 
-/// The id of a cluster with this seed, as Kafka prints one: 22 characters.
+/// Returns the cluster id for a seed, in Kafka's 22-character format.
 pub fn cluster_id(seed: u64) -> StrBytes {
     StrBytes::from(encode_uuid(Rng::stream(seed, "cluster id").uuid()))
 }

@@ -1,43 +1,43 @@
-//! Holding a node at a named point.
+//! Breakpoints, which hold a node at a named point.
 
 use std::fmt;
 
 use klamm_node::pause::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
 
-/// Holds what would follow a named point, until the breakpoint is healed (released).
+/// A breakpoint: holds the work that follows a named point until it is healed (released).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
 pub struct Breakpoint {
-    /// The point.
+    /// The point to stop at.
     pub at: PausePoint,
-    /// On this node only.
+    /// If set, the breakpoint applies only to this node.
     pub node: Option<NodeId>,
-    /// For this partition only.
+    /// If set, the breakpoint applies only to this partition.
     pub partition: Option<TopicPartition>,
-    /// Which arrival is held, counted from 1. Later ones wait behind it.
+    /// The arrival to hold, counted from 1. Later arrivals queue after it.
     pub nth: u32,
 }
 
 impl Breakpoint {
-    /// Holds the first arrival at a point.
+    /// Creates a breakpoint that holds the first arrival at a point.
     pub const fn at(at: PausePoint) -> Self {
         Self { at, node: None, partition: None, nth: 1 }
     }
 
-    /// On this node only.
+    /// Restricts the breakpoint to one node.
     pub const fn node(mut self, node: NodeId) -> Self {
         self.node = Some(node);
         self
     }
 
-    /// For this partition only.
+    /// Restricts the breakpoint to one partition.
     pub fn partition(mut self, partition: TopicPartition) -> Self {
         self.partition = Some(partition);
         self
     }
 
-    /// The `n`th arrival; 1 is the first.
+    /// Holds the `n`th arrival, counted from 1.
     pub const fn nth(mut self, n: u32) -> Self {
         self.nth = n;
         self

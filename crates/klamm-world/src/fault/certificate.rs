@@ -1,21 +1,21 @@
-//! What can be wrong with a certificate.
+//! TLS certificate faults.
 
 use std::fmt;
 
-/// What is wrong with the certificate that a broker shows.
+/// The kind of invalid certificate that a broker presents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WrongCertificate {
-    /// An authority has signed it that clients do not know.
+    /// The certificate is signed by a CA that clients do not trust.
     UnknownAuthority,
-    /// It is for a host that no client calls.
+    /// The certificate is for a different host, so hostname verification fails.
     OtherHost,
 }
 
 impl WrongCertificate {
-    /// All of them.
+    /// All variants.
     pub const ALL: [Self; 2] = [Self::UnknownAuthority, Self::OtherHost];
 
-    /// What scenarios call it.
+    /// Returns the name used in scenarios.
     pub const fn name(self) -> &'static str {
         match self {
             Self::UnknownAuthority => "unknown-authority",

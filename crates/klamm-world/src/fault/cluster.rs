@@ -1,76 +1,77 @@
-//! Moves of the cluster: what an operator or bad luck could bring about happens at once.
+//! Cluster faults: state changes that an operator or a failure could cause, applied immediately.
 
 use std::fmt;
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::StrBytes;
 
-/// The cluster is moved into another state.
+/// A forced change of the cluster's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ClusterFault {
-    /// The controller makes another in-sync replica a partition's leader.
+    /// The controller moves a partition's leadership to another in-sync replica.
     MoveLeader {
         /// The partition.
         partition: TopicPartition,
-        /// Its new leader.
+        /// The new leader.
         to: NodeId,
     },
-    /// The controller makes another broker a group's coordinator: the leader of the group's
-    /// partition of `__consumer_offsets`.
+    /// The controller moves a group's coordinator to another broker, by moving the leadership of
+    /// the group's `__consumer_offsets` partition.
     MoveCoordinator {
-        /// The group.
+        /// The group id.
         group: StrBytes,
-        /// Its new coordinator; an in-sync replica of that partition.
+        /// The new coordinator. It must be an in-sync replica of that partition.
         to: NodeId,
     },
-    /// A partition's ISR stays as it is: its leader's AlterPartition requests do not reach the
-    /// controller until healed.
+    /// Freezes a partition's ISR: the leader's AlterPartition requests do not reach the controller
+    /// until the fault is healed.
     HoldIsr {
         /// The partition.
         partition: TopicPartition,
     },
-    /// The controller sets a partition's ISR, whatever the replicas hold.
+    /// The controller sets a partition's ISR, regardless of what the replicas contain.
     SetIsr {
         /// The partition.
         partition: TopicPartition,
-        /// Its new ISR: replicas, the leader among them.
+        /// The new ISR. It must consist of replicas and include the leader.
         isr: Vec<NodeId>,
     },
-    /// Every running broker that holds a replica does at once what it would do to that log later.
+    /// Every running broker with a replica of the partition runs a log maintenance task
+    /// immediately.
     Log {
         /// The partition.
         partition: TopicPartition,
-        /// What is done.
+        /// The task to run.
         work: LogWork,
     },
-    /// A group's coordinator begins a rebalance.
+    /// A group's coordinator starts a rebalance.
     ForceRebalance {
-        /// The group.
+        /// The group id.
         group: StrBytes,
     },
-    /// A group's coordinator finds a member's session expired.
+    /// A group's coordinator expires a member's session.
     ExpireMember {
-        /// The group.
+        /// The group id.
         group: StrBytes,
-        /// The member, by its id or by its `client.id`.
+        /// The member id or the member's `client.id`.
         member: StrBytes,
     },
-    /// A controller that was not there starts, on an empty disk. It follows the metadata quorum,
-    /// and votes once it is made a voter (AddRaftVoter).
+    /// A new controller starts with an empty disk. It follows the metadata quorum as an observer
+    /// until it is added as a voter (AddRaftVoter).
     AddController {
-        /// Its node id, which no other node has.
+        /// The new controller's node id. It must not be in use.
         node: NodeId,
     },
 }
 
-/// What a broker does to a log from time to time.
+/// A log maintenance task that a broker normally runs periodically.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LogWork {
-    /// The log begins a new segment, unless its last one is empty.
+    /// Rolls a new segment, unless the active segment is empty.
     Roll,
-    /// Retention deletes what its topic's configuration lets go.
+    /// Deletes the segments that the topic's retention settings allow to be deleted.
     ApplyRetention,
-    /// The cleaner compacts all but the last segment, however little of it is dirty.
+    /// Compacts all segments except the active one, regardless of the dirty ratio.
     Compact,
 }
 

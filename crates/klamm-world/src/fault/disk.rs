@@ -1,19 +1,19 @@
-//! What can happen to a node's disk.
+//! Disk faults.
 
 use std::fmt;
 use std::time::Duration;
 
 use klamm_node::TopicPartition;
 
-/// Which files.
+/// The files that a disk fault applies to.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum DiskScope {
-    /// Every file.
+    /// All files.
     #[default]
     Everything,
     /// A partition's files.
     Partition(TopicPartition),
-    /// A file, or the files under a directory, by its path on the disk.
+    /// A file, or all files under a directory, given by its path on the disk.
     Path(String),
 }
 
@@ -27,14 +27,14 @@ impl fmt::Display for DiskScope {
     }
 }
 
-/// What is done to files.
+/// A kind of disk operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiskOperation {
-    /// Reading.
+    /// Reads.
     Read,
-    /// Writing, and changing directories.
+    /// Writes, including changes to directories.
     Write,
-    /// Making durable (fsync).
+    /// Flushes (fsync).
     Flush,
 }
 
@@ -48,25 +48,25 @@ impl fmt::Display for DiskOperation {
     }
 }
 
-/// What a power loss leaves of what was written and not flushed. Flushed bytes always stay.
+/// The part of the unflushed data that survives a power loss. Flushed data always survives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keep {
-    /// Nothing.
+    /// No unflushed data survives.
     Nothing,
-    /// All of it.
+    /// All unflushed data survives.
     Everything,
-    /// Its first bytes, in each file.
+    /// This many unflushed bytes survive in each file.
     Bytes(u64),
-    /// Every record below this offset.
+    /// All records below an offset survive.
     UpTo {
         /// The first offset that is lost.
         offset: i64,
     },
-    /// Every record below this offset, and the first bytes of the batch behind: a torn write.
+    /// A torn write: all records below an offset survive, plus the first bytes of the next batch.
     Torn {
         /// The first offset that is lost.
         offset: i64,
-        /// How much of its batch stays; less than all of it.
+        /// The number of bytes of that batch that survive. The batch is always left incomplete.
         bytes: u64,
     },
 }
@@ -85,24 +85,24 @@ impl fmt::Display for Keep {
     }
 }
 
-/// A byte on a disk.
+/// The location of a byte on a disk.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
-    /// A byte of the batch that holds a record.
+    /// A byte of the batch that contains a given record.
     Batch {
         /// The partition.
         partition: TopicPartition,
         /// The record's offset.
         offset: i64,
-        /// Which byte of its batch; 0 is the first of the batch's base offset, 61 the first behind
-        /// its header.
+        /// The position within the batch. 0 is the first byte of the base offset, and 61 is the
+        /// first byte after the header.
         byte: u32,
     },
     /// A byte of a file.
     File {
-        /// Its path on the disk.
+        /// The file's path on the disk.
         path: String,
-        /// The byte's position.
+        /// The position within the file.
         position: u64,
     },
 }
@@ -118,52 +118,52 @@ impl fmt::Display for Place {
     }
 }
 
-/// What happens to a node's disk, until healed.
+/// A fault of a node's disk. It lasts until it is healed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DiskFault {
-    /// Writes fail for want of space.
+    /// Writes fail because the disk is full.
     Full {
-        /// Where.
+        /// The affected files.
         scope: DiskScope,
-        /// So many bytes fit first.
+        /// The number of bytes that can still be written before writes fail.
         after_bytes: u64,
     },
-    /// Operations fail.
+    /// Operations fail with an I/O error.
     Error {
-        /// Where.
+        /// The affected files.
         scope: DiskScope,
-        /// Which.
+        /// The kind of operation that fails.
         on: DiskOperation,
-        /// So many fail; `None` for all.
+        /// The number of operations that fail, or `None` for all of them.
         times: Option<u32>,
     },
-    /// Operations take longer, and so does the step that asks for one.
+    /// Operations are slow, which also delays the node step that performs them.
     Slow {
-        /// Where.
+        /// The affected files.
         scope: DiskScope,
-        /// Which.
+        /// The kind of operation that is slow.
         on: DiskOperation,
-        /// How much, for each.
+        /// The delay added to each operation.
         by: Duration,
     },
-    /// The next power loss leaves this of what was not flushed.
+    /// Determines which unflushed data survives the next power loss.
     AtPowerLoss {
-        /// Where; a partition's log for the kinds of [`Keep`] that name offsets.
+        /// The affected files. This must be a partition for the offset-based variants of [`Keep`].
         scope: DiskScope,
-        /// What stays.
+        /// The data that survives.
         keep: Keep,
     },
-    /// Bits of a stored byte flip. Nobody is told, and healing does not flip them back.
+    /// Silently flips bits of a stored byte. Healing the fault does not restore them.
     BitRot {
-        /// Which byte.
+        /// The byte to corrupt.
         place: Place,
-        /// Which bits; 0 means all.
+        /// The bits to flip. 0 flips all of them.
         mask: u8,
     },
-    /// A directory cannot be reached, and everything that touches it fails. When the fault is
-    /// healed, the directory is back with what it held.
+    /// A directory becomes inaccessible, and every operation on it fails. Healing the fault
+    /// restores the directory with its contents.
     LostDirectory {
-        /// Where.
+        /// The affected directory.
         scope: DiskScope,
     },
 }

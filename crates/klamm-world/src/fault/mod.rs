@@ -1,15 +1,15 @@
-//! Faults: what can be made to go wrong, on purpose.
+//! Fault definitions, shared by Rust tests, scenarios and the simulator.
 //!
-//! Rust tests, scenarios and the simulator share this one vocabulary. A [`Fault`] is injected with
-//! [`Command::Inject`](crate::Command::Inject), under a [`FaultId`] that the caller chooses and
-//! that no other fault has had. The fault's random draws, its trace events and its place in
-//! [`World::faults`](crate::World::faults) belong to that id, so leaving one fault out of a run
-//! does not change what the others do. A fault stays armed until it is
-//! [healed](crate::Command::Heal) or used up, and counts how often it fired.
+//! A [`Fault`] is injected with [`Command::Inject`](crate::Command::Inject) under a [`FaultId`]
+//! that the caller chooses and that has never been used before. The fault's random stream, its
+//! trace events and its entry in [`World::faults`](crate::World::faults) are tied to that id, so
+//! removing one fault from a run does not change what the others do. A fault stays armed until it
+//! is [healed](crate::Command::Heal) or exhausted, and counts how often it fired.
 //!
-//! This room says what a fault is, and `armed` what is remembered of one. Neither knows the world:
-//! how a fault takes effect is in `world/fault/`. So a proxy before another cluster aims with
-//! [`RequestMatch::fits`], [`Aim`] and [`NetworkRules`] as a world does.
+//! This module defines faults, and `armed` holds the state of injected ones. Neither depends on the
+//! world, which applies faults in `world/fault/`. A proxy in front of another cluster can therefore
+//! use [`RequestMatch::fits`], [`Aim`] and [`NetworkRules`] to select messages exactly as a world
+//! does.
 
 pub(crate) mod armed;
 mod breakpoint;
@@ -37,7 +37,8 @@ pub use request::{Asked, Chance, RequestAction, RequestFault, RequestMatch, Requ
 
 pub use crate::network::OUTSIDE;
 
-/// A fault's name, given by whoever injects it; unique within a world's life.
+/// A fault's identifier. The caller chooses it, and it must be unique for the lifetime of the
+/// world.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FaultId(pub u32);
 
@@ -47,30 +48,30 @@ impl fmt::Display for FaultId {
     }
 }
 
-/// Something that goes wrong.
+/// A fault that can be injected into a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fault {
-    /// Something happens to requests, or to their answers.
+    /// A fault that affects requests or their responses.
     Request(RequestFault),
-    /// Something happens to a broker or controller.
+    /// A fault that affects a broker or controller.
     Node {
         /// The broker or controller.
         node: NodeId,
-        /// What happens to it.
+        /// The fault to apply.
         fault: NodeFault,
     },
-    /// Something happens to messages between nodes, or between a node and its clients.
+    /// A fault that affects messages between nodes, or between a node and its clients.
     Network(NetworkFault),
-    /// Something happens to a node's disk.
+    /// A fault that affects a node's disk.
     Disk {
         /// The broker or controller.
         node: NodeId,
-        /// What happens to its disk.
+        /// The fault to apply to its disk.
         fault: DiskFault,
     },
-    /// The cluster is moved into another state, by its controller or a coordinator.
+    /// A state change forced through the controller or a coordinator.
     Cluster(ClusterFault),
-    /// A node is held at a named point.
+    /// A breakpoint that holds a node at a named point.
     Breakpoint(Breakpoint),
 }
 
@@ -111,18 +112,18 @@ impl From<Breakpoint> for Fault {
     }
 }
 
-/// How a fault that was injected is doing.
+/// The status of an injected fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FaultStatus {
-    /// Its name.
+    /// The fault's id.
     pub id: FaultId,
-    /// What it is.
+    /// The fault's definition.
     pub fault: Fault,
-    /// Whether it may still fire: it is neither healed nor used up.
+    /// Whether the fault can still fire, meaning that it is neither healed nor exhausted.
     pub armed: bool,
-    /// How often it fired.
+    /// The number of times the fault has fired.
     pub fired: u64,
-    /// How many messages or continuations it holds right now.
+    /// The number of messages or continuations that the fault is currently holding.
     pub held: usize,
 }
 
@@ -131,7 +132,7 @@ impl fmt::Display for FaultStatus {
         let state = if self.armed { "armed" } else { "over" };
         write!(f, "fault {} ({}): {state}, fired {} times", self.id, self.fault, self.fired)?;
         if self.held > 0 {
-            write!(f, ", holds {}", self.held)?;
+            write!(f, ", holding {}", self.held)?;
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! What can happen on the network.
+//! Network faults.
 
 use std::fmt;
 use std::time::Duration;
@@ -13,9 +13,9 @@ pub enum Peer {
     Node(NodeId),
     /// One simulated client.
     Client(ClientId),
-    /// Every client, simulated or not.
+    /// All clients, simulated or external.
     Clients,
-    /// Every node and client.
+    /// All nodes and clients.
     Anyone,
 }
 
@@ -42,24 +42,24 @@ impl fmt::Display for Peer {
     }
 }
 
-/// The road from one peer to another, or in both directions.
+/// The network path from one peer to another, in one or both directions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Link {
-    /// Where messages leave.
+    /// The sender.
     pub from: Peer,
-    /// Where they arrive.
+    /// The receiver.
     pub to: Peer,
-    /// Whether the other direction is meant too.
+    /// Whether the link includes the reverse direction.
     pub both_ways: bool,
 }
 
 impl Link {
-    /// From one peer to another.
+    /// Creates a one-directional link.
     pub fn one_way(from: impl Into<Peer>, to: impl Into<Peer>) -> Self {
         Self { from: from.into(), to: to.into(), both_ways: false }
     }
 
-    /// Between two peers, in both directions.
+    /// Creates a bidirectional link.
     pub fn between(a: impl Into<Peer>, b: impl Into<Peer>) -> Self {
         Self { from: a.into(), to: b.into(), both_ways: true }
     }
@@ -71,79 +71,80 @@ impl fmt::Display for Link {
     }
 }
 
-/// What becomes of a message that does not get through. Nobody is told either way: calls time out.
+/// The handling of messages on a cut link. In both cases neither side is notified, and requests
+/// time out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Fate {
-    /// It waits, as TCP sends again what was not acknowledged, and arrives when the fault is
-    /// healed.
+    /// The message is held and arrives when the fault is healed, as with TCP retransmission.
     #[default]
     Held,
-    /// It is gone for good, as when a connection dies before the link is healed.
+    /// The message is dropped, as when the connection dies before the link is healed.
     Lost,
 }
 
-/// Which messages.
+/// The kinds of messages that a cut affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Messages {
-    /// All.
+    /// Requests and responses.
     #[default]
     All,
     /// Requests only.
     Requests,
-    /// Answers only.
+    /// Responses only.
     Answers,
 }
 
-/// What happens on the network, until healed.
+/// A network fault. It lasts until it is healed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NetworkFault {
-    /// Messages do not get through. Connections stay open, and nobody is told.
+    /// Messages are not delivered. Connections stay open, and neither side is notified.
     Cut {
-        /// Where.
+        /// The affected link.
         link: Link,
-        /// Which messages.
+        /// The affected kinds of messages.
         messages: Messages,
-        /// What becomes of them.
+        /// Whether the messages are held or dropped.
         fate: Fate,
     },
-    /// Nothing gets from one group to another. A peer in no group reaches everyone.
+    /// A network partition: no messages are delivered between groups. A peer that is in no group
+    /// can reach all others.
     Partition {
-        /// The groups.
+        /// The groups of peers.
         groups: Vec<Vec<Peer>>,
-        /// What becomes of messages from one to another.
+        /// Whether messages between groups are held or dropped.
         fate: Fate,
     },
-    /// Messages take longer.
+    /// Adds a fixed delay to each message.
     Latency {
-        /// Where.
+        /// The affected link.
         link: Link,
-        /// How much longer.
+        /// The added delay.
         by: Duration,
     },
-    /// Messages take longer by a time that is drawn for each.
+    /// Adds a random delay to each message.
     Jitter {
-        /// Where.
+        /// The affected link.
         link: Link,
-        /// At most this much.
+        /// The maximum added delay.
         up_to: Duration,
     },
-    /// So many bytes get through in a second; messages queue behind each other.
+    /// Limits the bandwidth. Messages queue in order.
     Bandwidth {
-        /// Where; each direction by itself.
+        /// The affected link. Each direction has its own limit.
         link: Link,
-        /// Bytes in a second, at least 1.
+        /// The limit in bytes per second. It must be at least 1.
         bytes_per_second: u64,
     },
-    /// Every connection between the two is reset, once. What is under way is lost, and both ends
-    /// are told.
+    /// Resets all connections between two peers, once. Messages in transit are lost, and both sides
+    /// are notified.
     Reset {
-        /// Between whom; the direction does not matter.
+        /// The affected link. Its direction is ignored.
         link: Link,
     },
 }
 
 impl NetworkFault {
-    /// Cuts a link for all messages, which wait until it is healed.
+    /// Creates a fault that cuts a link and holds all messages until it is healed.
     pub const fn cut(link: Link) -> Self {
         Self::Cut { link, messages: Messages::All, fate: Fate::Held }
     }

@@ -1,4 +1,4 @@
-//! What can happen to a request, and which requests it happens to.
+//! Request faults: their actions and the filters that select requests.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,13 +7,13 @@ use klamm_node::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::subject::{TopicRef, is_about};
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes, Uuid};
 
-/// Something happens to the requests that match. Of several that match one request, the one with
-/// the lowest id acts.
+/// A fault that applies an action to matching requests. If several faults match a request, the one
+/// with the lowest id applies.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestFault {
-    /// Which requests.
+    /// The filter that selects requests.
     pub on: RequestMatch,
-    /// What happens to each.
+    /// The action to apply to each selected request.
     pub action: RequestAction,
 }
 
@@ -23,57 +23,57 @@ impl fmt::Display for RequestFault {
     }
 }
 
-/// What happens to a request.
+/// The action that a fault applies to a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestAction {
-    /// It is not handled: it is answered with an error, wherever the answer of its API has room
-    /// for one.
+    /// Responds with this error without handling the request. The error is set in every error field
+    /// of the API's response.
     Error(ErrorCode),
-    /// It reaches its node so much later. What its connection carries behind it waits.
+    /// Delays the request by this duration. Later requests on the same connection wait too.
     Delay(Duration),
-    /// It is handled at once, its answer leaves so much later.
+    /// Handles the request immediately, but delays its response by this duration.
     DelayAnswer(Duration),
-    /// It is never handled nor answered, and neither is what its connection carries behind it: the
-    /// connection has gone silent.
+    /// Drops the request without handling it. The connection goes silent: later requests on it are
+    /// not handled either.
     Drop,
-    /// It is handled, its answer is lost, and its connection has gone silent: a lost
-    /// acknowledgement.
+    /// Handles the request but drops its response, like a lost acknowledgement. The connection goes
+    /// silent.
     DropAnswer,
-    /// It reaches its node only when the fault is healed.
+    /// Holds the request until the fault is healed.
     Hold,
-    /// It is handled, its answer leaves only when the fault is healed.
+    /// Handles the request, but holds its response until the fault is healed.
     HoldAnswer,
-    /// It is not handled, and its connection is closed.
+    /// Closes the connection without handling the request.
     CloseBefore,
-    /// It is handled, and its connection is closed instead of an answer.
+    /// Handles the request, then closes the connection instead of responding.
     CloseAfter,
-    /// It is handled, but only the first bytes of its answer's frame arrive; then its connection
-    /// is closed.
+    /// Handles the request, sends only the first bytes of the response frame, then closes the
+    /// connection.
     Truncate {
-        /// How many bytes arrive, the frame's length among them.
+        /// The number of bytes to send, including the frame's length prefix.
         bytes: u32,
     },
-    /// It is handled, but bits of its answer's frame are flipped.
+    /// Handles the request, but flips bits in the response frame.
     Corrupt {
-        /// Which byte behind the frame's length and correlation id, counted around when there are
-        /// fewer.
+        /// The position of the byte after the length prefix and correlation id. It wraps around if
+        /// the frame is shorter.
         byte: u32,
-        /// Which bits of it; 0 means all.
+        /// The bits to flip. 0 flips all of them.
         mask: u8,
     },
-    /// It is handled, and its answer says that the client was throttled for so long
-    /// (`throttle_time_ms`). Nothing more comes over the connection for that time. An answer
-    /// without such a field is not hit.
+    /// Handles the request and sets `throttle_time_ms` in its response to this duration. The
+    /// connection carries no further requests for that time. Responses without that field are not
+    /// affected.
     Throttle(Duration),
 }
 
 impl RequestAction {
-    /// Whether it holds what it hits: then it is over only when healed.
+    /// Returns `true` if the action holds messages. Such a fault ends only when it is healed.
     pub const fn holds(self) -> bool {
         matches!(self, Self::Hold | Self::HoldAnswer)
     }
 
-    /// Whether the request is handled, and something happens to its answer.
+    /// Returns `true` if the request is handled and the action applies to its response.
     pub const fn is_of_answer(self) -> bool {
         match self {
             Self::DelayAnswer(_)
@@ -107,7 +107,7 @@ impl fmt::Display for RequestAction {
     }
 }
 
-/// Where a request comes from.
+/// The sender of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestOrigin {
     /// Any client.
@@ -118,132 +118,134 @@ pub enum RequestOrigin {
     Node(NodeId),
 }
 
-/// A request, as far as it can be told from others before it is decoded.
+/// The attributes of a request that are known before its body is decoded.
 #[derive(Debug, Clone, Copy)]
 pub struct Asked<'a> {
-    /// Its API; `None` for one that klamm does not know.
+    /// The request's API, or `None` if klamm does not know the API key.
     pub api: Option<ApiKey>,
-    /// The `client.id` of whoever sent it.
+    /// The sender's `client.id`.
     pub client_id: Option<&'a StrBytes>,
-    /// The connection of a client that it came over.
+    /// The client connection that the request arrived on.
     pub connection: Option<ConnectionId>,
-    /// The broker or controller that it is from; `None` for a client.
+    /// The broker or controller that sent the request, or `None` for a client.
     pub from: Option<NodeId>,
-    /// The broker or controller that it is for.
+    /// The broker or controller that receives the request.
     pub to: NodeId,
 }
 
-/// Which requests a fault is about: those that fit everything said here.
+/// A filter that selects the requests that a fault applies to. A request must match every field
+/// that is set.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 #[must_use]
 pub struct RequestMatch {
-    /// Of this API.
+    /// Matches requests of this API.
     pub api: Option<ApiKey>,
-    /// With this `client.id`.
+    /// Matches requests with this `client.id`.
     pub client_id: Option<StrBytes>,
-    /// Over this connection.
+    /// Matches requests on this connection.
     pub connection: Option<ConnectionId>,
-    /// From there.
+    /// Matches requests from this sender.
     pub from: Option<RequestOrigin>,
-    /// To this broker or controller.
+    /// Matches requests to this broker or controller.
     pub to: Option<NodeId>,
-    /// About this topic (among others).
+    /// Matches requests that include this topic.
     pub topic: Option<StrBytes>,
-    /// About this partition (among others); of the topic, if one is named.
+    /// Matches requests that include this partition, of `topic` if that is set.
     pub partition: Option<i32>,
-    /// So many that fit pass unharmed first.
+    /// The number of matching requests to let through before the fault starts firing.
     pub skip: u32,
-    /// So many of the rest are hit; `None` for all.
+    /// The number of times to fire after that, or `None` for no limit.
     pub count: Option<u32>,
-    /// Each of the rest is hit with this chance, drawn from the fault's own random stream.
+    /// The probability of firing on each request after `skip`, sampled from the fault's own random
+    /// stream.
     pub chance: Option<Chance>,
 }
 
 impl RequestMatch {
-    /// Requests of one API.
+    /// Matches the requests of one API.
     pub fn api(api: ApiKey) -> Self {
         Self { api: Some(api), ..Self::default() }
     }
 
-    /// Every request.
+    /// Matches every request.
     pub fn any() -> Self {
         Self::default()
     }
 
-    /// With this `client.id`.
+    /// Matches only requests with this `client.id`.
     pub fn client_id(mut self, client_id: impl Into<StrBytes>) -> Self {
         self.client_id = Some(client_id.into());
         self
     }
 
-    /// Over this connection.
+    /// Matches only requests on this connection.
     pub const fn connection(mut self, connection: ConnectionId) -> Self {
         self.connection = Some(connection);
         self
     }
 
-    /// From any client.
+    /// Matches only requests from clients.
     pub const fn from_clients(mut self) -> Self {
         self.from = Some(RequestOrigin::Clients);
         self
     }
 
-    /// From any broker or controller.
+    /// Matches only requests from brokers and controllers.
     pub const fn from_nodes(mut self) -> Self {
         self.from = Some(RequestOrigin::Nodes);
         self
     }
 
-    /// From this broker or controller.
+    /// Matches only requests from this broker or controller.
     pub const fn from_node(mut self, node: NodeId) -> Self {
         self.from = Some(RequestOrigin::Node(node));
         self
     }
 
-    /// To this broker or controller.
+    /// Matches only requests to this broker or controller.
     pub const fn to(mut self, node: NodeId) -> Self {
         self.to = Some(node);
         self
     }
 
-    /// About this topic.
+    /// Matches only requests that include this topic.
     pub fn topic(mut self, topic: impl Into<StrBytes>) -> Self {
         self.topic = Some(topic.into());
         self
     }
 
-    /// About this partition.
+    /// Matches only requests that include this partition.
     pub fn partition(mut self, topic: impl Into<StrBytes>, partition: i32) -> Self {
         self.topic = Some(topic.into());
         self.partition = Some(partition);
         self
     }
 
-    /// About this partition.
+    /// Matches only requests that include this partition.
     pub fn topic_partition(self, partition: &TopicPartition) -> Self {
         self.partition(partition.topic.clone(), partition.partition)
     }
 
-    /// Only the `n`th that fits; 1 is the first.
+    /// Fires only on the `n`th matching request, counted from 1.
     pub const fn nth(mut self, n: u32) -> Self {
         self.skip = n.saturating_sub(1);
         self.count = Some(1);
         self
     }
 
-    /// Only the first `count` that fit.
+    /// Fires only on the first `count` matching requests.
     pub const fn first(mut self, count: u32) -> Self {
         self.count = Some(count);
         self
     }
 
-    /// Each with this chance.
+    /// Fires on each matching request with this probability.
     pub const fn chance(mut self, chance: Chance) -> Self {
         self.chance = Some(chance);
         self
     }
 
-    /// Whether a request fits, topics and partitions aside.
+    /// Returns `true` if a request matches all filters other than topic and partition.
     pub fn fits(&self, asked: &Asked<'_>) -> bool {
         let from_there = match self.from {
             None => true,
@@ -258,12 +260,13 @@ impl RequestMatch {
             && self.connection.is_none_or(|connection| asked.connection == Some(connection))
     }
 
-    /// Whether it matters what a request is about.
+    /// Returns `true` if the filter has a topic or a partition.
     pub const fn names_topics(&self) -> bool {
         self.topic.is_some() || self.partition.is_some()
     }
 
-    /// Whether a request names a topic and partition that fit. `id_of` tells the id of a topic.
+    /// Returns `true` if a request matches the topic and partition filters. `id_of` resolves a
+    /// topic name to its id.
     pub fn is_about(&self, request: &Request, id_of: impl Fn(&StrBytes) -> Option<Uuid>) -> bool {
         let mut is = |named: TopicRef<'_>, index: Option<i32>| {
             let is_topic = self.topic.as_ref().is_none_or(|topic| match named {
@@ -275,7 +278,7 @@ impl RequestMatch {
         !self.names_topics() || is_about(request, &mut is)
     }
 
-    /// What happens to them.
+    /// Combines the filter with an action to form a fault.
     pub const fn then(self, action: RequestAction) -> RequestFault {
         RequestFault { on: self, action }
     }
@@ -322,24 +325,24 @@ impl fmt::Display for RequestMatch {
     }
 }
 
-/// A chance in millionths.
+/// A probability in parts per million.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Chance(u32);
 
 impl Chance {
     const CERTAIN: u32 = 1_000_000;
 
-    /// So many millionths; more than a million are a million.
+    /// Creates a probability from parts per million, capped at 1,000,000.
     pub const fn millionths(millionths: u32) -> Self {
         Self(if millionths > Self::CERTAIN { Self::CERTAIN } else { millionths })
     }
 
-    /// So many percent; more than a hundred are a hundred.
+    /// Creates a probability from a percentage, capped at 100.
     pub const fn percent(percent: u32) -> Self {
         Self::millionths(percent.saturating_mul(10_000))
     }
 
-    /// In millionths.
+    /// Returns the probability in parts per million.
     pub const fn as_millionths(self) -> u32 {
         self.0
     }

@@ -1,4 +1,4 @@
-//! A healthy partition for the invariants' tests to break.
+//! A healthy partition that the invariant tests modify to provoke violations.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(crate) const LEADER: NodeId = NodeId(1);
 pub(crate) const FOLLOWER: NodeId = NodeId(2);
 pub(crate) const OTHER: NodeId = NodeId(3);
 
-/// A batch of a leader epoch.
+/// Returns a batch with the given offsets and leader epoch.
 pub(crate) fn entry(base: i64, last: i64, epoch: i32) -> Entry {
     Entry {
         base,
@@ -33,7 +33,7 @@ pub(crate) fn entry(base: i64, last: i64, epoch: i32) -> Entry {
     }
 }
 
-/// A log of batches (first offset, last offset, epoch).
+/// Builds a log from (base offset, last offset, leader epoch) triples.
 pub(crate) fn log(batches: &[(i64, i64, i32)]) -> Mirror {
     let mut log = Mirror::default();
     for (base, last, epoch) in batches {
@@ -80,7 +80,8 @@ fn replica(leading: bool) -> Replica {
     }
 }
 
-/// Three replicas in sync, ten records committed in two batches, `min.insync.replicas` 2.
+/// Returns a partition with three in-sync replicas, ten committed records in two batches, and
+/// `min.insync.replicas=2`.
 pub(crate) fn healthy() -> Partition {
     let mut partition = Partition::new(TopicPartition::new("t", 0), Uuid::from_u128(7));
     partition.registration = Some(Arc::new(PartitionRegistration {
@@ -105,17 +106,17 @@ pub(crate) fn healthy() -> Partition {
     partition
 }
 
-/// A replica of the fixture.
+/// Returns a replica of the fixture.
 pub(crate) fn of(partition: &mut Partition, node: NodeId) -> &mut Replica {
     partition.replicas.get_mut(&node).expect("the fixture has this replica")
 }
 
-/// The controller's word on the fixture.
+/// Returns the fixture's registration, as committed by the controller.
 pub(crate) fn registration(partition: &mut Partition) -> &mut PartitionRegistration {
     Arc::make_mut(partition.registration.as_mut().expect("the fixture is registered"))
 }
 
-/// What a check finds: the ids of what does not hold.
+/// Runs a check and returns the ids of the violated invariants.
 pub(crate) fn found(check: impl FnOnce(&mut Report)) -> Vec<&'static str> {
     let mut report = Report::default();
     check(&mut report);

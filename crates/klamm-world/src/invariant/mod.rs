@@ -1,13 +1,12 @@
-//! The invariants of the whole cluster, and the checker that looks at a world after each of its
-//! steps.
+//! Cluster-wide invariants, and the checker that verifies them after each step of a world.
 //!
-//! The checker stands outside: it reads what brokers and controllers show of themselves, listens
-//! at their doors, and keeps its own record of what was committed, acknowledged and consumed. A
-//! world without a checker pays nothing for it. Definitions follow the TLA+ models of Kafka's
-//! replication protocol; `docs/simulator.md` has the table.
+//! The checker is an external observer. It reads the state that brokers and controllers expose,
+//! taps their requests and responses, and keeps its own model of what was committed, acknowledged
+//! and consumed. A world without a checker has no overhead. The definitions follow the TLA+ models
+//! of Kafka's replication protocol and are listed in `docs/simulator.md`.
 //!
-//! Three rooms, each of which knows only those before it: `ghost` is what is remembered, `rules`
-//! are the invariants, and `checker` follows the world.
+//! There are three layers, each depending only on the earlier ones: `model` is the checker's state,
+//! `rules` are the invariants, and `checker` tracks the world.
 
 mod checker;
 #[cfg(test)]

@@ -1,57 +1,55 @@
-//! What the checker finds.
+//! The checker's findings: violations and expected losses.
 
 use std::fmt;
 
 use klamm_node::Timestamp;
 use klamm_sorted::SortedSet;
 
-/// When an invariant is checked.
+/// The point at which an invariant is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum When {
-    /// After every event that touches what it is about.
+    /// After every event that affects the invariant's subject.
     Event,
-    /// Every few simulated seconds, and at the end.
+    /// Every few simulated seconds, and at the end of the run.
     Checkpoint,
-    /// When faults have healed and the time that recovery may take is over.
+    /// After the faults have healed and the recovery time has passed.
     Healed,
 }
 
-/// An invariant: what must hold.
+/// A property that the cluster must satisfy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Invariant {
-    /// Its id: `S1`, `K5` …
+    /// The id, such as `S1` or `K5`.
     pub id: &'static str,
-    /// Its name.
+    /// The name, such as `LogMatching`.
     pub name: &'static str,
-    /// What must hold.
+    /// A description of the property.
     pub statement: &'static str,
-    /// When it is checked.
     pub when: When,
 }
 
-/// An invariant that does not hold.
+/// A violation of an invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
     pub invariant: Invariant,
-    /// When.
+    /// The time at which it was detected.
     pub at: Timestamp,
-    /// Of what: a partition, a node, a group.
+    /// The affected partition, node or group.
     pub subject: String,
-    /// How.
+    /// A description of what was observed.
     pub what: String,
 }
 
-/// A loss that Kafka does not promise to prevent.
+/// A data loss that Kafka's guarantees allow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExpectedLoss {
-    /// When.
+    /// The time at which it was detected.
     pub at: Timestamp,
-    /// Of what.
+    /// The affected partition, node or group.
     pub subject: String,
-    /// What was lost.
+    /// A description of the lost data.
     pub what: String,
-    /// Why nobody promised otherwise.
+    /// The reason why Kafka's guarantees did not apply.
     pub excuse: String,
 }
 
@@ -60,7 +58,7 @@ impl fmt::Display for Violation {
         let Invariant { id, name, statement, .. } = self.invariant;
         write!(
             f,
-            "{id} {name} does not hold at {} for {}: {}\n  {id}: {statement}",
+            "{id} {name} violated at {} for {}: {}\n  {id}: {statement}",
             self.at, self.subject, self.what
         )
     }
@@ -72,7 +70,7 @@ impl fmt::Display for ExpectedLoss {
     }
 }
 
-/// Collects what is found: each invariant once a subject.
+/// A collection of findings. Each invariant is reported at most once per subject.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Report {
     pub(crate) at: Timestamp,
@@ -82,7 +80,7 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// An invariant does not hold.
+    /// Reports a violation.
     pub(crate) fn violation(&mut self, invariant: Invariant, subject: &dyn fmt::Display, what: String) {
         let subject = subject.to_string();
         if self.seen.insert((invariant.id, subject.clone())) {
@@ -90,19 +88,19 @@ impl Report {
         }
     }
 
-    /// What another found, as found now.
+    /// Adds the violations of another report, with the current time.
     pub(crate) fn add(&mut self, other: Self) {
         for Violation { invariant, subject, what, .. } in other.violations {
             self.violation(invariant, &subject, what);
         }
     }
 
-    /// A loss that the faults excuse.
+    /// Reports an expected loss.
     pub(crate) fn loss(&mut self, subject: &dyn fmt::Display, what: String, excuse: String) {
         self.losses.push(ExpectedLoss { at: self.at, subject: subject.to_string(), what, excuse });
     }
 
-    /// A violation, or an expected loss where there is an excuse for one.
+    /// Reports an expected loss if there is a `cause` for one, and a violation otherwise.
     pub(crate) fn violation_unless(
         &mut self,
         excuse: Option<String>,

@@ -1,4 +1,4 @@
-//! One metric of the whole cluster, asked for by Kafka's own name.
+//! Queries for one cluster-wide metric by its Kafka name.
 
 use klamm_node::NodeId;
 use klamm_node::config::edits;
@@ -8,74 +8,62 @@ use super::table::{Fold, METRICS, Metric, Shape};
 use super::{MetricValue, Series};
 use crate::world::World;
 
-/// A metric of a cluster.
+/// The result of a metric query.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Measured {
-    /// One number for the cluster: the sum over the nodes; of shares and times the average, of the
-    /// greatest values the greatest. What controllers count of the whole cluster is the active
-    /// one's.
+    /// The value aggregated over all nodes: the average for ratios and durations, the maximum for
+    /// maxima, and otherwise the sum. Cluster-wide controller metrics come from the active
+    /// controller.
     pub value: f64,
-    /// What it comes from, by node; no node for what belongs to none.
+    /// The underlying series with their nodes. The node is `None` for exporter metrics.
     pub series: Vec<(Option<NodeId>, Series)>,
 }
 
-/// A question that has no answer.
+/// An error from a metric query.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MetricError {
     /// No metric has this name.
-    #[error("there is no metric {name:?}{}", nearest.map(|name| format!("; did you mean {name:?}?")).unwrap_or_default())]
+    #[error("unknown metric {name:?}{}", nearest.map(|name| format!("; did you mean {name:?}?")).unwrap_or_default())]
     Unknown {
-        /// The name.
         name: String,
-        /// The one that it most likely means.
+        /// The most similar known name.
         nearest: Option<&'static str>,
     },
-    /// Several types have a metric of this name.
-    #[error("{name} is told of {}: add the type that you mean, as in \"{name},type={}\"", kinds.join(", "), kinds.first().unwrap_or(&""))]
-    Ambiguous {
-        /// The name.
-        name: &'static str,
-        /// The types.
-        kinds: Vec<&'static str>,
-    },
-    /// What stands behind the name is not `tag=value`.
+    /// Several MBean types have a metric with this name.
+    #[error("{name} exists for several types ({}); add one, as in \"{name},type={}\"", kinds.join(", "), kinds.first().unwrap_or(&""))]
+    Ambiguous { name: &'static str, kinds: Vec<&'static str> },
+    /// A part after the metric's name is not of the form `tag=value`.
     #[error(
-        "{part:?} is no tag: behind a metric's name stands tag=value, as in \"MessagesInPerSec,topic=orders\""
+        "invalid tag {part:?}: expected tag=value after the metric name, as in \
+         \"MessagesInPerSec,topic=orders\""
     )]
-    NoTag {
-        /// What stands there.
-        part: String,
-    },
-    /// The metric exists, and nothing has these tags.
-    #[error("{name} has no value for {asked}{}", if known.is_empty() { "; no node that has it runs".to_owned() } else { format!("; its tags are {known}") })]
+    NoTag { part: String },
+    /// The metric exists, but no series has these tags.
+    #[error("{name} has no value for {asked}{}", if known.is_empty() { "; no running node reports it".to_owned() } else { format!("; available tags: {known}") })]
     NoSuchTags {
-        /// The metric.
         name: &'static str,
-        /// The tags that were asked for.
+        /// The requested tags.
         asked: String,
-        /// Names of tags that it has.
+        /// The tags that the metric has.
         known: String,
     },
-    /// There is no number yet.
-    #[error("{name} has no value yet: nothing happened lately that it is about")]
-    NoValue {
-        /// The metric.
-        name: &'static str,
-    },
-    /// The metric is a word, of which there is no sum.
-    #[error("{name} is a word, not a number")]
-    Word {
-        /// The metric.
-        name: &'static str,
-    },
+    /// The metric has no value yet.
+    #[error("{name} has no value yet: there are no recent samples")]
+    NoValue { name: &'static str },
+    /// The metric is a string and cannot be aggregated.
+    #[error("{name} is a string, not a number")]
+    Word { name: &'static str },
 }
 
 impl World {
-    /// A metric by Kafka's name: `UnderReplicatedPartitions`. Tags narrow it down, as JMX writes
-    /// them: `MessagesInPerSec,topic=orders`. With a node it is that node's alone.
+    /// Returns a metric by its Kafka name, such as `UnderReplicatedPartitions`. Tags in JMX syntax
+    /// filter it, as in `MessagesInPerSec,topic=orders`. If `node` is set, only that node's series
+    /// are used.
     ///
     /// # Errors
-    /// When there is no such metric, or nothing has these tags.
+    ///
+    /// Returns an error if the metric is unknown or ambiguous, no series has the tags, or there is
+    /// no numeric value.
     pub fn metric(&self, question: &str, node: Option<NodeId>) -> Result<Measured, MetricError> {
         let mut parts = question.split(',').map(str::trim);
         let name = parts.next().unwrap_or_default();
@@ -89,7 +77,7 @@ impl World {
         Measured::new(metric, &tags, all)
     }
 
-    /// Every metric that has a number now, in the order of [`METRICS`].
+    /// Returns every metric that currently has a numeric value, in the order of `METRICS`.
     pub fn all_metrics(&self) -> Vec<(&'static Metric, Measured)> {
         let mut all: SortedMap<_, Vec<_>> = SortedMap::new();
         for (node, series) in self.measured(None).into_iter().chain(self.exported()) {
@@ -104,7 +92,7 @@ impl World {
         METRICS.iter().filter_map(measured).collect()
     }
 
-    /// Of what all controllers tell of the same cluster, the active one's counts.
+    /// Keeps only the active controller's series of a cluster-wide metric.
     fn choose(&self, metric: &Metric, all: &mut Vec<(Option<NodeId>, Series)>) {
         let active = self.active_controller();
         if metric.is_of_cluster() && all.iter().any(|(node, _)| *node == active) {
@@ -112,7 +100,7 @@ impl World {
         }
     }
 
-    /// What the nodes tell, or one of them.
+    /// Returns the series of all nodes, or of one node.
     fn measured(&self, node: Option<NodeId>) -> Vec<(Option<NodeId>, Series)> {
         let nodes = self.nodes().into_iter().map(|status| status.node);
         nodes
@@ -127,7 +115,7 @@ impl World {
 }
 
 impl Measured {
-    /// What a metric's series come to that have these tags.
+    /// Aggregates the series of a metric that have the given tags.
     fn new(
         metric: &'static Metric,
         tags: &[(&str, &str)],
@@ -138,7 +126,7 @@ impl Measured {
         };
         let (mut series, others): (Vec<_>, Vec<_>) =
             of_metric.into_iter().partition(|(_, series)| has(series));
-        // Where Kafka has a total beside the parts, the total is meant. Newer metrics have none.
+        // If Kafka has a total alongside the tagged series, use the total. Newer metrics have none.
         if metric.shape != Shape::Attribute {
             let least = series.iter().map(|(_, series)| series.tags.len()).min().unwrap_or_default();
             series.retain(|(_, series)| series.tags.len() == least);
@@ -184,8 +172,8 @@ fn value(metric: &'static Metric, series: &[(Option<NodeId>, Series)]) -> Result
     })
 }
 
-/// The metric that a name means. Where several types have one, a tag must say which, and is taken
-/// out.
+/// Finds a metric by name. If several types have that name, a `type` tag must select one, and is
+/// removed from `tags`.
 fn find(name: &str, tags: &mut Vec<(&str, &str)>) -> Result<&'static Metric, MetricError> {
     let named: Vec<&'static Metric> = METRICS.iter().copied().filter(|metric| metric.name == name).collect();
     let is_meant = |metric: &&&Metric| tags.contains(&("type", metric.kind));

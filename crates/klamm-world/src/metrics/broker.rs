@@ -1,4 +1,4 @@
-//! What a broker tells of its replicas, its groups and its metadata.
+//! Broker metrics: replicas, groups and metadata.
 
 use klamm_broker::{Broker, TopicCounts};
 use klamm_node::NodeId;
@@ -61,7 +61,7 @@ impl World {
     }
 }
 
-/// What is told of a topic, and without tags of all.
+/// Adds the `BrokerTopicMetrics` of one topic, or the totals if `tags` is empty.
 fn topic(to: &mut Gathered, counts: &TopicCounts, tags: &[(&'static str, &dyn ToString)]) {
     to.add(&MESSAGES_IN, tags, counts.messages_in);
     to.add(&BYTES_IN, tags, counts.bytes_in);
@@ -116,7 +116,7 @@ fn delayed(to: &mut Gathered, broker: &Broker) {
     to.add(&MAX_LAG, &[("clientId", &"Replica")], broker.max_lag());
 }
 
-/// Those who are counted, while there are quotas.
+/// Adds the per-client quota metrics, which exist only while quotas are configured.
 fn clients(to: &mut Gathered, broker: &Broker, now_ms: i64) {
     for client in broker.client_use(now_ms) {
         let (rate, throttle_time) = match client.quota {
@@ -140,7 +140,7 @@ fn transactions(to: &mut Gathered, broker: &Broker, now_ms: i64) {
     let counts = broker.transaction_counts(now_ms);
     to.add(&UNKNOWN_DESTINATION_QUEUE_SIZE, &[], counts.markers_without_leader);
     to.add(&LOG_APPEND_RETRY_QUEUE_SIZE, &[], counts.completions_to_retry);
-    // As Kafka does, with no number while nothing was loaded lately.
+    // As in Kafka, the value is NaN if nothing was loaded recently.
     let (average, greatest) = counts.load_times.unwrap_or((f64::NAN, f64::NAN));
     to.add(&PARTITION_LOAD_TIME_AVG, &[], average);
     to.add(&PARTITION_LOAD_TIME_MAX, &[], greatest);

@@ -1,28 +1,28 @@
-//! What a broker's clients measure and push (KIP-714), under the names that they give it.
+//! The metrics that clients push to a broker (KIP-714), under the names that the clients use.
 
 use klamm_node::NodeId;
 
 use crate::node::Node;
 use crate::world::World;
 
-/// One value that a client pushed.
+/// One series that a client pushed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientSeries {
-    /// Its name: `org.apache.kafka.producer.connection.creation.total`. Clients choose it.
+    /// The metric name chosen by the client, such as
+    /// `org.apache.kafka.producer.connection.creation.total`.
     pub name: String,
-    /// Whose it is: names and values.
+    /// The labels that identify the client.
     pub whose: Vec<(String, String)>,
-    /// What the client says of it.
+    /// The labels that the client attached.
     pub labels: Vec<(String, String)>,
-    /// The value.
     pub value: f64,
-    /// Whether it only grows.
+    /// Whether the series is a monotonic counter.
     pub counts: bool,
 }
 
 impl World {
-    /// What the clients of a broker pushed to it lately, in a stable order; `None` where no broker
-    /// runs.
+    /// Returns the metrics that clients recently pushed to a broker, in a stable order, or `None`
+    /// if the node is not a running broker.
     pub fn client_metrics(&self, node: NodeId) -> Option<Vec<ClientSeries>> {
         let slot = &self.slots[self.slot(node)?];
         let Some(Node::Broker(broker)) = slot.node.as_ref().filter(|_| slot.door.paused.is_none()) else {

@@ -1,4 +1,4 @@
-//! What a controller tells of the cluster and of the quorum.
+//! Controller metrics: the cluster and the metadata quorum.
 
 use klamm_controller::Controller;
 
@@ -48,7 +48,7 @@ impl World {
         to.add(&NUMBER_OF_VOTERS, &[], controller.voters().len());
         to.add(&APPEND_RECORDS_RATE, &[], counts.append_rate);
         to.add(&FETCH_RECORDS_RATE, &[], counts.fetch_rate);
-        // As Kafka does, with no number while nothing was committed lately.
+        // As in Kafka, the value is NaN if nothing was committed recently.
         let (average, greatest) = counts.commit_latency.unwrap_or((f64::NAN, f64::NAN));
         to.add(&COMMIT_LATENCY_AVG, &[], average);
         to.add(&COMMIT_LATENCY_MAX, &[], greatest);

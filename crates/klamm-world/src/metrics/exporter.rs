@@ -1,5 +1,5 @@
-//! What `kafka_exporter` tells (<https://github.com/danielqsj/kafka_exporter>): it asks a cluster
-//! as a client does.
+//! The metrics of `kafka_exporter` (<https://github.com/danielqsj/kafka_exporter>), which queries a
+//! cluster as a client.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
@@ -31,7 +31,7 @@ pub(super) fn gather(world: &World, to: &mut Gathered) {
                 partition.leader.is_some() && partition.leader == partition.replicas.first().copied();
             to.add(&PARTITION_LEADER_IS_PREFERRED, &tags, is_preferred);
             to.add(&PARTITION_UNDER_REPLICATED, &tags, partition.isr.len() < partition.replicas.len());
-            // Without a leader nobody says where the log ends.
+            // The offsets of a partition without a leader cannot be queried.
             if let Some(log) = partition.leader.and_then(|leader| partition.logs.get(&leader)) {
                 to.add(&PARTITION_CURRENT_OFFSET, &tags, log.high_watermark);
                 to.add(&PARTITION_OLDEST_OFFSET, &tags, log.log_start);

@@ -1,5 +1,5 @@
-//! A world's metrics, under Kafka's names. What nodes count stands with them; everything else is
-//! read from how things are.
+//! A world's metrics, under Kafka's names. Nodes keep their own counters, and all other metrics are
+//! computed from the current state.
 
 mod ask;
 mod broker;
@@ -18,36 +18,33 @@ pub use self::table::{METRICS, Metric, Shape};
 use crate::node::Node;
 use crate::world::World;
 
-/// One value of a metric.
+/// One time series of a metric.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Series {
-    /// The metric.
     pub metric: &'static Metric,
-    /// Of what: topic, partition, request.
+    /// The JMX tags, such as topic, partition or request.
     pub tags: Vec<(&'static str, String)>,
-    /// Its value.
     pub value: MetricValue,
 }
 
-/// A metric's value.
+/// The value of a series.
 #[derive(Debug, Clone, PartialEq)]
 pub enum MetricValue {
-    /// A number.
     Number(f64),
-    /// A word.
+    /// A string, such as a Raft state.
     Word(&'static str),
-    /// Times in milliseconds.
+    /// A histogram of durations in milliseconds.
     Times {
-        /// How often one was measured.
+        /// The number of samples.
         count: u64,
-        /// Their average.
+        /// The mean of all samples.
         mean: f64,
-        /// Those that a share of the last minutes' did not exceed: share and time.
+        /// The quantiles over the last few minutes, as (name, value) pairs.
         quantiles: [(&'static str, f64); 6],
     },
 }
 
-/// Series as they are gathered.
+/// A buffer that collects series.
 #[derive(Debug, Default)]
 struct Gathered(Vec<Series>);
 
@@ -63,7 +60,7 @@ impl Gathered {
     }
 }
 
-/// What is told as a number.
+/// A value that can be reported as a number.
 trait IntoNumber {
     fn number(self) -> f64;
 }
@@ -80,8 +77,8 @@ impl IntoNumber for bool {
 }
 
 impl World {
-    /// The metrics of a node; `None` while its process does not run or is stopped, for then nobody
-    /// could ask it.
+    /// Returns a node's metrics, or `None` if its process is down or paused and so could not be
+    /// scraped.
     pub fn metrics(&self, node: NodeId) -> Option<Vec<Series>> {
         let slot = &self.slots[self.slot(node)?];
         if slot.door.paused.is_some() {
@@ -99,7 +96,7 @@ impl World {
         Some(gathered.0)
     }
 
-    /// How many controllers vote, as far as metadata tells.
+    /// Returns the number of voters in the metadata quorum, according to `image`.
     fn voters(&self, image: &MetadataImage) -> usize {
         match image.quorum.kraft_version {
             0 => self.settings.controllers.len(),
@@ -107,8 +104,8 @@ impl World {
         }
     }
 
-    /// What `kafka_exporter` tells of a cluster: topics, partitions and groups, as a client sees
-    /// them.
+    /// Returns the metrics that `kafka_exporter` reports: topics, partitions and groups, as a
+    /// client sees them.
     pub fn exporter_metrics(&self) -> Vec<Series> {
         let mut gathered = Gathered::default();
         exporter::gather(self, &mut gathered);

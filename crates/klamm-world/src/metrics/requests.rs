@@ -1,4 +1,4 @@
-//! What a node tells of the requests that it was sent.
+//! A node's request metrics.
 
 use klamm_node::Timestamp;
 use klamm_wire::api::Api;
@@ -8,7 +8,7 @@ use super::{Gathered, MetricValue, Series};
 use crate::requests::times::Times;
 use crate::requests::{Answered, Requests};
 
-/// The quantiles that Kafka's histograms have.
+/// The quantiles of Kafka's histograms.
 const QUANTILES: [(&str, f64); 6] =
     [("0.50", 0.5), ("0.75", 0.75), ("0.95", 0.95), ("0.98", 0.98), ("0.99", 0.99), ("0.999", 0.999)];
 

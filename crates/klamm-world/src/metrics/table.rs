@@ -1,40 +1,39 @@
-//! Kafka's metrics that klamm has, by the names of their MBeans. What is not in this table is not
-//! told.
+//! The Kafka metrics that klamm supports, by MBean name. Only the metrics in this table are
+//! reported.
 
-/// How a metric is told.
+/// The type of a metric's value, which determines how it is exposed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Shape {
-    /// It counts from the start of the node's process on. Most names end in `PerSec`, as Kafka's
-    /// meters are named, though what is told is the count.
+    /// A counter since the node's process started. Most names end in `PerSec`, like Kafka's meters,
+    /// but the reported value is the count.
     Count,
-    /// It goes up and down.
+    /// A gauge.
     Gauge,
-    /// A share of 1 that goes up and down. Its name has `Percent`.
+    /// A gauge between 0 and 1. Its name contains `Percent`.
     Share,
-    /// Times in milliseconds: their number, and quantiles.
+    /// A histogram of durations in milliseconds, with a count and quantiles.
     Times,
-    /// An attribute of one of Kafka's newer metrics that goes up and down.
+    /// A gauge attribute of one of Kafka's newer metrics.
     Attribute,
-    /// Such an attribute that counts.
+    /// A counter attribute of one of Kafka's newer metrics.
     Total,
-    /// Such an attribute that is a word.
+    /// A string attribute of one of Kafka's newer metrics.
     Word,
-    /// A series of `kafka_exporter`, by its own name.
+    /// A `kafka_exporter` series, under its own name.
     Exporter,
 }
 
-/// A metric.
+/// The definition of a metric.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Metric {
-    /// The MBean's domain: `kafka.server`.
+    /// The MBean's domain, such as `kafka.server`.
     pub domain: &'static str,
-    /// The MBean's type: `ReplicaManager`.
+    /// The MBean's type, such as `ReplicaManager`.
     pub kind: &'static str,
-    /// Its name: `UnderReplicatedPartitions`.
+    /// The metric's name, such as `UnderReplicatedPartitions`.
     pub name: &'static str,
-    /// How it is told.
     pub shape: Shape,
-    /// What it says.
+    /// The help text.
     pub doc: &'static str,
 }
 
@@ -42,177 +41,177 @@ macro_rules! metrics {
     ($($domain:literal $kind:literal { $($id:ident $shape:ident $name:literal $doc:literal)* })*) => {
         $($(pub(super) static $id: Metric =
             Metric { domain: $domain, kind: $kind, name: $name, shape: Shape::$shape, doc: $doc };)*)*
-        /// Every metric, in the order of the documentation.
+        /// All metrics, in the order of the documentation.
         pub static METRICS: &[&Metric] = &[$($(&$id,)*)*];
     };
 }
 
 metrics! {
     "kafka.server" "BrokerTopicMetrics" {
-        MESSAGES_IN Count "MessagesInPerSec" "Records appended by a leader."
-        BYTES_IN Count "BytesInPerSec" "Bytes of them."
-        BYTES_OUT Count "BytesOutPerSec" "Bytes of records that consumers were sent."
-        BYTES_REJECTED Count "BytesRejectedPerSec" "Bytes of batches that were too large."
-        PRODUCE_REQUESTS Count "TotalProduceRequestsPerSec" "Appends to a partition that were asked for."
-        FAILED_PRODUCE_REQUESTS Count "FailedProduceRequestsPerSec" "Those that failed in a way that Kafka does not expect, such as too few replicas in sync."
-        FETCH_REQUESTS Count "TotalFetchRequestsPerSec" "Fetches of a partition, of consumers and followers."
-        FAILED_FETCH_REQUESTS Count "FailedFetchRequestsPerSec" "Those that failed in a way that Kafka does not expect."
-        REPLICATION_BYTES_IN Count "ReplicationBytesInPerSec" "Bytes that were appended as follower."
-        REPLICATION_BYTES_OUT Count "ReplicationBytesOutPerSec" "Bytes that followers were sent."
+        MESSAGES_IN Count "MessagesInPerSec" "Records appended as leader."
+        BYTES_IN Count "BytesInPerSec" "Bytes appended as leader."
+        BYTES_OUT Count "BytesOutPerSec" "Bytes of records sent to consumers."
+        BYTES_REJECTED Count "BytesRejectedPerSec" "Bytes of batches rejected as too large."
+        PRODUCE_REQUESTS Count "TotalProduceRequestsPerSec" "Produce requests, counted once per partition."
+        FAILED_PRODUCE_REQUESTS Count "FailedProduceRequestsPerSec" "Produce requests that failed with an unexpected error, such as too few in-sync replicas."
+        FETCH_REQUESTS Count "TotalFetchRequestsPerSec" "Fetch requests from consumers and followers, counted once per partition."
+        FAILED_FETCH_REQUESTS Count "FailedFetchRequestsPerSec" "Fetch requests that failed with an unexpected error."
+        REPLICATION_BYTES_IN Count "ReplicationBytesInPerSec" "Bytes appended as follower."
+        REPLICATION_BYTES_OUT Count "ReplicationBytesOutPerSec" "Bytes sent to followers."
     }
     "kafka.server" "ReplicaManager" {
         LEADER_COUNT Gauge "LeaderCount" "Partitions that the broker leads."
-        PARTITION_COUNT Gauge "PartitionCount" "Replicas that the broker has."
-        OFFLINE_REPLICA_COUNT Gauge "OfflineReplicaCount" "Those in log directories that failed."
-        UNDER_REPLICATED_PARTITIONS Gauge "UnderReplicatedPartitions" "Partitions that the broker leads and that lack replicas in sync."
-        UNDER_MIN_ISR_PARTITION_COUNT Gauge "UnderMinIsrPartitionCount" "Those with fewer in sync than `min.insync.replicas`."
-        AT_MIN_ISR_PARTITION_COUNT Gauge "AtMinIsrPartitionCount" "Those with just as many."
-        REASSIGNING_PARTITIONS Gauge "ReassigningPartitions" "Those whose replicas are being moved."
-        LATE_TRANSACTIONS Gauge "PartitionsWithLateTransactionsCount" "Those with a transaction that is open for too long."
-        PRODUCER_ID_COUNT Gauge "ProducerIdCount" "Producers that the broker's logs know."
-        ISR_EXPANDS Count "IsrExpandsPerSec" "Followers that joined an ISR."
-        ISR_SHRINKS Count "IsrShrinksPerSec" "ISRs that lost members because these fell behind."
-        FAILED_ISR_UPDATES Count "FailedIsrUpdatesPerSec" "Changes of an ISR that the controller refused."
+        PARTITION_COUNT Gauge "PartitionCount" "Replicas hosted by the broker."
+        OFFLINE_REPLICA_COUNT Gauge "OfflineReplicaCount" "Replicas in failed log directories."
+        UNDER_REPLICATED_PARTITIONS Gauge "UnderReplicatedPartitions" "Partitions led by the broker whose ISR is smaller than their replica set."
+        UNDER_MIN_ISR_PARTITION_COUNT Gauge "UnderMinIsrPartitionCount" "Partitions led by the broker whose ISR is smaller than `min.insync.replicas`."
+        AT_MIN_ISR_PARTITION_COUNT Gauge "AtMinIsrPartitionCount" "Partitions led by the broker whose ISR size equals `min.insync.replicas`."
+        REASSIGNING_PARTITIONS Gauge "ReassigningPartitions" "Partitions led by the broker that are being reassigned."
+        LATE_TRANSACTIONS Gauge "PartitionsWithLateTransactionsCount" "Partitions with a transaction that has been open for too long."
+        PRODUCER_ID_COUNT Gauge "ProducerIdCount" "Producer ids in the producer state of the broker's logs."
+        ISR_EXPANDS Count "IsrExpandsPerSec" "ISR expansions: followers that joined an ISR."
+        ISR_SHRINKS Count "IsrShrinksPerSec" "ISR shrinks caused by lagging followers."
+        FAILED_ISR_UPDATES Count "FailedIsrUpdatesPerSec" "ISR changes that the controller rejected."
     }
     "kafka.server" "ReplicaFetcherManager" {
-        MAX_LAG Gauge "MaxLag" "How many committed records the replica that is farthest behind its leader lacks."
+        MAX_LAG Gauge "MaxLag" "Largest number of committed records that any of the broker's replicas is behind its leader."
     }
     "kafka.server" "DelayedOperationPurgatory" {
-        PURGATORY_SIZE Gauge "PurgatorySize" "Partitions that requests wait for, each counted once for each request."
-        NUM_DELAYED_OPERATIONS Gauge "NumDelayedOperations" "Requests that wait: for records, for replicas, or for their time to be up."
+        PURGATORY_SIZE Gauge "PurgatorySize" "Entries in the purgatory: one for each partition that each delayed request watches."
+        NUM_DELAYED_OPERATIONS Gauge "NumDelayedOperations" "Delayed requests that are waiting for records, for replication or for their timeout."
     }
     "kafka.server" "Produce" {
-        PRODUCE_BYTE_RATE Attribute "byte-rate" "Bytes a second that clients with a quota produce."
-        PRODUCE_THROTTLE_TIME Attribute "throttle-time" "Milliseconds for which they had to wait, on average."
+        PRODUCE_BYTE_RATE Attribute "byte-rate" "Bytes per second produced by clients with a quota."
+        PRODUCE_THROTTLE_TIME Attribute "throttle-time" "Average produce throttle time in milliseconds."
     }
     "kafka.server" "Fetch" {
-        FETCH_BYTE_RATE Attribute "byte-rate" "Bytes a second that clients with a quota fetch."
-        FETCH_THROTTLE_TIME Attribute "throttle-time" "Milliseconds for which they had to wait, on average."
+        FETCH_BYTE_RATE Attribute "byte-rate" "Bytes per second fetched by clients with a quota."
+        FETCH_THROTTLE_TIME Attribute "throttle-time" "Average fetch throttle time in milliseconds."
     }
     "kafka.server" "Request" {
-        REQUEST_TIME Attribute "request-time" "Percent of a thread's time that the requests of clients with a quota take."
-        REQUEST_THROTTLE_TIME Attribute "throttle-time" "Milliseconds for which they had to wait, on average."
+        REQUEST_TIME Attribute "request-time" "Percentage of one thread's time spent on requests from clients with a quota."
+        REQUEST_THROTTLE_TIME Attribute "throttle-time" "Average request throttle time in milliseconds."
     }
     "kafka.server" "ShareGroupMetrics" {
-        DEAD_LETTER_RECORDS Count "DeadLetterQueueRecordCount" "Records that a share group gave up and its dead-letter queue was told of."
-        DEAD_LETTER_REQUESTS Count "DeadLetterQueueTotalProduceRequestsPerSec" "Writes to the queue."
-        FAILED_DEAD_LETTER_REQUESTS Count "DeadLetterQueueFailedProduceRequestsPerSec" "Runs of records that could not be written to it."
+        DEAD_LETTER_RECORDS Count "DeadLetterQueueRecordCount" "Records of a share group that were written to its dead-letter queue."
+        DEAD_LETTER_REQUESTS Count "DeadLetterQueueTotalProduceRequestsPerSec" "Produce requests to the dead-letter queue."
+        FAILED_DEAD_LETTER_REQUESTS Count "DeadLetterQueueFailedProduceRequestsPerSec" "Record ranges that could not be written to the dead-letter queue."
     }
     "kafka.cluster" "Partition" {
-        UNDER_REPLICATED Gauge "UnderReplicated" "1 where the leader of a partition lacks replicas in sync."
-        IN_SYNC_REPLICAS_COUNT Gauge "InSyncReplicasCount" "Replicas in sync, at the leader."
-        UNDER_MIN_ISR Gauge "UnderMinIsr" "1 where fewer are in sync than `min.insync.replicas`."
-        AT_MIN_ISR Gauge "AtMinIsr" "1 where just as many are."
-        REPLICAS_COUNT Gauge "ReplicasCount" "Replicas that there should be, at the leader."
-        LAST_STABLE_OFFSET_LAG Gauge "LastStableOffsetLag" "Records that open transactions hold back."
+        UNDER_REPLICATED Gauge "UnderReplicated" "1 on the leader if the partition's ISR is smaller than its replica set."
+        IN_SYNC_REPLICAS_COUNT Gauge "InSyncReplicasCount" "Size of the partition's ISR on the leader, and 0 on followers."
+        UNDER_MIN_ISR Gauge "UnderMinIsr" "1 if the partition's ISR is smaller than `min.insync.replicas`."
+        AT_MIN_ISR Gauge "AtMinIsr" "1 if the partition's ISR size equals `min.insync.replicas`."
+        REPLICAS_COUNT Gauge "ReplicasCount" "Number of assigned replicas on the leader, and 0 on followers."
+        LAST_STABLE_OFFSET_LAG Gauge "LastStableOffsetLag" "Records held back from `read_committed` consumers by open transactions."
     }
     "kafka.log" "Log" {
-        NUM_LOG_SEGMENTS Gauge "NumLogSegments" "Segments of a log."
-        LOG_START_OFFSET Gauge "LogStartOffset" "Its first offset."
-        LOG_END_OFFSET Gauge "LogEndOffset" "Its next offset."
-        SIZE Gauge "Size" "Its bytes."
+        NUM_LOG_SEGMENTS Gauge "NumLogSegments" "Number of segments in the log."
+        LOG_START_OFFSET Gauge "LogStartOffset" "Offset of the first record in the log."
+        LOG_END_OFFSET Gauge "LogEndOffset" "Offset of the next record to be appended to the log."
+        SIZE Gauge "Size" "Size of the log in bytes."
     }
     "kafka.log" "LogManager" {
-        OFFLINE_LOG_DIRECTORY_COUNT Gauge "OfflineLogDirectoryCount" "Log directories that failed: a full or a broken disk."
+        OFFLINE_LOG_DIRECTORY_COUNT Gauge "OfflineLogDirectoryCount" "Log directories that are offline because of a full or failed disk."
     }
     "kafka.server" "KafkaServer" {
-        BROKER_STATE Gauge "BrokerState" "1 starts, 3 runs, 6 shuts down."
+        BROKER_STATE Gauge "BrokerState" "State of the broker: 1 starting, 3 running, 6 shutting down."
     }
     "kafka.server" "KafkaRequestHandlerPool" {
-        HANDLER_IDLE Share "RequestHandlerAvgIdlePercent" "The share of its time in which the node was not busy. Only faults keep a node busy: a slow node, a slow disk."
+        HANDLER_IDLE Share "RequestHandlerAvgIdlePercent" "Fraction of time the node was idle. Only slow-node and slow-disk faults make a node busy."
     }
     "kafka.network" "SocketServer" {
-        NETWORK_IDLE Share "NetworkProcessorAvgIdlePercent" "Always 1: reading and sending take none of the cluster's time."
+        NETWORK_IDLE Share "NetworkProcessorAvgIdlePercent" "Always 1, because network I/O takes no simulated time."
     }
     "kafka.network" "RequestMetrics" {
-        REQUESTS Count "RequestsPerSec" "Requests that were answered."
-        REQUEST_QUEUE_TIME Times "RequestQueueTimeMs" "How long they waited for the node."
-        LOCAL_TIME Times "LocalTimeMs" "How long the node's own part took."
-        REMOTE_TIME Times "RemoteTimeMs" "How long they waited for other nodes, or for records."
-        THROTTLE_TIME Times "ThrottleTimeMs" "How long quotas kept their client quiet."
-        TOTAL_TIME Times "TotalTimeMs" "How long they took, throttling apart."
+        REQUESTS Count "RequestsPerSec" "Completed requests."
+        REQUEST_QUEUE_TIME Times "RequestQueueTimeMs" "Time that requests waited in the node's queue."
+        LOCAL_TIME Times "LocalTimeMs" "Time that the node spent processing requests."
+        REMOTE_TIME Times "RemoteTimeMs" "Time that requests waited for other nodes or for records."
+        THROTTLE_TIME Times "ThrottleTimeMs" "Time for which clients were throttled by quotas."
+        TOTAL_TIME Times "TotalTimeMs" "Total request time, excluding throttling."
     }
     "kafka.server" "socket-server-metrics" {
-        CONNECTION_COUNT Attribute "connection-count" "Connections of clients that are open."
-        CONNECTION_CREATION_TOTAL Total "connection-creation-total" "Connections that clients have opened."
+        CONNECTION_COUNT Attribute "connection-count" "Open client connections."
+        CONNECTION_CREATION_TOTAL Total "connection-creation-total" "Client connections opened since the broker started."
     }
     "kafka.server" "broker-metadata-metrics" {
-        LAST_APPLIED_RECORD_OFFSET Attribute "last-applied-record-offset" "The last metadata record that the broker knows."
+        LAST_APPLIED_RECORD_OFFSET Attribute "last-applied-record-offset" "Offset of the last metadata record that the broker applied."
     }
     "kafka.coordinator.group" "GroupMetadataManager" {
         NUM_GROUPS Gauge "NumGroups" "Classic groups that the broker coordinates."
-        NUM_OFFSETS Gauge "NumOffsets" "Offsets that groups of any kind have committed there."
-        NUM_GROUPS_PREPARING_REBALANCE Gauge "NumGroupsPreparingRebalance" "Classic groups whose members are joining."
-        NUM_GROUPS_COMPLETING_REBALANCE Gauge "NumGroupsCompletingRebalance" "Those that wait for the assignment."
-        NUM_GROUPS_STABLE Gauge "NumGroupsStable" "Those that work."
-        NUM_GROUPS_EMPTY Gauge "NumGroupsEmpty" "Those without members."
+        NUM_OFFSETS Gauge "NumOffsets" "Committed offsets that the broker stores, for groups of all types."
+        NUM_GROUPS_PREPARING_REBALANCE Gauge "NumGroupsPreparingRebalance" "Classic groups that are waiting for members to join."
+        NUM_GROUPS_COMPLETING_REBALANCE Gauge "NumGroupsCompletingRebalance" "Classic groups that are waiting for the leader's assignment."
+        NUM_GROUPS_STABLE Gauge "NumGroupsStable" "Classic groups that are stable."
+        NUM_GROUPS_EMPTY Gauge "NumGroupsEmpty" "Classic groups without members."
     }
     "kafka.coordinator.transaction" "TransactionMarkerChannelManager" {
-        UNKNOWN_DESTINATION_QUEUE_SIZE Gauge "UnknownDestinationQueueSize" "Markers of transactions that wait for a partition to have a leader."
-        LOG_APPEND_RETRY_QUEUE_SIZE Gauge "LogAppendRetryQueueSize" "Transactions whose end could not be written, and is tried again."
+        UNKNOWN_DESTINATION_QUEUE_SIZE Gauge "UnknownDestinationQueueSize" "Transaction markers that are waiting for their partition to have a leader."
+        LOG_APPEND_RETRY_QUEUE_SIZE Gauge "LogAppendRetryQueueSize" "Transactions whose completion could not be written and is being retried."
     }
     "kafka.server" "transaction-coordinator-metrics" {
-        PARTITION_LOAD_TIME_AVG Attribute "partition-load-time-avg" "Milliseconds until a coordinator had read a partition of `__transaction_state`, on average."
-        PARTITION_LOAD_TIME_MAX Attribute "partition-load-time-max" "The longest of them."
+        PARTITION_LOAD_TIME_AVG Attribute "partition-load-time-avg" "Average time to load a `__transaction_state` partition, in milliseconds."
+        PARTITION_LOAD_TIME_MAX Attribute "partition-load-time-max" "Maximum time to load a `__transaction_state` partition, in milliseconds."
     }
     "kafka.controller" "KafkaController" {
-        ACTIVE_CONTROLLER_COUNT Gauge "ActiveControllerCount" "1 at the active controller."
-        ACTIVE_BROKER_COUNT Gauge "ActiveBrokerCount" "Brokers that the controller has let in."
-        FENCED_BROKER_COUNT Gauge "FencedBrokerCount" "Brokers that it has fenced."
-        CONTROLLED_SHUTDOWN_BROKER_COUNT Gauge "ControlledShutdownBrokerCount" "Brokers on their way down in order."
-        GLOBAL_TOPIC_COUNT Gauge "GlobalTopicCount" "Topics."
-        GLOBAL_PARTITION_COUNT Gauge "GlobalPartitionCount" "Partitions."
+        ACTIVE_CONTROLLER_COUNT Gauge "ActiveControllerCount" "1 on the active controller, and 0 on the others."
+        ACTIVE_BROKER_COUNT Gauge "ActiveBrokerCount" "Registered brokers that are not fenced."
+        FENCED_BROKER_COUNT Gauge "FencedBrokerCount" "Registered brokers that are fenced."
+        CONTROLLED_SHUTDOWN_BROKER_COUNT Gauge "ControlledShutdownBrokerCount" "Brokers in controlled shutdown."
+        GLOBAL_TOPIC_COUNT Gauge "GlobalTopicCount" "Number of topics in the cluster."
+        GLOBAL_PARTITION_COUNT Gauge "GlobalPartitionCount" "Number of partitions in the cluster."
         OFFLINE_PARTITIONS_COUNT Gauge "OfflinePartitionsCount" "Partitions without a leader."
-        PREFERRED_REPLICA_IMBALANCE_COUNT Gauge "PreferredReplicaImbalanceCount" "Partitions that another than the preferred replica leads."
-        CONTROLLER_LAST_APPLIED Gauge "LastAppliedRecordOffset" "The last metadata record that the controller knows."
-        CONTROLLER_LAST_COMMITTED Gauge "LastCommittedRecordOffset" "The last one that is committed."
+        PREFERRED_REPLICA_IMBALANCE_COUNT Gauge "PreferredReplicaImbalanceCount" "Partitions whose leader is not the preferred replica."
+        CONTROLLER_LAST_APPLIED Gauge "LastAppliedRecordOffset" "Offset of the last metadata record that the controller applied."
+        CONTROLLER_LAST_COMMITTED Gauge "LastCommittedRecordOffset" "Offset of the last committed metadata record."
     }
     "kafka.controller" "ControllerStats" {
-        UNCLEAN_LEADER_ELECTIONS Count "UncleanLeaderElectionsPerSec" "Elections of a leader that was not in sync. Each controller counts them."
-        ELECTIONS_FROM_ELR Count "ElectionFromEligibleLeaderReplicasPerSec" "Elections of an eligible leader replica."
+        UNCLEAN_LEADER_ELECTIONS Count "UncleanLeaderElectionsPerSec" "Elections of an out-of-sync replica as leader. Every controller counts them."
+        ELECTIONS_FROM_ELR Count "ElectionFromEligibleLeaderReplicasPerSec" "Elections of a leader from the eligible leader replicas (ELR)."
     }
     "kafka.server" "raft-metrics" {
-        CURRENT_STATE Word "current-state" "The node's part in the quorum. Brokers observe."
-        CURRENT_LEADER Attribute "current-leader" "The active controller; -1 for none."
-        CURRENT_VOTE Attribute "current-vote" "Whom the node voted for; -1 for nobody."
-        CURRENT_EPOCH Attribute "current-epoch" "The quorum's epoch."
-        HIGH_WATERMARK Attribute "high-watermark" "How much of the metadata log is committed."
-        RAFT_LOG_END_OFFSET Attribute "log-end-offset" "The end of the node's copy of it."
-        NUMBER_OF_VOTERS Attribute "number-of-voters" "Controllers in the quorum."
-        APPEND_RECORDS_RATE Attribute "append-records-rate" "Records that the leader appended, a second."
-        FETCH_RECORDS_RATE Attribute "fetch-records-rate" "Records that the node fetched, a second."
-        COMMIT_LATENCY_AVG Attribute "commit-latency-avg" "Milliseconds until a record was committed, on average."
-        COMMIT_LATENCY_MAX Attribute "commit-latency-max" "The longest of them."
+        CURRENT_STATE Word "current-state" "The node's role in the metadata quorum. Brokers are observers."
+        CURRENT_LEADER Attribute "current-leader" "Node id of the quorum's leader, or -1 if there is none."
+        CURRENT_VOTE Attribute "current-vote" "Node id of the candidate that the node voted for, or -1 if it has not voted."
+        CURRENT_EPOCH Attribute "current-epoch" "Current epoch of the metadata quorum."
+        HIGH_WATERMARK Attribute "high-watermark" "High watermark of the metadata log."
+        RAFT_LOG_END_OFFSET Attribute "log-end-offset" "Log end offset of the node's copy of the metadata log."
+        NUMBER_OF_VOTERS Attribute "number-of-voters" "Number of voters in the metadata quorum."
+        APPEND_RECORDS_RATE Attribute "append-records-rate" "Metadata records appended per second by the leader."
+        FETCH_RECORDS_RATE Attribute "fetch-records-rate" "Metadata records fetched per second by the node."
+        COMMIT_LATENCY_AVG Attribute "commit-latency-avg" "Average time to commit a metadata record, in milliseconds."
+        COMMIT_LATENCY_MAX Attribute "commit-latency-max" "Maximum time to commit a metadata record, in milliseconds."
     }
     "kafka.server" "raft-channel-metrics" {
-        RAFT_REQUEST_TOTAL Total "request-total" "Requests to the quorum."
-        RAFT_RESPONSE_TOTAL Total "response-total" "Answers to them."
-        RAFT_OUTGOING_BYTE_TOTAL Total "outgoing-byte-total" "Bytes of the requests."
-        RAFT_INCOMING_BYTE_TOTAL Total "incoming-byte-total" "Bytes of the answers."
+        RAFT_REQUEST_TOTAL Total "request-total" "Requests sent to the metadata quorum."
+        RAFT_RESPONSE_TOTAL Total "response-total" "Responses received from the metadata quorum."
+        RAFT_OUTGOING_BYTE_TOTAL Total "outgoing-byte-total" "Bytes of requests sent to the metadata quorum."
+        RAFT_INCOMING_BYTE_TOTAL Total "incoming-byte-total" "Bytes of responses received from the metadata quorum."
     }
     "" "kafka_exporter" {
-        BROKERS Exporter "kafka_brokers" "Brokers that the controller has let in."
-        BROKER_INFO Exporter "kafka_broker_info" "1 for each broker, with its address."
-        TOPIC_PARTITIONS Exporter "kafka_topic_partitions" "Partitions of a topic."
-        PARTITION_CURRENT_OFFSET Exporter "kafka_topic_partition_current_offset" "The offset after the last committed record."
-        PARTITION_OLDEST_OFFSET Exporter "kafka_topic_partition_oldest_offset" "The first offset."
-        PARTITION_IN_SYNC_REPLICA Exporter "kafka_topic_partition_in_sync_replica" "Replicas in sync."
-        PARTITION_LEADER Exporter "kafka_topic_partition_leader" "The leader; -1 for none."
-        PARTITION_LEADER_IS_PREFERRED Exporter "kafka_topic_partition_leader_is_preferred" "1 where the preferred replica leads."
-        PARTITION_REPLICAS Exporter "kafka_topic_partition_replicas" "Replicas."
-        PARTITION_UNDER_REPLICATED Exporter "kafka_topic_partition_under_replicated_partition" "1 where fewer replicas are in sync than there are."
-        GROUP_CURRENT_OFFSET Exporter "kafka_consumergroup_current_offset" "The offset that a group has committed."
-        GROUP_CURRENT_OFFSET_SUM Exporter "kafka_consumergroup_current_offset_sum" "The sum over a topic."
-        GROUP_LAG Exporter "kafka_consumergroup_lag" "Records that the group has not read yet."
-        GROUP_LAG_SUM Exporter "kafka_consumergroup_lag_sum" "The sum over a topic."
-        GROUP_MEMBERS Exporter "kafka_consumergroup_members" "Members of a group."
+        BROKERS Exporter "kafka_brokers" "Registered brokers that are not fenced."
+        BROKER_INFO Exporter "kafka_broker_info" "Always 1, labeled with each broker's id and address."
+        TOPIC_PARTITIONS Exporter "kafka_topic_partitions" "Number of partitions of the topic."
+        PARTITION_CURRENT_OFFSET Exporter "kafka_topic_partition_current_offset" "High watermark of the partition."
+        PARTITION_OLDEST_OFFSET Exporter "kafka_topic_partition_oldest_offset" "Log start offset of the partition."
+        PARTITION_IN_SYNC_REPLICA Exporter "kafka_topic_partition_in_sync_replica" "Number of in-sync replicas of the partition."
+        PARTITION_LEADER Exporter "kafka_topic_partition_leader" "Broker id of the partition's leader, or -1 if there is none."
+        PARTITION_LEADER_IS_PREFERRED Exporter "kafka_topic_partition_leader_is_preferred" "1 if the partition's leader is the preferred replica."
+        PARTITION_REPLICAS Exporter "kafka_topic_partition_replicas" "Number of replicas of the partition."
+        PARTITION_UNDER_REPLICATED Exporter "kafka_topic_partition_under_replicated_partition" "1 if the partition's ISR is smaller than its replica set."
+        GROUP_CURRENT_OFFSET Exporter "kafka_consumergroup_current_offset" "Committed offset of the group for the partition."
+        GROUP_CURRENT_OFFSET_SUM Exporter "kafka_consumergroup_current_offset_sum" "Sum of the group's committed offsets over the topic's partitions."
+        GROUP_LAG Exporter "kafka_consumergroup_lag" "Consumer lag: the partition's high watermark minus the group's committed offset."
+        GROUP_LAG_SUM Exporter "kafka_consumergroup_lag_sum" "Sum of the group's lag over the topic's partitions."
+        GROUP_MEMBERS Exporter "kafka_consumergroup_members" "Number of members in the group."
     }
 }
 
-/// The types of newer metrics that Strimzi's rules write in one word.
+/// The types of newer metrics whose names Strimzi's rules write without hyphens.
 const RULED: [&str; 3] = ["raft-metrics", "raft-channel-metrics", "broker-metadata-metrics"];
 
-/// What one number for the cluster is made of the nodes'.
+/// The function that combines the nodes' values into one value for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fold {
     Sum,
@@ -221,7 +220,7 @@ pub(super) enum Fold {
 }
 
 impl Metric {
-    /// How the values of several nodes become one.
+    /// Returns the function that combines the values of several nodes.
     pub(super) fn fold(&self) -> Fold {
         let name = self.name;
         if matches!(self.shape, Shape::Share | Shape::Times)
@@ -235,12 +234,13 @@ impl Metric {
         if is_longest || is_place_in_quorum || self.is_of_cluster() { Fold::Greatest } else { Fold::Sum }
     }
 
-    /// Whether each controller tells it of the whole cluster.
+    /// Returns `true` if every controller reports this metric for the whole cluster.
     pub(super) fn is_of_cluster(&self) -> bool {
         matches!(self.kind, "KafkaController" | "ControllerStats") && self.name != "ActiveControllerCount"
     }
 
-    /// Its name in Prometheus: as the JMX exporter makes it by the rules of Strimzi's examples.
+    /// Returns the metric's Prometheus name, as the JMX exporter produces it with the rules from
+    /// Strimzi's examples.
     pub fn exposed(&self) -> String {
         let (kind, name) = (self.kind, self.name);
         let (kind, name) = match self.shape {
@@ -249,7 +249,7 @@ impl Metric {
             Shape::Count => (kind.to_owned(), name.replace("PerSec", "_total")),
             Shape::Share => (kind.to_owned(), name.replace("Percent", "_percent")),
             Shape::Gauge | Shape::Times => (kind.to_owned(), name.to_owned()),
-            // These types have a rule of their own each; others are told as if there were none.
+            // These types each have their own rule. The others get the exporter's default name.
             Shape::Attribute | Shape::Total | Shape::Word if RULED.contains(&kind) => {
                 (kind.replace('-', ""), name.to_owned())
             }
@@ -258,7 +258,7 @@ impl Metric {
         format!("{}_{kind}_{name}", self.domain).replace(['.', '-'], "_").to_ascii_lowercase()
     }
 
-    /// Whether it only ever grows while the node's process runs.
+    /// Returns `true` if the metric only increases while the node's process runs.
     pub const fn counts(&self) -> bool {
         matches!(self.shape, Shape::Count | Shape::Total)
     }

@@ -1,4 +1,4 @@
-//! How scripted clients and their operations become bytes, and come back.
+//! Encoding and decoding of scripted clients and their operations.
 
 use klamm_client::TransactionalSpec;
 use klamm_client::login::{Credentials, Mechanism};
@@ -62,8 +62,8 @@ fields! {
     SendOp { partition, records, to }
 }
 
-/// As whom the client logs in is said at the end of its entry, for what was added later stands
-/// there.
+/// The client's credentials are encoded at the end of its entry, because they were added to the
+/// format later.
 impl Value for ClientSettings {
     fn put(&self, to: &mut Encoder) {
         let Self { client_id, request_timeout, retry_backoff, retry_backoff_max, metadata_max_age, login: _ } =
@@ -93,7 +93,7 @@ impl Value for Mechanism {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let name = from.text()?;
-        Self::of(&name).map_or_else(|| nonsense(format!("{name} is no way to log in")), Ok)
+        Self::of(&name).map_or_else(|| nonsense(format!("unknown SASL mechanism {name}")), Ok)
     }
 }
 
@@ -135,8 +135,8 @@ variants! {
     }
 }
 
-/// The version in which a request is recorded whose client chooses one by itself. It is the same
-/// in every release of klamm.
+/// Returns the API version used to record a request whose client negotiates the version itself. It
+/// is the same in every release of klamm.
 fn body_version(key: ApiKey) -> i16 {
     let api = Api::of(key);
     api.versions_in(KafkaVersion::V4_4).map_or(api.max, |(_, max)| max)
@@ -188,7 +188,7 @@ impl Decoder {
             2 => ClientOp::Send(Value::take(self)?),
             3 => ClientOp::Flush,
             4 => ClientOp::Consumer(Value::take(self)?),
-            other => return nonsense(format!("there is no operation {other}")),
+            other => return nonsense(format!("unknown client operation {other}")),
         })
     }
 

@@ -1,4 +1,4 @@
-//! How settings and inputs become bytes, and come back.
+//! Encoding and decoding of settings and inputs.
 
 use std::time::Duration;
 
@@ -15,14 +15,14 @@ use super::value::Value;
 use crate::input::{ClientRequest, Command, Input};
 use crate::settings::{BrokerSpec, LinkSettings, WorldSettings};
 
-/// The kinds of disk errors, in the order of their numbers.
+/// The disk error kinds, in the order of their tags.
 const DISK_ERRORS: [DiskErrorKind; 4] =
     [DiskErrorKind::NotFound, DiskErrorKind::AlreadyExists, DiskErrorKind::Full, DiskErrorKind::Io];
 
-/// What stands in an input's place where a digest follows.
+/// The tag that marks an entry as a digest instead of an input.
 const DIGEST: u64 = 7;
 
-/// Builds one entry at a time.
+/// An encoder that builds one entry at a time.
 #[derive(Debug, Default)]
 pub(super) struct Encoder {
     pub(super) entry: BytesMut,
@@ -30,7 +30,7 @@ pub(super) struct Encoder {
 }
 
 impl Encoder {
-    /// The entry that was built; the next call begins another.
+    /// Returns the finished entry. The next write starts a new one.
     pub(super) fn take(&mut self) -> &[u8] {
         self.taken = true;
         &self.entry
@@ -52,7 +52,7 @@ impl Encoder {
         out.put_u8(value as u8);
     }
 
-    /// A signed number, zigzag.
+    /// Writes a signed integer in zigzag encoding.
     pub(super) fn signed(&mut self, value: i64) {
         self.varint(((value << 1) ^ (value >> 63)) as u64);
     }
@@ -123,7 +123,7 @@ impl Encoder {
             self.bytes(key.as_bytes());
             self.bytes(value.as_bytes());
         }
-        // By name: numbers change when a release or switch is added.
+        // Encoded by name, because the discriminants change when a release or a switch is added.
         self.bytes(kafka_version.name().as_bytes());
         self.varint(eras.old().count() as u64);
         for (era, on) in eras.old() {
@@ -135,7 +135,7 @@ impl Encoder {
         self.varint(*client_history as u64);
         self.varint((*deferred_flush).into());
         self.varint(*step_budget);
-        // An entry of earlier releases ends here.
+        // Entries written by earlier releases end here.
         if !controller_addresses.is_empty() || !listeners.is_empty() || *own_certificates {
             self.varint(controller_addresses.len() as u64);
             for (controller, address) in controller_addresses {
@@ -163,8 +163,8 @@ impl Encoder {
                 self.varint(connection.0);
                 self.node(*broker);
                 self.bytes(host.host.as_bytes());
-                // Entries of earlier releases end here, or behind the listener. One without a login
-                // has no name.
+                // Entries written by earlier releases end here or after the listener name. The name
+                // is empty if the listener needs no authentication.
                 if login.is_some() || host.port.is_some() {
                     self.bytes(login.as_deref().unwrap_or_default().as_bytes());
                 }
@@ -223,7 +223,7 @@ impl Encoder {
     }
 
     fn request(&mut self, request: &ClientRequest) -> Result<(), String> {
-        // What was found out about the records is found out again.
+        // `inspected` is not recorded, because the records are inspected again on replay.
         let ClientRequest {
             connection,
             correlation_id,
@@ -344,7 +344,7 @@ impl Encoder {
     }
 }
 
-/// What does not make sense.
+/// An error while decoding an entry.
 #[derive(Debug)]
 pub(super) struct Nonsense(pub(super) String);
 
@@ -354,7 +354,7 @@ pub(super) fn nonsense<T>(what: impl Into<String>) -> Decoded<T> {
     Err(Nonsense(what.into()))
 }
 
-/// Reads one entry.
+/// A decoder for one entry.
 #[derive(Debug)]
 pub(super) struct Decoder {
     pub(super) entry: Bytes,
@@ -368,13 +368,13 @@ impl Decoder {
     pub(super) fn varint(&mut self) -> Decoded<u64> {
         let mut value = 0_u64;
         for shift in (0..64).step_by(7) {
-            let Ok(byte) = self.entry.try_get_u8() else { return nonsense("it ends too early") };
+            let Ok(byte) = self.entry.try_get_u8() else { return nonsense("unexpected end of entry") };
             value |= u64::from(byte & 0x7f) << shift;
             if byte & 0x80 == 0 {
                 return Ok(value);
             }
         }
-        nonsense("a number is too long")
+        nonsense("varint is too long")
     }
 
     pub(super) fn signed<T: TryFrom<i64>>(&mut self) -> Decoded<T> {
@@ -386,7 +386,7 @@ impl Decoder {
     pub(super) fn blob(&mut self) -> Decoded<Bytes> {
         let len = usize::try_from(self.varint()?).unwrap_or(usize::MAX);
         if len > self.entry.len() {
-            return nonsense("bytes are cut off");
+            return nonsense("byte array is truncated");
         }
         Ok(self.entry.split_to(len))
     }
@@ -394,16 +394,16 @@ impl Decoder {
     pub(super) fn text(&mut self) -> Decoded<StrBytes> {
         let len = usize::try_from(self.varint()?).unwrap_or(usize::MAX);
         if len > self.entry.len() {
-            return nonsense("a text is cut off");
+            return nonsense("string is truncated");
         }
-        StrBytes::from_utf8(self.entry.split_to(len)).or_else(|_| nonsense("a text is not UTF-8"))
+        StrBytes::from_utf8(self.entry.split_to(len)).or_else(|_| nonsense("string is not valid UTF-8"))
     }
 
     fn optional(&mut self) -> Decoded<Option<StrBytes>> {
         match self.varint()? {
             0 => Ok(None),
             1 => self.text().map(Some),
-            other => nonsense(format!("{other} is no presence mark")),
+            other => nonsense(format!("invalid option tag {other}")),
         }
     }
 
@@ -450,9 +450,10 @@ impl Decoder {
             eras: self.eras()?,
             link: self.link()?,
             wall_epoch: WallTime(self.signed()?),
-            trace_capacity: usize::try_from(self.varint()?).or_else(|_| nonsense("the trace is too long"))?,
+            trace_capacity: usize::try_from(self.varint()?)
+                .or_else(|_| nonsense("trace capacity is out of range"))?,
             client_history: usize::try_from(self.varint()?)
-                .or_else(|_| nonsense("the history is too long"))?,
+                .or_else(|_| nonsense("client history capacity is out of range"))?,
             deferred_flush: self.varint()? != 0,
             step_budget: self.varint()?,
         };
@@ -473,7 +474,7 @@ impl Decoder {
     }
 
     fn port(&mut self) -> Decoded<u16> {
-        u16::try_from(self.varint()?).or_else(|_| nonsense("a port is out of range"))
+        u16::try_from(self.varint()?).or_else(|_| nonsense("port is out of range"))
     }
 
     fn eras(&mut self) -> Decoded<Eras> {
@@ -488,7 +489,7 @@ impl Decoder {
         match self.varint()? {
             DIGEST => match self.entry.try_get_u64_le() {
                 Ok(digest) => Ok(Recorded::Digest(digest)),
-                Err(_) => nonsense("a digest is cut off"),
+                Err(_) => nonsense("digest is truncated"),
             },
             tag => self.input(tag).map(Recorded::Input),
         }
@@ -517,7 +518,7 @@ impl Decoder {
                 name: self.text()?,
             },
             9 => Input::WrongCertificate { fault: Value::take(self)? },
-            other => return nonsense(format!("there is no input {other}")),
+            other => return nonsense(format!("unknown input tag {other}")),
         })
     }
 
@@ -527,7 +528,7 @@ impl Decoder {
             0 => Ok(()),
             kind => {
                 let kind = usize::try_from(kind - 1).ok().and_then(|kind| DISK_ERRORS.get(kind));
-                let Some(kind) = kind else { return nonsense("there is no such disk error") };
+                let Some(kind) = kind else { return nonsense("unknown disk error tag") };
                 Err(DiskError::new(*kind, &*self.text()?, &*self.text()?))
             }
         };
@@ -538,7 +539,7 @@ impl Decoder {
         let connection = ConnectionId(self.varint()?);
         let correlation_id = self.signed()?;
         let key: i16 = self.signed()?;
-        let Ok(api_key) = ApiKey::try_from(key) else { return nonsense(format!("there is no API {key}")) };
+        let Ok(api_key) = ApiKey::try_from(key) else { return nonsense(format!("unknown API key {key}")) };
         let api_version = self.signed()?;
         let client_id = self.optional()?;
         let request = Request::decode(api_key, &mut self.entry, api_version)
@@ -570,7 +571,7 @@ impl Decoder {
             11 => Command::Client { client: Value::take(self)?, op: Box::new(self.client_op()?) },
             12 => Command::SetControllerAddress { node: self.node()?, address: self.address()? },
             13 => Command::SetKeys { url: self.text()?, keys: self.text()? },
-            other => return nonsense(format!("there is no command {other}")),
+            other => return nonsense(format!("unknown command tag {other}")),
         })
     }
 
@@ -598,7 +599,7 @@ impl Decoder {
                 interval: Duration::from_nanos(self.varint()?),
             }),
             6 => ClientSpec::Transactional(Value::take(self)?),
-            other => return nonsense(format!("there is no client {other}")),
+            other => return nonsense(format!("unknown client tag {other}")),
         };
         if !self.entry.is_empty()
             && let Some(settings) = spec.settings_mut()

@@ -1,22 +1,23 @@
-//! Who made a recording, and what its digests are of.
+//! The header of a recording with digests: the release that wrote it and the event kinds that the
+//! digests cover.
 
 use klamm_node::TraceKind;
 
 use super::codec::{Decoded, Decoder, Encoder};
 use super::value::Value;
 
-/// A release of klamm that makes recordings with digests.
+/// The release of klamm that wrote a recording with digests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Maker {
-    /// Its version, as `klamm --version` has it.
+    /// The version, as printed by `klamm --version`.
     pub release: String,
-    /// The kinds of trace events that its digests are of. A later release may have more, and
-    /// leaves them out.
+    /// The kinds of trace events that the digests cover. A later release may have more kinds, and
+    /// excludes them when it replays.
     pub kinds: Vec<String>,
 }
 
 impl Maker {
-    /// This klamm.
+    /// Returns the origin for recordings written by this build.
     pub fn this() -> Self {
         Self {
             release: env!("CARGO_PKG_VERSION").to_owned(),
@@ -24,7 +25,8 @@ impl Maker {
         }
     }
 
-    /// A kind of events that this klamm does not have: then it cannot compute the digests.
+    /// Returns an event kind that this build does not know, if any. The digests cannot be computed
+    /// in that case.
     pub(super) fn unknown_kind(&self) -> Option<&str> {
         self.kinds.iter().map(|kind| &**kind).find(|kind| !TraceKind::NAMES.contains(kind))
     }

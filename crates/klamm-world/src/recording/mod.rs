@@ -1,17 +1,17 @@
-//! A run, written down as its settings and its (time, input) pairs. Nothing else is needed to have
-//! it again.
+//! Recordings: a run stored as its settings and its (time, input) pairs, which is all that a replay
+//! needs.
 //!
-//! The file: `KLAMMREC`, a format version, then entries, each a length (4 bytes) and that many
-//! bytes. The first entry is the world's settings; the others are inputs, each with the time that
-//! passed since the one before. A recording that was cut off (the process was killed) is refused
-//! with the place, or read up to its last whole entry for who asks for that.
+//! A file consists of `KLAMMREC`, a format version, and entries, each a 4-byte length followed by
+//! that many bytes. The first entry is the world's settings. The others are inputs, each with the
+//! time elapsed since the previous one. A truncated recording (for example, of a killed process) is
+//! rejected with the position of the truncation, or optionally read up to its last complete entry.
 //!
-//! Format 4 is just that. In format 5 the [`Maker`] stands before the settings, and digests of the
-//! trace between the inputs: by them a [`Replay`] knows where it departs from the run that was
-//! recorded, for another release may decide otherwise. Behind each digest stands a checksum of all
-//! entries up to there; the first releases with digests wrote none.
+//! That is format 4. Format 5 adds the [`RecordingOrigin`] before the settings, and digests of the
+//! trace between the inputs. A different release may behave differently, and the digests let a
+//! [`Replay`] detect where it diverges from the recorded run. Each digest is followed by a checksum
+//! of all entries so far, except in the first releases that wrote digests.
 //!
-//! Every later release reads each format. What an entry holds is only ever added to, at its end.
+//! Every later release reads all formats. New fields are only ever appended to the end of an entry.
 
 mod client;
 mod codec;
@@ -34,58 +34,61 @@ use crate::input::Input;
 use crate::settings::WorldSettings;
 
 const MAGIC: &[u8; 8] = b"KLAMMREC";
-/// Without digests: what klamm recorded first, and what processes tell each other.
+/// The format without digests. klamm's first recordings use it, and so do streams between
+/// processes.
 const PLAIN: u32 = 4;
-/// With digests.
+/// The format with digests.
 const DIGESTED: u32 = 5;
-/// No entry is longer: a request is at most 100 MiB unless its cluster allows more.
+/// The maximum size of an entry. A request is at most 100 MiB unless the cluster is configured to
+/// allow more.
 const MAX_ENTRY: u32 = 1 << 30;
 
-/// Why a recording cannot be read.
+/// An error while reading a recording.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordingError {
     /// The file cannot be read.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// The file is none of ours.
+    /// The file does not start with the magic bytes.
     #[error("this is not a klamm recording")]
     NotARecording,
-    /// The file has a format that this klamm does not know.
-    #[error("the recording has format {found}, this klamm reads the formats {PLAIN} and {DIGESTED}")]
+    /// The file has an unsupported format version.
+    #[error(
+        "unsupported recording format {found}; this version of klamm reads formats {PLAIN} and {DIGESTED}"
+    )]
     Version {
-        /// The format it has.
+        /// The file's format version.
         found: u32,
     },
-    /// The file ends in the middle of an entry: it is a part of a recording, or of a run that was
-    /// killed.
-    #[error("the recording is cut short: it ends at byte {bytes}, in the middle of entry {entry}")]
+    /// The file ends in the middle of an entry, because it is incomplete or the recording process
+    /// was killed.
+    #[error("the recording is truncated: it ends at byte {bytes}, in the middle of entry {entry}")]
     CutShort {
-        /// Which one, counted from 0, the settings.
+        /// The entry's index. Entry 0 is the settings.
         entry: u64,
-        /// How long the file is.
+        /// The file's length.
         bytes: u64,
     },
-    /// An entry makes no sense.
-    #[error("entry {entry} of the recording is damaged: {reason}")]
+    /// An entry cannot be decoded or fails its checksum.
+    #[error("entry {entry} of the recording is corrupt: {reason}")]
     Damaged {
-        /// Which one, counted from 0.
+        /// The entry's index, counted from 0.
         entry: u64,
-        /// What is wrong with it.
         reason: String,
     },
 }
 
-/// The checksum of all entries, where `sum` is that of those before.
+/// Returns the running checksum after `entry`, given the checksum `sum` of the earlier entries.
 fn summed(sum: u32, entry: &[u8]) -> u32 {
     crc32c_of_two(&sum.to_le_bytes(), entry)
 }
 
-/// Writes a run down.
+/// A writer for recordings.
 pub struct RecordingWriter<W> {
     out: W,
     encoder: Encoder,
     last: Timestamp,
-    /// The checksum so far; `None` without digests.
+    /// The running checksum, or `None` in the format without digests.
     sum: Option<u32>,
 }
 
@@ -96,20 +99,22 @@ impl<W> fmt::Debug for RecordingWriter<W> {
 }
 
 impl<W: Write> RecordingWriter<W> {
-    /// Begins a recording, without digests, of a world that was made with `settings` and empty
+    /// Starts a recording without digests, for a world that was created with `settings` and empty
     /// disks.
     ///
     /// # Errors
-    /// Those of `out`; here and below.
+    ///
+    /// Returns an error if writing to `out` fails.
     pub fn begin(out: W, settings: &WorldSettings) -> io::Result<Self> {
         Self::begin_by(None, out, settings)
     }
 
-    /// Begins a recording with digests: [`RecordingWriter::digest`] is to be called every so
-    /// often.
+    /// Starts a recording with digests. The caller should call [`RecordingWriter::digest`]
+    /// periodically.
     ///
     /// # Errors
-    /// Those of `out`.
+    ///
+    /// Returns an error if writing to `out` fails.
     pub fn begin_digested(out: W, settings: &WorldSettings) -> io::Result<Self> {
         Self::begin_by(Some(Maker::this()), out, settings)
     }
@@ -128,22 +133,24 @@ impl<W: Write> RecordingWriter<W> {
         Ok(writer)
     }
 
-    /// Adds an input. A [`Input::Tick`] is worth recording only as the last: it says how long the
-    /// run went on.
+    /// Appends an input. An [`Input::Tick`] needs recording only as the last input, where it marks
+    /// the end of the run.
     ///
     /// # Errors
-    /// Those of `out`, and a request that cannot be encoded in its version.
+    ///
+    /// Returns an error if the write fails, or if a request cannot be encoded in its API version.
     pub fn input(&mut self, now: Timestamp, input: &Input) -> io::Result<()> {
         self.pass_until(now);
         self.encoder.input(input).map_err(io::Error::other)?;
         self.entry()
     }
 
-    /// Adds what the trace of the world, digested as its [`Maker`] says, has come to once
-    /// everything due by `now` has happened.
+    /// Appends the digest of the world's trace after all events due by `now`, computed as the
+    /// recording's [`RecordingOrigin`] specifies.
     ///
     /// # Errors
-    /// Those of `out`.
+    ///
+    /// Returns an error if the write fails.
     pub fn digest(&mut self, now: Timestamp, digest: u64) -> io::Result<()> {
         self.pass_until(now);
         self.encoder.digest(digest);
@@ -159,15 +166,16 @@ impl<W: Write> RecordingWriter<W> {
         self.last = self.last.max(now);
     }
 
-    /// Where it is written to.
+    /// Returns the underlying writer.
     pub const fn get_ref(&self) -> &W {
         &self.out
     }
 
-    /// Hands everything written so far on.
+    /// Flushes the underlying writer.
     ///
     /// # Errors
-    /// Those of `out`.
+    ///
+    /// Returns an error if the flush fails.
     pub fn flush(&mut self) -> io::Result<()> {
         self.out.flush()
     }
@@ -175,24 +183,24 @@ impl<W: Write> RecordingWriter<W> {
     fn entry(&mut self) -> io::Result<()> {
         let entry = self.encoder.take();
         let len = u32::try_from(entry.len()).ok().filter(|len| *len <= MAX_ENTRY);
-        let len = len.ok_or_else(|| io::Error::other("an entry is too long"))?;
+        let len = len.ok_or_else(|| io::Error::other("recording entry is larger than 1 GiB"))?;
         self.sum = self.sum.map(|sum| summed(sum, entry));
         self.out.write_all(&len.to_le_bytes())?;
         self.out.write_all(entry)
     }
 }
 
-/// What a recording holds next.
+/// An entry of a recording.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "nearly all of them are inputs")]
 pub enum Recorded {
-    /// Something that happened.
+    /// An input that was passed to the world.
     Input(Input),
-    /// What the trace had come to.
+    /// The digest of the trace at that time.
     Digest(u64),
 }
 
-/// Reads a recording.
+/// A reader for recordings.
 #[derive(Debug, Clone)]
 pub struct RecordingReader<R> {
     source: R,
@@ -200,19 +208,20 @@ pub struct RecordingReader<R> {
     settings: WorldSettings,
     now: Timestamp,
     entry: u64,
-    /// How many bytes were read.
+    /// The number of bytes read.
     bytes: u64,
-    /// The checksum of the entries so far; `None` without digests.
+    /// The running checksum, or `None` in the format without digests.
     sum: Option<u32>,
-    /// Whether a recording that is cut short is read as far as it goes.
+    /// Whether a truncated recording is read up to its last complete entry.
     what_is_whole: bool,
 }
 
 impl<R: Read> RecordingReader<R> {
-    /// Begins to read.
+    /// Reads the header and the settings.
     ///
     /// # Errors
-    /// When it is no recording of this version, here and below.
+    ///
+    /// Returns an error if the source is not a recording, has an unsupported format, or is corrupt.
     pub fn begin(mut source: R) -> Result<Self, RecordingError> {
         let mut head = [0_u8; 12];
         source.read_exact(&mut head).map_err(|error| match error.kind() {
@@ -238,7 +247,7 @@ impl<R: Read> RecordingReader<R> {
             what_is_whole: false,
         };
         if found == DIGESTED {
-            let mut head = reader.head("who made it is missing")?;
+            let mut head = reader.head("the header is missing")?;
             reader.maker = Some(Maker::take(&mut head).map_err(|error| reader.damaged(error.0))?);
         }
         let mut head = reader.head("the settings are missing")?;
@@ -247,37 +256,38 @@ impl<R: Read> RecordingReader<R> {
         Ok(reader)
     }
 
-    /// An entry that must be there.
+    /// Reads a required entry. `missing` is the error message if there is none.
     fn head(&mut self, missing: &str) -> Result<Decoder, RecordingError> {
         self.next_entry()?.map(Decoder::new).ok_or_else(|| self.damaged(missing))
     }
 
-    /// Reads a recording that is cut short up to its last whole entry.
+    /// Allows a truncated recording to be read up to its last complete entry.
     #[must_use]
     pub const fn what_is_whole(mut self) -> Self {
         self.what_is_whole = true;
         self
     }
 
-    /// Who made the recording; `None` for one without digests.
+    /// Returns the release that wrote the recording, or `None` in the format without digests.
     pub const fn maker(&self) -> Option<&Maker> {
         self.maker.as_ref()
     }
 
-    /// The settings of the world that was recorded.
+    /// Returns the settings of the recorded world.
     pub const fn settings(&self) -> &WorldSettings {
         &self.settings
     }
 
-    /// Where it reads from, to give it more.
+    /// Returns the underlying source, so that more bytes can be added to it.
     pub const fn source_mut(&mut self) -> &mut R {
         &mut self.source
     }
 
-    /// The next input and its time; `None` at the end.
+    /// Returns the next input and its time, or `None` at the end.
     ///
     /// # Errors
-    /// When the file cannot be read, or an entry makes no sense.
+    ///
+    /// Returns an error if the source cannot be read, or an entry is truncated or corrupt.
     pub fn next_input(&mut self) -> Result<Option<(Timestamp, Input)>, RecordingError> {
         loop {
             match self.next_recorded()? {
@@ -288,10 +298,11 @@ impl<R: Read> RecordingReader<R> {
         }
     }
 
-    /// The next input or digest, and its time; `None` at the end.
+    /// Returns the next input or digest and its time, or `None` at the end.
     ///
     /// # Errors
-    /// As [`RecordingReader::next_input`].
+    ///
+    /// Same as [`RecordingReader::next_input`].
     pub fn next_recorded(&mut self) -> Result<Option<(Timestamp, Recorded)>, RecordingError> {
         let before = self.sum;
         let Some(entry) = self.next_entry()?.map(Bytes::from) else { return Ok(None) };
@@ -303,7 +314,7 @@ impl<R: Read> RecordingReader<R> {
         if let (Recorded::Digest(_), Some(before)) = (&recorded, before) {
             let decoded = &entry[..entry.len() - decoder.entry.len()];
             if decoder.entry.try_get_u32_le().is_ok_and(|sum| sum != summed(before, decoded)) {
-                return Err(self.damaged("it has the checksum of other entries than those before it"));
+                return Err(self.damaged("its checksum does not match the preceding entries"));
             }
         }
         self.entry += 1;
@@ -319,7 +330,7 @@ impl<R: Read> RecordingReader<R> {
         };
         let len = u32::from_le_bytes(len);
         if len > MAX_ENTRY {
-            return Err(self.damaged(format!("it claims {len} bytes")));
+            return Err(self.damaged(format!("its length of {len} bytes exceeds the maximum")));
         }
         let mut entry = Vec::new();
         self.fill(&mut entry, len.into())?;
@@ -330,8 +341,8 @@ impl<R: Read> RecordingReader<R> {
         Ok(Some(entry))
     }
 
-    /// Reads so many bytes, or as many as there are, so that a damaged length reserves no memory
-    /// for bytes that no file holds.
+    /// Reads up to `len` bytes without preallocating, so that a corrupt length cannot cause a huge
+    /// allocation.
     fn fill(&mut self, bytes: &mut Vec<u8>, len: u64) -> Result<(), RecordingError> {
         self.bytes += self.source.by_ref().take(len).read_to_end(bytes)? as u64;
         Ok(())

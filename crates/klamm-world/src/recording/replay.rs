@@ -1,4 +1,4 @@
-//! Having a recorded run again, and knowing whether it is the same one.
+//! Replays a recording and verifies that the replay matches the recorded run.
 
 use std::fmt;
 use std::io::Read;
@@ -10,68 +10,71 @@ use super::{Maker, Recorded, RecordingError, RecordingReader};
 use crate::input::{Input, Output};
 use crate::world::{CannotFork, World};
 
-/// Whether a replay decides what was decided in the run that was recorded.
+/// The result of comparing a replay with the recorded run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fidelity {
-    /// So far it does: each digest was that of the recording.
+    /// All digests so far match the recording.
     Same,
-    /// It does not. What follows from there on is a history of its own.
+    /// A digest did not match. From then on, the replay has a different history.
     Departed {
-        /// The last moment at which it was known to be the same.
+        /// The time of the last matching digest.
         after: Timestamp,
-        /// The first at which it was not.
+        /// The time of the first digest that did not match.
         by: Timestamp,
-        /// The version of klamm that made the recording.
+        /// The version of klamm that wrote the recording.
         release: String,
     },
-    /// It is not known: the recording has no digests that this klamm can compute.
+    /// The recording has no digests that this build can compute.
     Unknown {
-        /// Why, for a person.
+        /// A human-readable reason.
         why: String,
     },
 }
 
-/// What a person is told of it: a sentence without its end.
+/// Formats the result as a sentence without final punctuation.
 impl fmt::Display for Fidelity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Same => f.write_str("this is the run that was recorded"),
+            Self::Same => f.write_str("the replay matches the recorded run"),
             Self::Departed { after, by, release } => write!(
                 f,
-                "this is not the run that was recorded: it departs from it between {after} and {by}. \
-                 klamm {release} made the recording, this is klamm {}",
+                "the replay diverges from the recorded run between {after} and {by} (recorded with \
+                 klamm {release}, replayed with klamm {})",
                 Maker::this().release
             ),
             Self::Unknown { why } => {
-                write!(f, "whether this is the run that was recorded cannot be checked: {why}")
+                write!(f, "the replay cannot be verified against the recorded run: {why}")
             }
         }
     }
 }
 
-/// A recording that is replayed piece by piece.
+/// A step-by-step replay of a recording.
 #[derive(Debug)]
 pub struct Replay<R> {
     reader: RecordingReader<R>,
-    /// What was recorded that happens next, where that was read already.
+    /// The next entry, if it has already been read.
     next: Option<(Timestamp, Recorded)>,
     world: World,
     outputs: Vec<Output>,
     fidelity: Fidelity,
-    /// When the last digest was that of the recording.
+    /// The time of the last matching digest.
     held: Timestamp,
 }
 
 impl<R: Read> Replay<R> {
-    /// Begins with the world as it was before anything happened.
+    /// Starts a replay with the world in its initial state.
     pub fn begin(reader: RecordingReader<R>) -> Self {
         let mut world = World::new(reader.settings().clone(), SortedMap::new());
         let unknown = |why| Fidelity::Unknown { why };
         let fidelity = match reader.maker() {
-            None => unknown("it was made by a klamm that recorded no digests".to_owned()),
+            None => {
+                unknown("the recording was written by a version of klamm without trace digests".to_owned())
+            }
             Some(maker) => match maker.unknown_kind() {
                 Some(kind) => unknown(format!(
-                    "klamm {} made it, whose events `{kind}` this klamm does not have",
+                    "the recording was written by klamm {}, whose `{kind}` events this version does \
+                     not have",
                     maker.release
                 )),
                 None => {
@@ -83,10 +86,11 @@ impl<R: Read> Replay<R> {
         Self { reader, next: None, world, outputs: Vec::new(), fidelity, held: Timestamp::ZERO }
     }
 
-    /// Lets the next thing happen that was recorded; false at the end.
+    /// Replays the next entry. Returns `false` at the end of the recording.
     ///
     /// # Errors
-    /// When the recording cannot be read.
+    ///
+    /// Returns an error if the recording cannot be read.
     pub fn step(&mut self) -> Result<bool, RecordingError> {
         let Some((now, recorded)) = self.take_next()? else { return Ok(false) };
         self.outputs.clear();
@@ -94,17 +98,18 @@ impl<R: Read> Replay<R> {
         Ok(true)
     }
 
-    /// As [`Replay::step`], for who looks at the world after each moment at which something
-    /// happened: time that passed until the next thing that was recorded goes by moment by moment.
-    /// `see` is shown that thing before it happens.
+    /// Like [`Replay::step`], but also stops at each deadline before the next entry, so that the
+    /// caller can inspect the world at every instant at which something happened. `on_input` is
+    /// called with each input before it is applied.
     ///
     /// # Errors
-    /// As [`Replay::step`].
+    ///
+    /// Same as [`Replay::step`].
     pub fn moment(&mut self, see: impl FnOnce(&Input)) -> Result<bool, RecordingError> {
         let Some((now, recorded)) = self.take_next()? else { return Ok(false) };
         self.outputs.clear();
         let until = match &recorded {
-            // What follows is passed over, and not lived through.
+            // The time after `from` is skipped instead of being simulated.
             Recorded::Input(Input::Pass { from }) => now.min(*from),
             _ => now,
         };
@@ -137,15 +142,16 @@ impl<R: Read> Replay<R> {
         }
     }
 
-    /// What came out of the world when something last happened.
+    /// Returns the outputs of the last step.
     pub fn outputs(&self) -> &[Output] {
         &self.outputs
     }
 
-    /// Another replay that stands where this one does.
+    /// Returns an independent replay at the same position.
     ///
     /// # Errors
-    /// As [`World::fork`].
+    ///
+    /// Same as [`World::fork`].
     pub fn fork(&self) -> Result<Self, CannotFork>
     where
         R: Clone,
@@ -172,32 +178,33 @@ impl<R: Read> Replay<R> {
         }
     }
 
-    /// Whether it is the run that was recorded, as far as it has come.
+    /// Returns whether the replay has matched the recorded run so far.
     pub const fn fidelity(&self) -> &Fidelity {
         &self.fidelity
     }
 
-    /// The world as it is now.
+    /// Returns the world in its current state.
     pub const fn world(&self) -> &World {
         &self.world
     }
 
-    /// The world, to listen to.
+    /// Returns the world mutably, for example to subscribe to its trace.
     pub const fn world_mut(&mut self) -> &mut World {
         &mut self.world
     }
 
-    /// The world as it is now, and whether it is that of the recording.
+    /// Ends the replay and returns the world and its fidelity.
     pub fn end(self) -> (World, Fidelity) {
         (self.world, self.fidelity)
     }
 }
 
-/// Replays a recording to its end, and returns the world as it was then. [`Replay`] also tells
-/// whether it is the same run.
+/// Replays a recording to its end and returns the final world. Use [`Replay`] to also verify that
+/// it matches the recorded run.
 ///
 /// # Errors
-/// When the recording cannot be read.
+///
+/// Returns an error if the recording cannot be read.
 pub fn replay(reader: RecordingReader<impl Read>) -> Result<World, RecordingError> {
     let mut replay = Replay::begin(reader);
     while replay.step()? {}

@@ -1,4 +1,4 @@
-//! A recording replays to the state that was recorded.
+//! Tests that recordings round-trip and replay to the recorded state.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ fn client_op(op: ClientOp) -> Input {
     Input::Command(Command::Client { client: ClientId(2), op: Box::new(op) })
 }
 
-/// One fault of every kind, each with every sort of field.
+/// Returns one fault of every kind, covering every type of field.
 fn faults() -> Vec<crate::Fault> {
     use klamm_node::{PausePoint, TopicPartition};
     use klamm_wire::ErrorCode;
@@ -343,7 +343,7 @@ fn a_recording_that_was_cut_off_says_where_or_ends_at_its_last_whole_entry() {
     }
     assert!(counts.is_sorted());
     assert_eq!((counts[0], counts[counts.len() - 1]), (0, inputs().len()));
-    // Only where an entry ends can it not be told.
+    // Truncation is undetectable only at an entry boundary.
     assert_eq!(counts.len() - refused, inputs().len() + 1);
     let settings = RecordingReader::begin(&file[..20]);
     assert!(matches!(settings, Err(RecordingError::CutShort { entry: 0, bytes: 20 })), "{settings:?}");
@@ -366,12 +366,11 @@ fn a_damaged_recording_is_refused_and_never_panics() {
     assert!(matches!(RecordingReader::begin(&newer[..]), Err(RecordingError::Version { found: 9 })));
 }
 
-/// `format-4.rec` is what [`recorded`] gave in the first release that is held to its formats,
-/// 77211cb.
+/// `format-4.rec` is the output of [`recorded`] in the first release with stable formats, 77211cb.
 #[test]
 fn what_the_first_release_recorded_is_read() {
     let mut reader = RecordingReader::begin(&include_bytes!("format-4.rec")[..]).unwrap();
-    // Controllers had no addresses then.
+    // Controllers had no addresses in that release.
     let settings = WorldSettings {
         controller_addresses: [].into(),
         listeners: [].into(),
@@ -379,7 +378,7 @@ fn what_the_first_release_recorded_is_read() {
         ..settings()
     };
     assert_eq!((reader.settings(), reader.maker()), (&settings, None));
-    // Whatever was added since has other places and ids.
+    // Inputs added since then have shifted the positions and fault ids.
     let known: Vec<Input> = inputs().into_iter().map(|(_, input)| without_id(input)).collect();
     let mut count = 0;
     while let Some((_, input)) = reader.next_input().unwrap() {
@@ -399,8 +398,8 @@ fn without_id(input: Input) -> Input {
     }
 }
 
-/// Half a minute of a cluster whose broker 1 crashes after ten seconds, digested every second. The
-/// file claims that it was made with `claimed`.
+/// Records 30 seconds of a cluster whose broker 1 crashes after 10 seconds, with a digest every
+/// second. The file's settings entry is `claimed`.
 fn digested(claimed: &WorldSettings) -> Vec<u8> {
     digested_by(Maker::this(), claimed)
 }
@@ -445,20 +444,21 @@ fn a_replay_knows_whether_it_is_the_same_run() {
     let same = digested(&cluster("9000"));
     assert_eq!(fidelity(&same), Fidelity::Same);
 
-    // With another rule it is the same until the rule matters: the crashed broker is fenced later.
+    // With a different session timeout, the runs match until it matters: the crashed broker is
+    // fenced later.
     let Fidelity::Departed { after, by, release } = fidelity(&digested(&cluster("15000"))) else { panic!() };
     let second = Timestamp::from_millis;
     assert!(second(17_000) <= after && by <= second(20_000), "{after} {by}");
     assert_eq!(by.since(after), Duration::from_secs(1));
     assert_eq!(release, env!("CARGO_PKG_VERSION"));
 
-    // Events that this klamm does not have cannot be digested.
+    // Digests that cover unknown event kinds cannot be computed.
     let mut newer = Maker::this();
     newer.kinds.push("BrokerPraised".to_owned());
     let newer = digested_by(newer, &cluster("9000"));
     assert!(
         matches!(fidelity(&newer), Fidelity::Unknown { why } if why.contains("`BrokerPraised`")),
-        "it is replayed all the same"
+        "the recording is still replayed"
     );
 }
 
@@ -471,7 +471,7 @@ fn one_wrong_bit_is_found() {
     };
     let file = digested(&cluster("9000"));
     read(&file).unwrap();
-    // Where the last digest is taken for an input, nothing is behind it that could tell.
+    // If the last digest's tag is corrupted into an input's, no later checksum can detect it.
     let last = file.len() - 13;
     for at in (0..file.len()).filter(|at| *at != last) {
         let mut damaged = file.clone();

@@ -1,5 +1,5 @@
-//! How faults become bytes, and come back. A variant's number and the order of fields never change
-//! once recorded.
+//! Encoding and decoding of faults. A variant's tag and the order of its fields must never change
+//! once released.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::fault::{
     RequestOrigin, WrongCertificate,
 };
 
-/// Something that can be recorded.
+/// A value that can be stored in a recording.
 pub(super) trait Value: Sized {
     fn put(&self, to: &mut Encoder);
     fn take(from: &mut Decoder) -> Decoded<Self>;
@@ -115,7 +115,7 @@ impl<T: Value> Value for Option<T> {
         match from.varint()? {
             0 => Ok(None),
             1 => T::take(from).map(Some),
-            other => nonsense(format!("{other} is no presence mark")),
+            other => nonsense(format!("invalid option tag {other}")),
         }
     }
 }
@@ -140,7 +140,7 @@ impl Value for ApiKey {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let key = i16::take(from)?;
-        Self::try_from(key).or_else(|_| nonsense(format!("there is no API {key}")))
+        Self::try_from(key).or_else(|_| nonsense(format!("unknown API key {key}")))
     }
 }
 
@@ -151,7 +151,7 @@ impl Value for ErrorCode {
 
     fn take(from: &mut Decoder) -> Decoded<Self> {
         let code = i16::take(from)?;
-        Self::from_code(code).map_or_else(|| nonsense(format!("there is no error {code}")), Ok)
+        Self::from_code(code).map_or_else(|| nonsense(format!("unknown error code {code}")), Ok)
     }
 }
 
@@ -175,7 +175,7 @@ impl Value for Chance {
     }
 }
 
-/// Structs, their fields in order.
+/// Implements `Value` for structs, encoding their fields in order.
 macro_rules! fields {
     ($($type:ty { $($field:tt),* $(,)? })*) => {$(
         impl Value for $type {
@@ -202,8 +202,8 @@ fields! {
     Breakpoint { at, node, partition, nth }
 }
 
-/// Variants with their number; tuple variants name their fields by position, as in `Error { 0:
-/// error }`.
+/// Implements `Value` for enums, with a tag per variant. Tuple variants name their fields by
+/// position, as in `Error { 0: error }`.
 macro_rules! variants {
     ($($type:ident { $($tag:literal $variant:ident { $($field:tt: $name:ident),* })* })*) => {$(
         impl Value for $type {
@@ -219,7 +219,7 @@ macro_rules! variants {
             fn take(from: &mut Decoder) -> Decoded<Self> {
                 Ok(match from.varint()? {
                     $($tag => Self::$variant { $($field: Value::take(from)?),* },)*
-                    other => return nonsense(format!(concat!("there is no ", stringify!($type), " {}"), other)),
+                    other => return nonsense(format!(concat!("unknown ", stringify!($type), " tag {}"), other)),
                 })
             }
         }

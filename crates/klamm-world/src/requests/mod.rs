@@ -1,5 +1,5 @@
-//! What a node was asked, and how long each request took, on the cluster's clock
-//! (`RequestMetrics`). The world counts it, because it is what reads requests and sends answers.
+//! Per-node request counts and latencies in simulated time (`RequestMetrics`). The world keeps them
+//! because it reads the requests and sends the responses.
 
 pub(crate) mod times;
 
@@ -10,32 +10,32 @@ use klamm_wire::ApiKey;
 
 use self::times::Times;
 
-/// Where the time of a request went.
+/// The timestamps of a request's processing stages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Timing {
     arrived: Timestamp,
-    /// When the node began with it.
+    /// The time at which the node started handling the request.
     handled: Timestamp,
-    /// When the node had done its own part.
+    /// The time at which the node finished its local processing.
     pub(crate) done: Timestamp,
-    /// For how long its client was told to keep quiet.
+    /// The throttle time imposed on the client.
     pub(crate) throttled: Duration,
 }
 
 impl Timing {
-    /// A request that arrives, and that the node begins with at once.
+    /// Creates the timing of a request that the node starts handling on arrival.
     pub(crate) const fn new(now: Timestamp) -> Self {
         Self { arrived: now, handled: now, done: now, throttled: Duration::ZERO }
     }
 
-    /// The node begins with it only now.
+    /// Records that the node starts handling the request only now.
     pub(crate) const fn begin(&mut self, now: Timestamp) {
         self.handled = now;
         self.done = now;
     }
 }
 
-/// A request that a node is at.
+/// A request that a node is handling.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Asked {
     pub(crate) key: ApiKey,
@@ -43,25 +43,25 @@ pub(crate) struct Asked {
     pub(crate) timing: Timing,
 }
 
-/// The requests of one kind that a node has answered.
+/// The statistics of a node's completed requests of one API.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Answered {
-    /// How many, by version.
+    /// The number of requests per API version.
     pub(crate) versions: Vec<(i16, u64)>,
-    /// How long they waited for the node.
+    /// The time spent waiting in the node's queue.
     pub(crate) queue: Times,
-    /// How long the node's own part took.
+    /// The time spent in local processing.
     pub(crate) local: Times,
-    /// How long they waited for others, or for something to happen.
+    /// The time spent waiting for other nodes or for a condition.
     pub(crate) remote: Times,
-    /// How long their clients were told to keep quiet.
+    /// The throttle time imposed on the clients.
     pub(crate) throttle: Times,
-    /// All of it, without the throttling.
+    /// The total time, excluding throttling.
     pub(crate) total: Times,
 }
 
 impl Answered {
-    /// Adds what others were answered.
+    /// Merges `other` into these statistics.
     pub(crate) fn add(&mut self, other: &Self) {
         for (version, times) in &other.versions {
             count(&mut self.versions, *version, *times);
@@ -74,14 +74,14 @@ impl Answered {
     }
 }
 
-/// What passed between a node and the quorum's controllers that it asked.
+/// The traffic between a node and the quorum controllers that it sends requests to.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct RaftChannel {
     pub(crate) requests: u64,
     pub(crate) responses: u64,
     pub(crate) bytes_out: u64,
     pub(crate) bytes_in: u64,
-    /// The sizes of the last request and of its answer.
+    /// The sizes of the last request and the last response.
     last: (u64, u64),
 }
 
@@ -98,7 +98,7 @@ impl RaftChannel {
         self.last.1 = bytes as u64;
     }
 
-    /// The last request was sent and answered so many times more.
+    /// Counts `times` more repetitions of the last request and response.
     pub(crate) const fn repeat(&mut self, times: u64) {
         self.requests += times;
         self.responses += times;
@@ -107,22 +107,22 @@ impl RaftChannel {
     }
 }
 
-/// What a node's process was asked since it began.
+/// The request metrics of a node since its process started.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Requests {
-    /// When it began.
+    /// The time at which the process started.
     pub(crate) since: Timestamp,
-    /// For how long it was busy.
+    /// The total time for which the process was busy.
     pub(crate) busy: Duration,
-    /// How many connections clients have opened.
+    /// The number of connections that clients have opened.
     pub(crate) connections: u64,
     pub(crate) raft: RaftChannel,
-    /// By the number of the API, and whether a node asked.
+    /// Indexed by API key, then by whether the sender was a node.
     answered: Vec<[Option<Box<Answered>>; 2]>,
 }
 
 impl Requests {
-    /// A process that begins.
+    /// Creates the metrics of a process that starts at `now`.
     pub(crate) fn since(now: Timestamp) -> Self {
         Self { since: now, ..Self::default() }
     }
@@ -135,7 +135,7 @@ impl Requests {
         self.answered[at][usize::from(by_node)].get_or_insert_default()
     }
 
-    /// The node answers a request.
+    /// Records a completed request.
     pub(crate) fn answered(&mut self, now: Timestamp, asked: &Asked, by_node: bool) {
         let Timing { arrived, handled, done, throttled } = asked.timing;
         let done = done.min(now);
@@ -149,8 +149,7 @@ impl Requests {
         answered.total.record(now, nanos(arrived, now), 1);
     }
 
-    /// The node answered so many requests, each of which waited for so long, while time was passed
-    /// over.
+    /// Records `times` requests that were skipped as idle traffic, each of which waited for `rest`.
     pub(crate) fn passed(&mut self, until: Timestamp, key: ApiKey, version: i16, rest: Duration, times: u64) {
         let answered = self.of(key, true);
         count(&mut answered.versions, version, times);
@@ -161,12 +160,12 @@ impl Requests {
         answered.total.record(until, nanos_of(rest), times);
     }
 
-    /// The newest version of an API that another node asked with.
+    /// Returns the highest version of an API that another node has used.
     pub(crate) fn version(&self, key: ApiKey) -> Option<i16> {
         self.answered.get(key as usize)?[1].as_ref()?.versions.last().map(|(version, _)| *version)
     }
 
-    /// What was answered, by the number of the API: to clients, and to nodes.
+    /// Iterates over the statistics by API key, for clients and for nodes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (i16, [Option<&Answered>; 2])> {
         (0..).zip(&self.answered).map(|(key, [clients, nodes])| (key, [clients.as_deref(), nodes.as_deref()]))
     }
@@ -176,7 +175,7 @@ fn nanos_of(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// Adds to the number of requests of a version.
+/// Adds `times` to the request count of a version.
 fn count(versions: &mut Vec<(i16, u64)>, version: i16, times: u64) {
     match versions.iter_mut().find(|(known, _)| *known == version) {
         Some((_, count)) => *count += times,

@@ -1,33 +1,34 @@
-//! How long things took, as quantiles of the last minutes.
+//! A latency histogram with quantiles over the last few minutes.
 
 use klamm_node::Timestamp;
 
-/// How long a time counts, at least: Kafka's histograms give the last five minutes most weight.
+/// The minimum time for which a sample counts, in nanoseconds. Kafka's histograms weight the last
+/// five minutes most.
 const WINDOW: u64 = 300_000_000_000;
 
-/// Times by how often each was measured, to two digits.
+/// Sample counts per bucket. Buckets have two significant digits.
 type Counts = Vec<(u16, u64)>;
 
-/// Times that were measured.
+/// A histogram of durations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Times {
     count: u64,
-    /// All of them together, in nanoseconds.
+    /// The sum of all samples, in nanoseconds.
     sum: u128,
-    /// When the window ends that `now` is about.
+    /// The end of the current window.
     ends: u64,
     now: Counts,
-    /// The window before in which something was measured.
+    /// The previous window that had samples.
     before: Counts,
-    /// The time that was measured last, and its place in `now`: the next is mostly the same.
+    /// The last sample and its index in `current`. The next sample is usually the same.
     last: (u64, usize),
 }
 
 impl Times {
-    /// Notes that something took so many nanoseconds, so many times.
+    /// Records `times` samples of `nanos` nanoseconds.
     #[inline]
     pub(crate) fn record(&mut self, now: Timestamp, nanos: u64, times: u64) {
-        // Most requests are answered at the moment in which they came.
+        // Fast path: most requests complete at the instant at which they arrive.
         if nanos == 0
             && now.0 < self.ends
             && let Some((0, count)) = self.now.first_mut()
@@ -64,12 +65,12 @@ impl Times {
         self.last = (nanos, at);
     }
 
-    /// How often something was measured.
+    /// Returns the number of samples.
     pub(crate) const fn count(&self) -> u64 {
         self.count
     }
 
-    /// Adds what another has measured.
+    /// Merges another histogram into this one.
     pub(crate) fn add(&mut self, other: &Self) {
         self.count += other.count;
         self.sum += other.sum;
@@ -77,16 +78,16 @@ impl Times {
             counts.extend(others);
             counts.sort_unstable();
         }
-        // The places are others now.
+        // The cached index is no longer valid.
         self.last = (0, usize::MAX);
     }
 
-    /// The average, in milliseconds.
+    /// Returns the mean in milliseconds.
     pub(crate) fn mean(&self) -> f64 {
         if self.count == 0 { 0.0 } else { self.sum as f64 / 1e6 / self.count as f64 }
     }
 
-    /// The time that a share of those of the last minutes did not exceed, in milliseconds.
+    /// Returns the quantile `share` of the recent samples, in milliseconds.
     pub(crate) fn quantile(&self, share: f64) -> f64 {
         let mut counts: Counts = self.before.iter().chain(&self.now).copied().collect();
         counts.sort_unstable();
@@ -100,7 +101,8 @@ impl Times {
     }
 }
 
-/// A time to two digits: microseconds below 100, and then how often that is to be taken ten times.
+/// Returns a duration's bucket: `100 * exponent + mantissa`, for `mantissa * 10^exponent`
+/// microseconds with a mantissa below 100.
 fn key(nanos: u64) -> u16 {
     let (mut micros, mut tens) = (nanos / 1000, 0);
     while micros >= 100 {
@@ -127,11 +129,11 @@ mod tests {
         assert_eq!([0.5, 0.98, 0.99, 0.999].map(|share| times.quantile(share)), [0.0, 0.0, 500.0, 500.0]);
         assert_eq!((times.count(), times.mean()), (100, 10.0));
         times.record(minute(6), 1_234_000, 1);
-        assert_eq!(times.quantile(0.5), 0.0, "the minutes before count still");
+        assert_eq!(times.quantile(0.5), 0.0, "the previous window still counts");
         times.record(minute(11), 1_234_000, 1);
         assert_eq!([0.5, 0.999].map(|share| times.quantile(share)), [1.2, 1.2]);
         assert_eq!(times.count(), 102);
-        // One that comes before, and what was measured last again.
+        // Insert a smaller bucket, then repeat the last sample.
         for micros in [1_234, 10, 10, 1_234, 1_234] {
             times.record(minute(12), micros * 1000, 1);
         }

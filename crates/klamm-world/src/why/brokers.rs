@@ -1,4 +1,4 @@
-//! What keeps a broker from its work, and a follower from its leader.
+//! Explains why a broker is unavailable, or why a follower cannot fetch from its leader.
 
 use std::time::Duration;
 
@@ -20,67 +20,69 @@ impl<'a> Inquiry<'a> {
             .unwrap_or(NodeState::Down)
     }
 
-    /// Whether a broker's process runs, and is not paused.
+    /// Returns `true` if a broker's process is running and not paused.
     pub(super) fn is_alive(&self, broker: NodeId) -> bool {
         !matches!(self.state(broker), NodeState::Down | NodeState::Paused)
     }
 
-    /// Says what keeps a broker from its work; nothing where it does it.
+    /// Explains why a broker is unavailable. Adds nothing if it is healthy.
     pub(super) fn trouble(&mut self, broker: NodeId) {
         match self.state(broker) {
             NodeState::Down => match self.last(EventKind::NodeStopped, |event| event.node == Some(broker)) {
-                None => self.say(format!("Broker {broker} does not run.")),
+                None => self.say(format!("Broker {broker} is not running.")),
                 stopped => self.tell(stopped),
             },
             NodeState::Paused => {
-                self.say(format!("The process of broker {broker} is paused."));
+                self.say(format!("Broker {broker} is paused."));
                 let slot = self.world.slot(broker);
                 if let Some(fault) = slot.and_then(|slot| self.world.slots[slot].door.paused) {
                     self.tell(self.fault(fault));
                 }
             }
-            NodeState::Waiting => {
-                self.say(format!("Broker {broker} has started, and waits for the controller to let it in."))
-            }
+            NodeState::Waiting => self.say(format!(
+                "Broker {broker} has started and is waiting for the controller to register and \
+                     unfence it."
+            )),
             _ if self.is_fenced(broker) => {
-                self.say(format!("Broker {broker} runs, and the controller has fenced it."));
+                self.say(format!("Broker {broker} is running, but the controller has fenced it."));
                 let fenced = |event: &TraceEvent| matches!(event.kind, TraceKind::BrokerFenced { broker: of, .. } if of == broker);
                 self.tell(self.last(EventKind::BrokerFenced, fenced));
             }
-            NodeState::NotReady => self.say(format!("Broker {broker} shuts down in order.")),
+            NodeState::NotReady => self.say(format!("Broker {broker} is in controlled shutdown.")),
             NodeState::Up => {}
         }
     }
 
-    /// Whether the controller has fenced a broker, or does not know it; false while none runs that
-    /// could say so.
+    /// Returns `true` if the controller has fenced a broker or has no registration for it. Returns
+    /// `false` if no controller is running.
     fn is_fenced(&self, broker: NodeId) -> bool {
         let registered = self.world.metadata().map(|image| image.cluster.broker(broker));
         registered.is_some_and(|registered| registered.is_none_or(|registered| registered.fenced))
     }
 
-    /// Says when the controller will give up a broker that does not run. Returns how long that
-    /// takes; `None` where it is not to be.
+    /// Explains when the controller will fence a broker that is down or paused. Returns the time
+    /// remaining, or `None` if it will not be fenced.
     pub(super) fn fencing(&mut self, broker: NodeId) -> Option<Duration> {
         if self.is_alive(broker) || self.is_fenced(broker) {
             return None;
         }
         let Some(active) = self.world.active_controller() else {
-            self.say("No controller is active, so nobody fences it.");
+            self.say("There is no active controller to fence the broker.");
             return None;
         };
         let controller = self.world.controller(active)?;
         let left = self.until(active, controller.fences_at(broker)?);
         let timeout = seconds(controller.session_timeout());
         self.say(format!(
-            "The controller fences broker {broker} in {}, and takes it out of every ISR, if it hears nothing of it for \
-             broker.session.timeout.ms ({timeout}).",
+            "The controller will fence broker {broker} and remove it from every ISR in {}, unless it \
+             sends a heartbeat first (broker.session.timeout.ms is {timeout}).",
             seconds(left)
         ));
         Some(left)
     }
 
-    /// Says what keeps a follower from fetching: its broker, or a fault between the two.
+    /// Explains why a follower cannot fetch: its broker is unavailable, or a fault affects its
+    /// fetches.
     pub(super) fn cannot_fetch(&mut self, at: &TopicPartition, follower: NodeId, leader: NodeId) {
         self.trouble(follower);
         if self.is_alive(follower) {
@@ -90,14 +92,14 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// The event that a fault was injected.
+    /// Returns the trace event that recorded a fault's injection.
     fn fault(&self, id: FaultId) -> Option<&'a TraceEvent> {
         let is_it =
             |event: &TraceEvent| matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0);
         self.last(EventKind::FaultArmed, is_it)
     }
 
-    /// The faults at work on a follower's fetches of a partition.
+    /// Returns the active faults that affect a follower's fetches of a partition.
     fn between(&self, at: &TopicPartition, follower: NodeId, leader: NodeId) -> Vec<FaultId> {
         let asked = Asked {
             api: Some(ApiKey::Fetch),

@@ -1,4 +1,4 @@
-//! Why a consumer does not see a record.
+//! Explains why a consumer does not see a record.
 
 use std::time::Duration;
 
@@ -15,23 +15,25 @@ impl Inquiry<'_> {
         offset: Option<i64>,
         read_committed: bool,
     ) -> Option<()> {
-        let Some((_, facts)) = self.led(at, &format!("Nobody can read {at}"))? else { return Some(()) };
+        let Some((_, facts)) = self.led(at, &format!("Consumers cannot read {at}"))? else { return Some(()) };
         let LeaderReasons { log_start, log_end, high_watermark, last_stable_offset, .. } = facts;
         let is_beyond = |end: i64| offset.is_none_or(|offset| offset >= end);
         let what = match offset {
             Some(offset) => format!("does not see offset {offset} of {at} yet, because it reads only"),
-            None => format!("reads {at}"),
+            None => format!("reads {at} only"),
         };
         match offset {
             Some(offset) if offset < log_start => {
                 let deleted = self.last_of(EventKind::SegmentsDeleted, at);
                 self.say_by(
-                    format!("Offset {offset} of {at} is gone: the log starts at {log_start}."),
+                    format!("Offset {offset} of {at} has been deleted: the log start offset is {log_start}."),
                     deleted,
                 );
             }
             Some(offset) if offset >= log_end => {
-                self.say(format!("There is no offset {offset} in {at} yet: the log ends at {log_end}."));
+                self.say(format!(
+                    "Offset {offset} of {at} does not exist yet: the log end offset is {log_end}."
+                ));
             }
             _ if read_committed && last_stable_offset < high_watermark && is_beyond(last_stable_offset) => {
                 self.say_by(
@@ -52,18 +54,19 @@ impl Inquiry<'_> {
             _ => {
                 let unless = if read_committed { ", unless its transaction was aborted" } else { "" };
                 let offset = offset.unwrap_or(high_watermark);
-                self.say(format!("A consumer sees offset {offset} of {at}{unless}."));
+                self.say(format!("Offset {offset} of {at} is visible to consumers{unless}."));
             }
         }
         Some(())
     }
 
-    /// Names the transaction that holds the last stable offset back.
+    /// Explains which transaction holds back the last stable offset.
     fn open_transaction(&mut self, facts: &LeaderReasons) {
         let first = facts.last_stable_offset;
         let Some(producer) = facts.open_transaction else {
             return self.say(format!(
-                "The transaction that began at offset {first} has ended, and the record that says so is not below the high watermark yet."
+                "The transaction that started at offset {first} has ended, but its marker is not \
+                 below the high watermark yet."
             ));
         };
         let coordinated = self.world.brokers().find_map(|(node, broker)| {
@@ -73,7 +76,8 @@ impl Inquiry<'_> {
         });
         let Some((node, id, view)) = coordinated else {
             return self.say(format!(
-                "Producer {producer} began a transaction at offset {first}, and no coordinator knows of it: it is a hanging transaction."
+                "Producer {producer} started a transaction at offset {first} that no coordinator \
+                 knows about: it is a hanging transaction."
             ));
         };
         let now = self.world.wall_clock(node).map_or(0, WallTime::millis);
@@ -81,7 +85,8 @@ impl Inquiry<'_> {
         let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
         self.say_by(
             format!(
-                "The transaction of {id} holds it back. It began {}, and its state is {}.",
+                "The last stable offset is held back by transaction {id}, which started {} and is in \
+                 state {}.",
                 ago(open),
                 view.state
             ),
@@ -91,8 +96,8 @@ impl Inquiry<'_> {
         );
         if view.state == "Ongoing" {
             self.say(format!(
-                "If its producer does not end it, the coordinator, broker {node}, aborts it once it has been open for longer than \
-                 transaction.timeout.ms ({}).",
+                "Unless the producer commits or aborts it, the coordinator (broker {node}) will abort \
+                 it once it has been open for longer than transaction.timeout.ms ({}).",
                 seconds(limit)
             ));
         }

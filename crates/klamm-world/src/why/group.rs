@@ -1,4 +1,4 @@
-//! Why a group rebalances, or stands still.
+//! Explains why a group is rebalancing or stalled.
 
 use klamm_broker::{GroupMemberInspection, GroupReasons};
 use klamm_node::trace::words::{List, seconds};
@@ -18,14 +18,15 @@ impl<'a> Inquiry<'a> {
         let coordinator = leader.filter(|leader| self.is_alive(*leader));
         let Some(coordinator) = coordinator else {
             status?;
-            self.led(&kept_in, &format!("Group {id} has no coordinator, and stands still"))?;
+            self.led(&kept_in, &format!("Group {id} is stalled without a coordinator"))?;
             return Some(());
         };
         let reasons = self.world.broker(coordinator);
         let reasons = reasons.and_then(|broker| broker.group_reasons(kept_in.partition, id));
         let Some(reasons) = reasons else {
             self.say(format!(
-                "Group {id} stands still: its coordinator, broker {coordinator}, still reads {kept_in}."
+                "Group {id} is stalled because its coordinator (broker {coordinator}) is still \
+                 loading {kept_in}."
             ));
             return Some(());
         };
@@ -38,30 +39,34 @@ impl<'a> Inquiry<'a> {
         let members = &reasons.group.members;
         match reasons.group.state {
             "PreparingRebalance" => {
-                self.say(format!("Group {id} rebalances, and waits for its members to join."));
+                self.say(format!("Group {id} is rebalancing and waiting for its members to join."));
                 self.tell(self.last_state(id, "PreparingRebalance"));
                 let silent = silent(members, "JoinGroup");
                 if silent.is_empty() {
-                    self.say("Every member that it knows has joined. A new group gives more of them time to come (group.initial.rebalance.delay.ms).");
+                    self.say(
+                        "All known members have joined, but a new group waits for more to arrive \
+                         (group.initial.rebalance.delay.ms).",
+                    );
                 }
                 self.wait_for(coordinator, &silent, "JoinGroup", reasons.joins_until);
                 for id in silent {
                     let Some(ends) = reasons.sessions_until.get(id) else { continue };
                     let left = seconds(self.until(coordinator, *ends));
-                    self.say(format!(
-                        "Member {id} is removed in {left}, if no heartbeat of it comes by then."
-                    ));
+                    self.say(format!("Member {id} will be removed in {left} unless it sends a heartbeat."));
                 }
             }
             "CompletingRebalance" => {
                 self.say(format!(
-                    "Group {id} rebalances: its members have joined, and it waits for the assignment."
+                    "Group {id} is rebalancing: its members have joined, and it is waiting for the \
+                     assignment."
                 ));
                 let silent = silent(members, "SyncGroup");
                 self.wait_for(coordinator, &silent, "SyncGroup", reasons.syncs_until);
             }
             "Assigning" | "Reconciling" => {
-                self.say(format!("Group {id} rebalances: not every member has what it is to have."));
+                self.say(format!(
+                    "Group {id} is rebalancing: not all members have reached their target assignment."
+                ));
                 self.tell(self.last_bump(id));
                 members.iter().filter(|member| !member.is_reconciled).for_each(|member| {
                     self.member(coordinator, reasons, member);
@@ -72,32 +77,33 @@ impl<'a> Inquiry<'a> {
                 self.tell(self.last_removed(id));
             }
             state => {
-                self.say(format!("Group {id} does not rebalance: it is {state}."));
+                self.say(format!("Group {id} is not rebalancing: its state is {state}."));
                 self.tell(self.last_state(id, state));
             }
         }
     }
 
-    /// Names members that have not sent what the group waits for, and says how long it will.
+    /// Lists the members that have not sent the request that the group is waiting for, and the
+    /// remaining wait time.
     fn wait_for(&mut self, coordinator: NodeId, silent: &[&StrBytes], api: &str, until: Option<Timestamp>) {
         if !silent.is_empty() {
-            let have = if silent.len() == 1 { "Member" } else { "Members" };
-            self.say(format!("{have} {} did not send {api} yet.", List(silent)));
+            let (have, verb) = if silent.len() == 1 { ("Member", "has") } else { ("Members", "have") };
+            self.say(format!("{have} {} {verb} not sent {api} yet.", List(silent)));
         }
         if let Some(until) = until {
             let left = seconds(self.until(coordinator, until));
-            self.say(format!("The group waits for {left} more at most."));
+            self.say(format!("The group will wait at most another {left}."));
         }
     }
 
-    /// What a member of a group of the consumer protocol has to do, or waits for.
+    /// Explains what a member of a consumer group (KIP-848) must do or is waiting for.
     fn member(&mut self, coordinator: NodeId, reasons: &GroupReasons, member: &GroupMemberInspection) {
         let id = &member.id;
         if !member.revoking.is_empty() {
             let revoking = self.named(member.revoking.keys());
             let left = reasons.revokes_until.get(id).map(|until| seconds(self.until(coordinator, *until)));
-            let left = left.map_or_else(String::new, |left| format!(" It has {left} left for that."));
-            return self.say(format!("Member {id} has to give up {} first.{left}", List(&revoking)));
+            let left = left.map_or_else(String::new, |left| format!(" It has {left} left to do so."));
+            return self.say(format!("Member {id} must first revoke {}.{left}", List(&revoking)));
         }
         let others = reasons.group.members.iter().filter(|other| other.id != *id);
         let held: Vec<_> =
@@ -105,10 +111,13 @@ impl<'a> Inquiry<'a> {
         let missing: Vec<_> = member.target.iter().filter(|at| !member.assigned.contains_key(at)).collect();
         let waits: Vec<_> = missing.into_iter().filter(|at| held.contains(at)).collect();
         if waits.is_empty() {
-            self.say(format!("Member {id} hears what it is to have with its next heartbeat."));
+            self.say(format!("Member {id} will receive its assignment with its next heartbeat."));
         } else {
             let waits = self.named(waits.into_iter());
-            self.say(format!("Member {id} waits for {}, which another member still has.", List(&waits)));
+            self.say(format!(
+                "Member {id} is waiting for {}, which another member still owns.",
+                List(&waits)
+            ));
         }
     }
 
@@ -142,7 +151,7 @@ impl<'a> Inquiry<'a> {
     }
 }
 
-/// The members that do not wait for the answer to a request.
+/// Returns the members that have no `api` request pending.
 fn silent<'b>(members: &'b [GroupMemberInspection], api: &str) -> Vec<&'b StrBytes> {
     members.iter().filter(|member| member.asked != Some(api)).map(|member| &member.id).collect()
 }

@@ -1,4 +1,4 @@
-//! What holds a high watermark back, since when, and what ends that.
+//! Explains what holds back a high watermark, since when, and what will release it.
 
 use klamm_broker::{FollowerReasons, LeaderReasons};
 use klamm_node::trace::words::{replicas, seconds};
@@ -8,22 +8,23 @@ use super::{Inquiry, ago, replicas_are};
 
 impl Inquiry<'_> {
     pub(super) fn high_watermark(&mut self, at: &TopicPartition) -> Option<()> {
-        let what = format!("The high watermark of {at} does not move");
+        let what = format!("The high watermark of {at} cannot advance");
         let Some((leader, facts)) = self.led(at, &what)? else { return Some(()) };
         let LeaderReasons { high_watermark, log_end, .. } = facts;
         let moved = self.last_of(EventKind::HighWatermarkMoved, at);
         if high_watermark == log_end {
             self.say_by(
                 format!(
-                    "The high watermark of {at} is {high_watermark}, where the log of its leader, broker {leader}, ends: every record \
-                     is committed."
+                    "The high watermark of {at} is {high_watermark}, which equals the log end offset \
+                     of its leader (broker {leader}): all records are committed."
                 ),
                 moved,
             );
         } else if facts.is_stopped {
             self.say_by(
                 format!(
-                    "The high watermark of {at} stays at {high_watermark}, because only {} in the ISR, and min.insync.replicas is {}.",
+                    "The high watermark of {at} is stuck at {high_watermark}, because only {} in the \
+                     ISR and min.insync.replicas is {}.",
                     replicas_are(&facts.isr),
                     facts.min_isr
                 ),
@@ -36,7 +37,7 @@ impl Inquiry<'_> {
         Some(())
     }
 
-    /// Names the replica that has least of those that count.
+    /// Explains which replicas of the maximal ISR are furthest behind.
     fn held_back(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
         let LeaderReasons { high_watermark, log_end, .. } = *facts;
         let counts = |follower: &&FollowerReasons| follower.counts && follower.log_end < log_end;
@@ -45,7 +46,8 @@ impl Inquiry<'_> {
         let slowest: Vec<_> = behind.filter(|follower| Some(follower.log_end) == least).collect();
         let Some(first) = slowest.first() else {
             return self.say(format!(
-                "The high watermark of {at} is {high_watermark}, and the leader, broker {leader}, is about to raise it to {log_end}."
+                "The high watermark of {at} is {high_watermark}, and the leader (broker {leader}) is \
+                 about to advance it to {log_end}."
             ));
         };
         let ids: Vec<_> = slowest.iter().map(|follower| follower.id).collect();
@@ -56,14 +58,15 @@ impl Inquiry<'_> {
             _ => ("which are in the ISR or about to join it", "have"),
         };
         let why = if first.log_end < 0 {
-            format!("the leader, broker {leader}, has not heard what {}, {which}, {has}", replicas(&ids))
+            format!("the leader (broker {leader}) has not received a fetch from {}, {which}", replicas(&ids))
         } else {
-            format!("{}, {which}, {has} no record from offset {} on", replicas(&ids), first.log_end)
+            format!("{}, {which}, {has} not replicated offset {} yet", replicas(&ids), first.log_end)
         };
         let appended = self.last_of(EventKind::Appended, at);
         self.say_by(
             format!(
-                "The high watermark of {at} is {high_watermark}, because {why}. The log of the leader, broker {leader}, ends at {log_end}."
+                "The high watermark of {at} is {high_watermark}, because {why}. The log end offset of \
+                 the leader (broker {leader}) is {log_end}."
             ),
             appended,
         );
@@ -73,13 +76,14 @@ impl Inquiry<'_> {
         let left = facts.isr.iter().filter(|id| !ids.contains(id)).count();
         if left < facts.min_isr && facts.stops_below_min_isr {
             self.say(format!(
-                "The high watermark stays where it is even then, because fewer than min.insync.replicas ({}) are left in the ISR.",
+                "Even after the ISR shrinks, the high watermark will not advance, because the ISR \
+                 will have fewer members than min.insync.replicas ({}).",
                 facts.min_isr
             ));
         }
     }
 
-    /// Since when a follower is behind, why, and when it does not count any more.
+    /// Explains how long a follower has been lagging, why, and when it will leave the ISR.
     fn follower_behind(
         &mut self,
         at: &TopicPartition,
@@ -89,14 +93,14 @@ impl Inquiry<'_> {
     ) {
         let id = follower.id;
         if let Some(behind) = follower.behind_for {
-            self.say(format!("Replica {id} last had everything {}.", ago(behind)));
+            self.say(format!("Replica {id} was last caught up {}.", ago(behind)));
         }
         self.cannot_fetch(at, id, leader);
         let fenced_in = self.fencing(id);
         if let Some(proposed) = facts.proposed.as_ref().filter(|proposed| !proposed.contains(&id)) {
             return self.say_by(
                 format!(
-                    "The leader has asked the controller for an ISR of {}, and waits for the answer.",
+                    "The leader has proposed an ISR of {} and is waiting for the controller's response.",
                     replicas(proposed)
                 ),
                 self.last_of(EventKind::IsrProposed, at),
@@ -106,8 +110,8 @@ impl Inquiry<'_> {
         let left = self.until(leader, leaves_at);
         if fenced_in.is_none_or(|fenced_in| left < fenced_in) {
             self.say(format!(
-                "If replica {id} does not catch up, it leaves the ISR in {}: the leader finds then that it has been behind for longer \
-                 than replica.lag.time.max.ms ({}).",
+                "Unless replica {id} catches up, the leader will remove it from the ISR in {}, \
+                 because it will have lagged for longer than replica.lag.time.max.ms ({}).",
                 seconds(left),
                 seconds(facts.max_lag)
             ));

@@ -1,4 +1,4 @@
-//! Why a replica is not in the ISR, and what it needs to join it.
+//! Explains why a replica is not in the ISR, and what it needs to rejoin.
 
 use klamm_broker::LeaderReasons;
 use klamm_node::trace::words::replicas;
@@ -11,7 +11,7 @@ impl<'a> Inquiry<'a> {
         let status = self.world.partition(&at.topic, at.partition)?;
         if let Some(id) = replica.filter(|id| !status.replicas.contains(id)) {
             self.say(format!(
-                "Broker {id} has no replica of {at}. Those are {}.",
+                "Broker {id} has no replica of {at}. The partition has {}.",
                 replicas(&status.replicas)
             ));
             return Some(());
@@ -23,7 +23,7 @@ impl<'a> Inquiry<'a> {
             let changed = self.last_of(EventKind::IsrChanged, at);
             match replica {
                 Some(id) => self.say_by(format!("Replica {id} is in the ISR of {at}."), changed),
-                None => self.say_by(format!("Every replica of {at} is in its ISR."), changed),
+                None => self.say_by(format!("All replicas of {at} are in the ISR."), changed),
             }
             return Some(());
         }
@@ -31,13 +31,13 @@ impl<'a> Inquiry<'a> {
             self.say(format!("Replica {id} is not in the ISR of {at}."));
             self.tell(self.left(at, *id));
         }
-        if let Some((leader, facts)) = self.led(at, "Nobody can join the ISR")? {
+        if let Some((leader, facts)) = self.led(at, "No replica can join the ISR")? {
             missing.into_iter().for_each(|id| self.joins(at, leader, &facts, id));
         }
         Some(())
     }
 
-    /// Goes through the replicas that a leader misses in its ISR.
+    /// Explains each replica that is missing from the leader's ISR.
     pub(super) fn missing(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
         let missing = facts.followers.iter().filter(|follower| !facts.isr.contains(&follower.id));
         for follower in missing {
@@ -46,8 +46,8 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// The event that a replica left the ISR: the leader's own words for it, where it was the
-    /// leader who asked.
+    /// Returns the event in which a replica left the ISR. If the leader proposed the change,
+    /// returns the proposal, which has the leader's reason.
     fn left(&self, at: &TopicPartition, id: NodeId) -> Option<&'a TraceEvent> {
         let changed = self.last(EventKind::IsrChanged, |event| match &event.kind {
             TraceKind::IsrChanged { partition, from, to, .. } => {
@@ -65,12 +65,15 @@ impl<'a> Inquiry<'a> {
         asked.filter(|_| by_leader).or(Some(changed))
     }
 
-    /// What a replica needs to join the ISR.
+    /// Explains what a replica needs to join the ISR.
     fn joins(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons, id: NodeId) {
         let Some(follower) = facts.followers.iter().find(|follower| follower.id == id) else { return };
         if facts.proposed.as_ref().is_some_and(|proposed| proposed.contains(&id)) {
             return self.say_by(
-                format!("The leader, broker {leader}, has asked the controller to take replica {id} in, and waits for the answer."),
+                format!(
+                    "The leader (broker {leader}) has proposed adding replica {id} to the ISR and is \
+                     waiting for the controller's response."
+                ),
                 self.last_of(EventKind::IsrProposed, at),
             );
         }
@@ -80,19 +83,22 @@ impl<'a> Inquiry<'a> {
         let needed = facts.needed_to_join;
         if follower.log_end < 0 {
             self.say(format!(
-                "The leader, broker {leader}, has had no fetch of replica {id} since it leads."
+                "The leader (broker {leader}) has not received a fetch from replica {id} since it was \
+                 elected."
             ));
         } else if follower.log_end < needed {
             self.say(format!(
-                "Replica {id} may join when it has everything below offset {needed}. It last asked for offset {}.",
+                "Replica {id} can rejoin once it has replicated up to offset {needed}. Its last fetch \
+                 offset was {}.",
                 follower.log_end
             ));
         } else if !follower.is_eligible && !is_explained {
             self.say(format!(
-                "Replica {id} has enough, but the leader, broker {leader}, does not know yet that broker {id} is back."
+                "Replica {id} has caught up, but the leader (broker {leader}) does not know yet that \
+                 broker {id} is back."
             ));
         } else if !is_explained {
-            self.say(format!("Replica {id} has enough, and joins with its next fetch."));
+            self.say(format!("Replica {id} has caught up and will rejoin with its next fetch."));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Who leads a partition, and why nobody does.
+//! Explains which broker leads a partition, or why none does.
 
 use klamm_broker::LeaderReasons;
 use klamm_node::trace::words::List;
@@ -12,7 +12,10 @@ impl Inquiry<'_> {
         let elected = self.last_of(EventKind::LeaderElected, at);
         match status.leader {
             Some(leader) => {
-                self.say(format!("Broker {leader} leads {at}, in leader epoch {}.", status.leader_epoch));
+                self.say(format!(
+                    "Broker {leader} is the leader of {at} in leader epoch {}.",
+                    status.leader_epoch
+                ));
                 self.tell(elected);
                 self.trouble(leader);
                 self.fencing(leader);
@@ -25,8 +28,10 @@ impl Inquiry<'_> {
         Some(())
     }
 
-    /// What a partition's leader goes by; the inner `None` where nobody can be asked. Then it is
-    /// said that `what` is so, and why.
+    /// Returns a partition's leader and the state that its decisions are based on.
+    ///
+    /// The inner `None` means that no leader is available. In that case, adds a sentence that
+    /// starts with `prefix` and gives the reason.
     pub(super) fn led(&mut self, at: &TopicPartition, what: &str) -> Option<Option<(NodeId, LeaderReasons)>> {
         let Some(leader) = self.world.partition(&at.topic, at.partition)?.leader else {
             self.say_by(
@@ -37,7 +42,7 @@ impl Inquiry<'_> {
             return Some(None);
         };
         if !self.is_alive(leader) {
-            self.say(format!("{what}, because broker {leader}, which leads the partition, does not answer."));
+            self.say(format!("{what}, because the partition's leader (broker {leader}) is not responding."));
             self.trouble(leader);
             self.fencing(leader);
             return Some(None);
@@ -47,17 +52,17 @@ impl Inquiry<'_> {
         let facts = facts.and_then(|(broker, clock)| broker.leader_reasons(at, clock));
         if facts.is_none() {
             self.say(format!(
-                "{what}, because broker {leader} does not know yet that it leads the partition."
+                "{what}, because broker {leader} does not know yet that it is the partition's leader."
             ));
             self.trouble(leader);
         }
         Some(facts.map(|facts| (leader, facts)))
     }
 
-    /// Goes through the replicas of a partition without a leader.
+    /// Explains why none of a leaderless partition's replicas can be elected.
     fn nobody_can_lead(&mut self, at: &TopicPartition) {
         let Some(active) = self.world.active_controller() else {
-            return self.say("No controller is active, so nobody is elected.");
+            return self.say("There is no active controller to elect a leader.");
         };
         let candidates = self.world.controller(active);
         let candidates = candidates.and_then(|controller| controller.candidates(&at.topic, at.partition));
@@ -67,33 +72,38 @@ impl Inquiry<'_> {
         };
         let complete = ids(&|one| one.has_every_record);
         if complete.is_empty() {
-            self.say("No replica is known to have every committed record.");
+            self.say("No replica is known to have all committed records.");
             let status = self.world.partition(&at.topic, at.partition);
             if let Some([last]) = status.as_ref().map(|status| &status.last_known_elr[..]) {
                 self.say(format!(
-                    "Broker {last} led last, and leads again as soon as it is back, even if it lost records."
+                    "Broker {last} is the last known leader and will be elected as soon as it is \
+                     back, even if it lost records."
                 ));
                 self.trouble(*last);
             }
         } else {
-            self.say(format!("Only {} known to have every committed record.", replicas_are(&complete)));
+            self.say(format!("Only {} known to have all committed records.", replicas_are(&complete)));
             complete.iter().for_each(|id| self.trouble(*id));
         }
         let others = ids(&|one| one.is_able && !one.has_every_record);
         if !others.is_empty() {
             let may = if unclean {
-                "unclean.leader.election.enable is true: the controller elects one at its next look"
+                "unclean.leader.election.enable is true, so the controller will elect one at its next \
+                 periodic check"
             } else {
                 "unclean.leader.election.enable is false"
             };
-            self.say(format!("{} up, but may miss records, and {may}.", capital(&replicas_are(&others))));
+            self.say(format!(
+                "{} up but may be missing records, and {may}.",
+                capital(&replicas_are(&others))
+            ));
         }
         if !complete.is_empty() {
             let back = match &complete[..] {
                 [id] => format!("broker {id}"),
-                ids => format!("one of the brokers {}", List(ids)),
+                ids => format!("one of brokers {}", List(ids)),
             };
-            self.say(format!("The partition has a leader again as soon as {back} is back."));
+            self.say(format!("The partition will have a leader again as soon as {back} is back."));
         }
     }
 }

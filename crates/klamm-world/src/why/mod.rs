@@ -1,8 +1,9 @@
-//! Why a cluster is as it is, in sentences: what holds a high watermark back, why nobody leads, why
-//! a record is not seen.
+//! Explanations of a cluster's state in plain sentences: what holds back a high watermark, why a
+//! partition has no leader, why a consumer does not see a record.
 //!
-//! No rule of Kafka's is worked out here. Brokers and controllers tell what they go by
-//! (`leader_reasons`, `candidates`), the trace tells what happened, and this puts it in words.
+//! This module implements none of Kafka's rules. Brokers and controllers expose the state that
+//! their decisions are based on (`leader_reasons`, `candidates`), the trace provides the history,
+//! and this module puts both into words.
 
 mod brokers;
 mod consume;
@@ -22,47 +23,45 @@ use klamm_wire::StrBytes;
 
 use crate::world::World;
 
-/// A question about how things are.
+/// A question about the cluster's current state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Question {
-    /// Why is a partition's high watermark where it is?
+    /// Why is a partition's high watermark at its current offset?
     HighWatermark(TopicPartition),
-    /// Why does this broker lead a partition, or none?
+    /// Why does a partition have its current leader, or no leader?
     Leader(TopicPartition),
-    /// Why is a replica not in the ISR, or in it? `None` asks for every replica that is not.
+    /// Why is a replica in or out of the ISR? `None` covers every replica that is out of it.
     Isr(TopicPartition, Option<NodeId>),
-    /// Why does a produce with acks=all wait, or why is it refused?
+    /// Why is a Produce request with `acks=all` waiting or being rejected?
     Produce(TopicPartition),
     /// Why does a consumer not see a record?
     Consume {
-        /// The partition.
         partition: TopicPartition,
-        /// The record's offset; `None` asks how far consumers see.
+        /// The record's offset, or `None` to explain how far consumers can read.
         offset: Option<i64>,
         /// Whether the consumer has `isolation.level=read_committed`.
         read_committed: bool,
     },
-    /// Why does a group rebalance, or stand still?
+    /// Why is a group rebalancing or stalled?
     Group(StrBytes),
 }
 
-/// One sentence of an answer.
+/// One sentence of an explanation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reason {
-    /// The sentence.
     pub sentence: String,
-    /// The trace events that it rests on, as far as they are kept.
+    /// The trace events that support the sentence, if they are still in the trace.
     pub events: Vec<EventId>,
 }
 
-/// The answer to a [`Question`]. Times in it are counted from the moment of the question.
+/// The explanation for a [`Question`]. Times in it are relative to the time of the question.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Explanation {
-    /// The sentences, the answer itself first.
+    /// The sentences, starting with the conclusion.
     pub reasons: Vec<Reason>,
 }
 
-/// A line for each sentence.
+/// Prints one sentence per line.
 impl fmt::Display for Explanation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (at, reason) in self.reasons.iter().enumerate() {
@@ -73,8 +72,8 @@ impl fmt::Display for Explanation {
 }
 
 impl World {
-    /// Answers a question about how things are now; `None` where there is no such partition or
-    /// group.
+    /// Explains an aspect of the current state. Returns `None` if the partition or group does not
+    /// exist.
     pub fn why(&self, question: &Question) -> Option<Explanation> {
         let mut inquiry = Inquiry { world: self, reasons: Vec::new() };
         match question {
@@ -87,7 +86,7 @@ impl World {
             }
             Question::Group(group) => inquiry.group(group)?,
         }
-        // What holds for two replicas is said once.
+        // Remove duplicates, which occur when the same sentence applies to two replicas.
         let mut reasons: Vec<Reason> = Vec::new();
         for reason in inquiry.reasons {
             if !reasons.iter().any(|said| said.sentence == reason.sentence) {
@@ -98,7 +97,7 @@ impl World {
     }
 }
 
-/// An answer that is being put together.
+/// A builder for an explanation.
 struct Inquiry<'a> {
     world: &'a World,
     reasons: Vec<Reason>,
@@ -109,13 +108,13 @@ impl<'a> Inquiry<'a> {
         self.say_by(sentence, None);
     }
 
-    /// Says what rests on an event, if that is kept.
+    /// Adds a sentence that is supported by `event`, if the trace still has it.
     fn say_by(&mut self, sentence: impl Into<String>, event: Option<&TraceEvent>) {
         let events = event.map(|event| event.id).into_iter().collect();
         self.reasons.push(Reason { sentence: sentence.into(), events });
     }
 
-    /// Tells an event in its own words, and how long ago it was.
+    /// Adds an event's own description, prefixed with how long ago it happened.
     fn tell(&mut self, event: Option<&TraceEvent>) {
         let Some(event) = event else { return };
         let controllers = &self.world.settings().controllers;
@@ -131,36 +130,36 @@ impl<'a> Inquiry<'a> {
         self.say_by(format!("{ago}, {sentence}"), Some(event));
     }
 
-    /// The newest event of a kind that fits.
+    /// Returns the latest event of a kind that satisfies `matches`.
     fn last(&self, kind: EventKind, fits: impl Fn(&TraceEvent) -> bool) -> Option<&'a TraceEvent> {
         self.world.trace().events().rev().find(|event| event.kind.kind() == kind && fits(event))
     }
 
-    /// The newest event of a kind about a partition.
+    /// Returns the latest event of a kind for a partition.
     fn last_of(&self, kind: EventKind, at: &TopicPartition) -> Option<&'a TraceEvent> {
         let of = TracePattern::kind(kind).partition(&*at.topic, at.partition);
         self.last(kind, |event| of.matches(event))
     }
 
-    /// What a node's clocks show.
+    /// Returns a node's clock readings.
     fn clock(&self, node: NodeId) -> Option<IdleClock> {
         let slot = self.world.slot(node)?;
         Some(self.world.slots[slot].idle_clock(self.world.now()))
     }
 
-    /// How far away a moment of a node's monotonic clock is.
+    /// Returns the world time remaining until a node's monotonic clock reads `at`.
     fn until(&self, node: NodeId, at: Timestamp) -> Duration {
         let clocks = self.world.slot(node).map(|slot| self.world.slots[slot].clocks);
         clocks.map_or(Duration::ZERO, |clocks| clocks.to_world(at).since(self.world.now()))
     }
 }
 
-/// `9.5 s ago`, `just now`.
+/// Formats a duration as `9.5 s ago` or `just now`.
 fn ago(time: Duration) -> String {
     if time < Duration::from_millis(1) { "just now".to_owned() } else { format!("{} ago", seconds(time)) }
 }
 
-/// `replica 1 is`, `replicas 1 and 2 are`.
+/// Formats ids as `replica 1 is` or `replicas 1 and 2 are`.
 fn replicas_are(ids: &[NodeId]) -> String {
     format!("{} {}", replicas(ids), if ids.len() == 1 { "is" } else { "are" })
 }

@@ -1,4 +1,4 @@
-//! Why a produce with acks=all waits, or is refused.
+//! Explains why a Produce request with `acks=all` is waiting or being rejected.
 
 use klamm_node::trace::words::{replicas, seconds};
 use klamm_node::{EventKind, TopicPartition};
@@ -8,30 +8,35 @@ use super::{Inquiry, replicas_are};
 
 impl Inquiry<'_> {
     pub(super) fn produce(&mut self, at: &TopicPartition) -> Option<()> {
-        let Some((leader, facts)) = self.led(at, &format!("Nobody can write to {at}"))? else {
+        let Some((leader, facts)) = self.led(at, &format!("Producers cannot write to {at}"))? else {
             return Some(());
         };
         if let Some(error) = facts.refuses {
             let why = match error {
                 ErrorCode::NotEnoughReplicas => format!(
-                    "only {} in the ISR, and min.insync.replicas is {}",
+                    "only {} in the ISR and min.insync.replicas is {}",
                     replicas_are(&facts.isr),
                     facts.min_isr
                 ),
-                _ => format!("broker {leader} does not lead it"),
+                _ => format!("broker {leader} is not the leader"),
             };
-            let sentence =
-                format!("A produce to {at} with acks=all is refused with {}, because {why}.", error.name());
+            let sentence = format!(
+                "Produce requests to {at} with acks=all are rejected with {}, because {why}.",
+                error.name()
+            );
             self.say_by(sentence, self.last_of(EventKind::IsrChanged, at));
             self.missing(at, leader, &facts);
         }
         if let Some((count, first)) = facts.waiting {
-            let (produces, each) =
-                if count == 1 { ("produce waits", "it") } else { ("produces wait", "the first") };
+            let (produces, each) = if count == 1 {
+                ("Produce request is waiting", "it")
+            } else {
+                ("Produce requests are waiting", "the first")
+            };
             let left = seconds(self.until(leader, first));
             self.say(format!(
-                "{count} {produces} for the high watermark of {at} to pass what was written. If it does not, {each} is answered \
-                 REQUEST_TIMED_OUT in {left}."
+                "{count} {produces} for the high watermark of {at} to pass the written records. If it \
+                 does not, {each} will fail with REQUEST_TIMED_OUT in {left}."
             ));
         }
         if facts.refuses.is_none() && facts.high_watermark < facts.log_end {
@@ -39,7 +44,8 @@ impl Inquiry<'_> {
         }
         if facts.refuses.is_none() {
             self.say(format!(
-                "A produce to {at} with acks=all is answered as soon as {} it: that is the ISR.",
+                "A Produce request to {at} with acks=all is acknowledged once the whole ISR has its \
+                 records, that is, as soon as {} them.",
                 match &facts.isr[..] {
                     [_] => format!("{} has", replicas(&facts.isr)),
                     isr => format!("{} have", replicas(isr)),

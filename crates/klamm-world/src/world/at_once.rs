@@ -1,13 +1,13 @@
-//! Replication as one step.
+//! The replication fast path: a fetch round trip as a single step.
 //!
-//! A leader's answer to a follower's fetch makes the follower append and fetch again, and that
-//! fetch moves the leader's high watermark. Between nodes that have nothing between them, these are
-//! messages that arrive the moment they leave, one behind the other, and nobody else has a turn. So
-//! nobody sees whether they were messages: the world hands what they say from one node to the
-//! other. State, answers and trace are the same (`tests/it/at_once.rs`).
+//! A leader's Fetch response makes the follower append and fetch again, and that fetch advances the
+//! leader's high watermark. On links without delay, these messages arrive at the instant they are
+//! sent, back to back, with no other event in between. The world can therefore pass their content
+//! directly between the nodes. State, responses and trace are identical to the general path
+//! (`tests/it/replication_fast_path.rs`).
 //!
-//! It is done as long as nobody looks at messages ([`World::attach_tap`],
-//! [`World::watch_network`]), links take no time, and no fault that could hit one is armed.
+//! The fast path is used while messages are not observed ([`World::attach_tap`],
+//! [`World::watch_network`]), links have no latency, and no armed fault could affect them.
 
 use klamm_broker::{FETCH_VERSION, News, NextFetch};
 use klamm_node::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo};
@@ -20,7 +20,7 @@ use crate::network::{Body, Message};
 use crate::node::Node;
 use crate::requests::{Asked, Timing};
 
-/// A leader's answer that its follower has not been handed yet.
+/// A leader's Fetch response that has not been delivered to its follower yet.
 #[derive(Debug)]
 struct Answer {
     leader: NodeId,
@@ -29,7 +29,7 @@ struct Answer {
 }
 
 impl Answer {
-    /// The message that says the same, as it arrives.
+    /// Converts the response into the equivalent message arrival.
     fn into_event(self) -> Event {
         let (from, to, call) = (self.leader, self.news.follower, self.news.call);
         let body = Body::Response { call, response: self.news.into_response().into() };
@@ -37,13 +37,13 @@ impl Answer {
     }
 }
 
-/// What a follower asks next, its call being open, and what that follows from.
+/// A follower's next fetch, whose call is already open, and its cause.
 type Fetch = (NodeId, NextFetch, Option<EventId>);
 
-/// What passes between nodes without being a message. The lists lend their memory to the next step.
+/// The fetches and responses in flight on the fast path. The vectors are reused across steps.
 #[derive(Debug, Default)]
 pub(super) struct AtOnce {
-    /// Whether the world goes on until nothing is left to do. Who steps through it sees messages.
+    /// Set while the world runs until nothing is due. Single-stepping uses real messages.
     pub(super) is_whole: bool,
     is_running: bool,
     answers: Vec<Answer>,
@@ -52,7 +52,7 @@ pub(super) struct AtOnce {
 }
 
 impl World {
-    /// Whether what brokers say to each other now arrives now, and nobody sees it on its way.
+    /// Returns `true` if messages between brokers arrive immediately and are not observed.
     pub(super) fn is_at_once(&self) -> bool {
         let faults = &self.faults;
         self.at_once.is_whole
@@ -66,15 +66,15 @@ impl World {
             && self.film.is_none()
     }
 
-    /// Has a broker tell its followers without messages in its next step, or no more.
+    /// Enables or disables the fast path for a broker's next step.
     pub(super) fn tell_at_once(&mut self, slot: usize, is_open: bool) {
         if let Some(Node::Broker(broker)) = &mut self.slots[slot].node {
             broker.tell_at_once(is_open);
         }
     }
 
-    /// Keeps what a leader answers a follower, if it can be handed over at once. Otherwise returns
-    /// the answer as a message.
+    /// Queues a leader's response for the fast path if possible. Otherwise returns the response, to
+    /// be sent as a message.
     pub(super) fn keep_answer(
         &mut self,
         leader: usize,
@@ -85,7 +85,7 @@ impl World {
         let Some(Node::Broker(broker)) = &mut self.slots[leader].node else { return Some(response) };
         let Some(news) = broker.take_news(follower, call) else { return Some(response) };
         if self.schedule.next() <= self.now {
-            // That comes before it.
+            // Another event is due first.
             return Some(news.into_response().into());
         }
         let leader = self.slots[leader].id;
@@ -96,7 +96,7 @@ impl World {
         None
     }
 
-    /// Has followers take what was kept for them, and their leaders what they ask next.
+    /// Delivers the queued responses to the followers, and their next fetches to the leaders.
     pub(super) fn hand_over(&mut self, out: &mut Vec<Output>) {
         if self.at_once.answers.is_empty() || self.at_once.is_running {
             return;
@@ -109,7 +109,8 @@ impl World {
                 self.tell_followers(&mut answers, out);
                 self.ask_leaders(out);
             } else {
-                // Something came after them, and is a message: so are they, before it.
+                // An event was scheduled after these responses. Schedule them as messages ahead of
+                // it to keep the order.
                 for answer in answers.drain(..).rev() {
                     self.schedule.push_first(answer.cause, answer.into_event());
                 }
@@ -138,7 +139,7 @@ impl World {
                 continue;
             }
             if !self.count_step(out, || format!("a response to node {follower}")) {
-                // The world has stopped.
+                // The world has stopped on a livelock.
                 return self.at_once.fetches.clear();
             }
             let (next, mut effects) = self.step_at_once(slot, |node, ctx| match node {
@@ -190,7 +191,7 @@ impl World {
             self.tell_at_once(slot, false);
             if !effects.is_empty() {
                 let cause = self.schedule.cause();
-                // They come before what the leader does now.
+                // The remaining fetches precede the leader's effects.
                 self.at_once.fetches.extend(left.by_ref());
                 self.send_fetches();
                 self.schedule.follow(cause);
@@ -202,7 +203,7 @@ impl World {
         self.at_once.fetches = fetches;
     }
 
-    /// Runs a step whose effects are carried out by the caller.
+    /// Runs a step and returns its effects for the caller to apply.
     fn step_at_once<T>(
         &mut self,
         slot: usize,
@@ -212,7 +213,7 @@ impl World {
         self.stepped = Some(self.slots[slot].id);
         let result = self.slots[slot].step(self.now, &mut self.trace, &mut effects, step);
         let turns = self.trace.take_turns();
-        debug_assert!(turns.is_empty(), "only timers make turns");
+        debug_assert!(turns.is_empty(), "only timers create trace turns");
         self.schedule.follow(self.trace.effect());
         (result, effects)
     }
@@ -222,7 +223,7 @@ impl World {
         self.schedule.push(self.now, self.now, answer.into_event());
     }
 
-    /// Makes messages of the fetches that are left.
+    /// Schedules the remaining fetches as regular messages.
     fn send_fetches(&mut self) {
         let mut fetches = std::mem::take(&mut self.at_once.fetches);
         for (from, next, cause) in fetches.drain(..) {

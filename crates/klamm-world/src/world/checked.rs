@@ -1,4 +1,4 @@
-//! What only the checker of invariants sees of a world from outside. It changes nothing.
+//! Read-only views of a world that only the invariant checker uses.
 
 use klamm_client::Client;
 use klamm_node::{ConnectionId, NodeId};
@@ -6,28 +6,27 @@ use klamm_node::{ConnectionId, NodeId};
 use super::World;
 
 impl World {
-    /// Every node, with how often it was started, and whether its process runs.
+    /// Iterates over all nodes with their incarnation and whether they are running.
     pub(crate) fn lives(&self) -> impl Iterator<Item = (NodeId, u32, bool)> {
         self.slots.iter().map(|slot| (slot.id, slot.incarnation, slot.node.is_some()))
     }
 
-    /// How often nodes' processes began or ended.
+    /// Returns the total number of process starts and exits.
     pub(crate) fn turns(&self) -> u64 {
         let turns = |(_, begun, runs): (NodeId, u32, bool)| 2 * u64::from(begun) - u64::from(runs);
         self.lives().map(turns).sum()
     }
 
-    /// Whether a node's process is stopped, as by `SIGSTOP`.
+    /// Returns `true` if a node's process is paused, as by `SIGSTOP`.
     pub(crate) fn is_paused(&self, node: NodeId) -> bool {
         self.slot(node).is_some_and(|slot| self.slots[slot].door.paused.is_some())
     }
 
-    /// The simulated clients.
     pub(crate) fn clients(&self) -> &[Client] {
         &self.clients
     }
 
-    /// Whether a client's connection is open.
+    /// Returns `true` if a client connection is open.
     pub(crate) fn is_connected(&self, id: ConnectionId) -> bool {
         self.connections.is_open(id)
     }

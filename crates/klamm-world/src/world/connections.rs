@@ -1,12 +1,13 @@
-//! Clients' connections, outside and simulated.
+//! Connections of external and simulated clients.
 //!
-//! A request passes these functions, in this order:
+//! A request passes through these functions, in order:
 //!
-//! 1. `request_from_outside`: the driver hands it in. A simulated client's comes over the network.
+//! 1. `on_external_request`: the driver passes it in. A simulated client's request arrives over
+//!    the network instead.
 //! 2. `queue_request`: it waits for the connection's earlier requests.
-//! 3. `begin_request`: it goes to the broker, on the way that `messages.rs` tells.
-//! 4. `finish_request`: the broker has answered, and the connection's next request may begin.
-//! 5. `send_to_client`: the answer goes to the driver, or over the network to a simulated client.
+//! 3. `start_request`: it is passed to the broker, as described in `messages.rs`.
+//! 4. `finish_request`: the broker has responded, and the connection's next request may start.
+//! 5. `send_to_client`: the response goes to the driver, or over the network to a simulated client.
 
 use std::time::Duration;
 
@@ -28,7 +29,8 @@ use crate::node::Node;
 use crate::requests::Asked;
 
 impl World {
-    /// A client connects to a broker. A broker that is down closes the connection at once.
+    /// Opens a client's connection to a broker. If the broker is down, the connection is closed
+    /// immediately.
     pub(super) fn open_connection(
         &mut self,
         id: ConnectionId,
@@ -65,8 +67,8 @@ impl World {
         }
     }
 
-    /// Tells a broker whose certificate a client has shown. A client whom no rule of the broker
-    /// names loses its connection.
+    /// Passes a client certificate's distinguished name to the broker. The connection is closed if
+    /// none of the broker's principal mapping rules matches.
     pub(super) fn take_certificate(
         &mut self,
         id: ConnectionId,
@@ -93,8 +95,8 @@ impl World {
         }
     }
 
-    /// What a request's records must be compressed with before they are stored. `None` where they
-    /// may stay as they came, or where that was done already
+    /// Returns the codecs that a request's records must be recompressed with before they are
+    /// stored. Returns `None` if they can be stored as they are, or were already recompressed
     /// ([`InspectedBatch::recoded`](klamm_wire::record::inspect::InspectedBatch)).
     pub fn codecs(&mut self, request: &ClientRequest) -> Option<Codecs> {
         let (Request::Produce(produce), Some(inspected)) = (&request.request, &request.inspected) else {
@@ -106,7 +108,8 @@ impl World {
         broker.codecs(produce, request.api_version, inspected)
     }
 
-    /// What the client of a connection sends next, as far as its login goes.
+    /// Returns the SASL authentication stage of a connection, which determines what its client
+    /// sends next.
     pub fn login_stage(&mut self, connection: ConnectionId) -> LoginStage {
         let broker = self.connections.get(connection).map(|connection| connection.broker);
         match broker.and_then(|broker| self.slot(broker)).and_then(|slot| self.slots[slot].node.as_ref()) {
@@ -115,7 +118,7 @@ impl World {
         }
     }
 
-    /// Answers a client that could not log in, if there is anything to say, and closes its
+    /// Sends the response, if any, to a client that failed authentication, and closes its
     /// connection.
     pub(super) fn dismiss(
         &mut self,
@@ -134,7 +137,7 @@ impl World {
         }
     }
 
-    /// A client outside has closed its connection. The broker learns of it over the network.
+    /// Handles an external client's disconnect, which reaches the broker over the network.
     pub(super) fn disconnect_from_outside(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(id).map(|connection| connection.broker)
@@ -145,7 +148,7 @@ impl World {
         }
     }
 
-    /// Forgets a connection, and tells its broker.
+    /// Removes a connection and notifies its broker.
     pub(crate) fn close_connection(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
         if let Some(connection) = self.connections.close(id) {
             if !self.faults.answers.is_empty() {
@@ -157,15 +160,16 @@ impl World {
         }
     }
 
-    /// Forgets a connection that its broker closes. The broker's parts hear of it as of any other
-    /// that is gone (`SocketServer.close` tells the same listeners), after the step that closed it.
+    /// Removes a connection that its broker closes. After the current step, the broker's components
+    /// are notified as for any other closed connection (`SocketServer.close` notifies the same
+    /// listeners).
     pub(super) fn close_from_broker(&mut self, broker: NodeId, connection: ConnectionId) {
         if self.connections.close(connection).is_some() {
             self.schedule.push(self.now, self.now, Event::ConnectionClosed { broker, connection });
         }
     }
 
-    /// Tells a broker that a client's connection is closed, as soon as the broker can step.
+    /// Notifies a broker that a client's connection is closed, as soon as the broker can step.
     pub(super) fn tell_closed_to_broker(
         &mut self,
         broker: NodeId,
@@ -180,7 +184,7 @@ impl World {
         }
     }
 
-    /// A client outside has sent a request.
+    /// Handles a request from an external client.
     pub(super) fn request_from_outside(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(request.connection).map(|connection| connection.broker)
@@ -197,8 +201,8 @@ impl World {
         }
     }
 
-    /// Hands a request to its broker, or puts it behind the connection's earlier ones. A request
-    /// over an unknown connection is dropped.
+    /// Passes a request to its broker, or queues it after the connection's earlier ones. A request
+    /// on an unknown connection is dropped.
     pub(super) fn queue_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
         let id = request.connection;
         let Some(connection) = self.connections.get(id) else { return };
@@ -218,7 +222,7 @@ impl World {
         }
     }
 
-    /// Keeps a client's next requests waiting for a while (KIP-219).
+    /// Mutes a client's connection for the throttle time (KIP-219).
     pub(crate) fn mute(&mut self, to: ReplyTo, by: Duration) {
         let until = self.now + by;
         if let ReplyTo::Client { connection, .. } = to
@@ -231,7 +235,7 @@ impl World {
         }
     }
 
-    /// Hands a client's request to the broker of its connection.
+    /// Passes a client's request to the connection's broker.
     pub(super) fn begin_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
         let now = self.now;
         let Some(connection) = self.connections.get(request.connection) else { return };
@@ -243,7 +247,7 @@ impl World {
                 connection: request.connection,
                 host: connection.source.host.clone(),
                 port: connection.source.port,
-                // Its broker knows better, where clients log in.
+                // The broker replaces this if the client has authenticated.
                 principal: Principal::ANONYMOUS,
             },
             api_version: request.api_version,
@@ -255,7 +259,8 @@ impl World {
         self.receive_request(broker, incoming, out);
     }
 
-    /// Ends a client's request, and sends its answer. The connection's next request may begin.
+    /// Completes a client's request and sends its response. The connection's next request may then
+    /// start.
     pub(super) fn finish_request(
         &mut self,
         connection: ConnectionId,
@@ -298,8 +303,8 @@ impl World {
         self.send_to_client(broker, output, out);
     }
 
-    /// Sends something from a broker to a client: to the driver, or to the simulated client that
-    /// has the connection.
+    /// Sends an output from a broker to a client: to the driver, or to the simulated client that
+    /// owns the connection.
     pub(super) fn send_to_client(&mut self, broker: NodeId, output: Output, out: &mut Vec<Output>) {
         let (owner, event) = match output {
             Output::Response { connection, correlation_id, response, .. }

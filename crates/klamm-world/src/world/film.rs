@@ -1,4 +1,4 @@
-//! Watching the network.
+//! The world's API for message capture.
 
 use klamm_node::{NodeId, Timestamp};
 
@@ -8,18 +8,19 @@ use crate::fault::Fate;
 use crate::film::Flight;
 
 impl World {
-    /// Begins to watch the network. Time that is passed over ([`World::skip_idle`]) is not seen.
+    /// Starts capturing network messages. Traffic in skipped idle time ([`World::skip_idle`]) is
+    /// not captured.
     pub fn watch_network(&mut self) {
         self.film.get_or_insert_default();
     }
 
-    /// Stops watching it, and forgets what was seen.
+    /// Stops capturing messages and discards those already captured.
     pub fn ignore_network(&mut self) {
         self.film = None;
     }
 
-    /// The messages that left since this was last asked, of a great many the newest; none unless
-    /// [`World::watch_network`] was called.
+    /// Drains the messages captured since the last call. If there were too many, only the newest
+    /// are kept. The result is empty unless [`World::watch_network`] was called.
     pub fn take_flights(&mut self) -> Vec<Flight> {
         self.film.as_mut().map(|film| std::mem::take(&mut film.flights).into()).unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! Another world that begins at this moment: two futures of one past.
+//! Forking: an independent copy of a world at the current instant.
 
 use klamm_client::Actions;
 use klamm_log::Disk;
@@ -8,32 +8,39 @@ use super::World;
 use super::at_once::AtOnce;
 use crate::node::{Node, Slot};
 
-/// A node keeps its log on files, which cannot be copied while it writes them.
+/// The error returned when a world cannot be forked because a node stores its log in files, which
+/// cannot be copied while it writes them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the world cannot be forked: node {node} keeps its log on files; fork a cluster in memory, or replay a recording"
+    "cannot fork the cluster: node {node} stores its log in files; use an in-memory cluster, or \
+     replay a recording"
 )]
 pub struct CannotFork {
-    /// The node.
+    /// The node that uses files.
     pub node: NodeId,
 }
 
 impl World {
-    /// A copy of this world that has its own future: the same inputs at the same times give the
-    /// same history in both. Records are shared, not copied. Nobody listens to the new world, and
-    /// its answers to clients outside are its own. Step it with [`World::handle`] or
+    /// Returns an independent copy of this world. The same inputs at the same times produce the
+    /// same history in both.
+    ///
+    /// Records are shared, not copied. The copy has no trace listeners, and its outputs do not
+    /// reach the original's external clients. Drive it with [`World::handle`] or
     /// [`World::run_until`].
     ///
     /// # Errors
-    /// When a disk is on files.
-    // Inlined: what copies each part of a world is compiled only for those who fork one.
+    ///
+    /// Returns an error if a node's disk is backed by files.
+    // Inlined so that the code that clones each part of a world is compiled only by crates that
+    // fork one.
     #[inline]
     pub fn fork(&self) -> Result<Self, CannotFork> {
         let real = |slot: &&Slot| slot.disk_ref().is_some_and(|disk| disk.is_real());
         if let Some(slot) = self.slots.iter().find(real) {
             return Err(CannotFork { node: slot.id });
         }
-        // Field by field: who adds one is asked whether a fork has it.
+        // Destructure exhaustively, so that adding a field forces a decision about how it is
+        // forked.
         let Self {
             settings,
             cluster_id,

@@ -1,10 +1,10 @@
-//! Skipping the time in which nothing happens but idle traffic.
+//! Skips periods in which there is only idle traffic.
 //!
-//! The nodes of a cluster that nobody uses still fetch, send heartbeats and look for something to
-//! do. A week of that is tens of millions of events that change nothing but the time.
-//! [`World::skip_idle`] lets all such events happen at once, up to the first other event. It finds
-//! the laps that this traffic goes round in, checks that both ends of each lap agree, and moves
-//! each by a whole number of laps. See `docs/decisions/0011-idle-time-is-passed-over.md`.
+//! The nodes of an unused cluster still fetch, send heartbeats and run periodic tasks. A week of
+//! that is tens of millions of events that change nothing but the time. [`World::skip_idle`]
+//! applies all of them in one jump, up to the first other event. It finds the cycles of this
+//! traffic, checks that both ends of each cycle agree, and advances each by a whole number of
+//! periods. See `docs/decisions/0011-idle-time-is-passed-over.md`.
 
 use std::time::Duration;
 
@@ -19,38 +19,38 @@ use crate::input::Output;
 use crate::node::Node;
 use crate::requests::Timing;
 
-/// Shorter idle time is not skipped.
+/// The shortest idle period that is skipped.
 const LEAST: Duration = Duration::from_secs(1);
-/// How long the world waits before it looks for idle time again, after it found none.
+/// The time to wait before checking for an idle period again after none was found.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// Traffic that goes round.
+/// A periodic exchange between two nodes.
 #[derive(Debug)]
 struct Lap {
     kind: Kind,
-    /// When it next moves.
+    /// The time of its next message.
     next: Timestamp,
-    /// How long it rests before that.
+    /// The time for which it waits before that message.
     rest: Duration,
-    /// How long a lap takes.
+    /// The length of one cycle.
     period: Duration,
 }
 
 #[derive(Debug)]
 enum Kind {
-    /// A fetch that waits at `to`.
+    /// A fetch that is parked at `to`.
     Fetch { from: NodeId, to: NodeId, call: CallId },
     /// A broker's heartbeats.
     Heartbeat { broker: NodeId, heartbeat: IdleHeartbeat },
 }
 
 impl Lap {
-    /// When it next moves, once the laps before `until` are over.
+    /// Returns the time of the next message after all cycles before `until` are skipped.
     fn next_from(&self, until: Timestamp) -> Timestamp {
         first_from(self.next, self.period, until)
     }
 
-    /// The latest moment until `until` at which it rests.
+    /// Returns the latest time up to `until` at which no message of this cycle is in transit.
     fn rests_before(&self, until: Timestamp) -> Timestamp {
         let next = self.next_from(until);
         let begins = Timestamp(next.0.saturating_sub(nanos(self.rest)));
@@ -67,15 +67,16 @@ fn nanos(duration: Duration) -> u64 {
 }
 
 impl World {
-    /// The end of the idle time that begins now, at most `end`. There is no idle time while
-    /// something is on its way, a fault is armed, a clock is not true, or a link's delay is
-    /// random.
+    /// Returns the end of the idle period that starts now, at most `end`. The cluster is not idle
+    /// while a message is in transit, a fault is armed, a node's monotonic clock differs from world
+    /// time, or a link has jitter.
     pub fn idle_until(&self, end: Timestamp) -> Timestamp {
         self.find_idle(end).map_or(self.now, |(until, _)| until)
     }
 
-    /// Skips idle time up to `end`, if there is at least a second of it. Returns whether time has
-    /// passed; the trace says so too. What is due at the new time has not happened yet.
+    /// Skips the idle period up to `end` if it lasts at least one second, and records that in the
+    /// trace. Returns `true` if time advanced. Events due at the new time have not been processed
+    /// yet.
     pub fn skip_idle(&mut self, end: Timestamp) -> bool {
         let Some((until, laps)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + LEAST) else {
             return false;
@@ -97,7 +98,7 @@ impl World {
         true
     }
 
-    /// Lets everything happen that is due by `end`, passing over idle time.
+    /// Processes all events due by `end`, skipping idle periods.
     pub(super) fn pass(&mut self, end: Timestamp, out: &mut Vec<Output>) {
         let mut look_at = self.now;
         while self.stall.is_none() {
@@ -117,7 +118,7 @@ impl World {
         self.now = self.now.max(end);
     }
 
-    /// The end of the idle time that begins now, and the laps in it.
+    /// Returns the end of the idle period that starts now, and its cycles.
     fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Lap>)> {
         let undisturbed = self.stall.is_none()
             && self.faults.registry.armed().next().is_none()
@@ -147,7 +148,7 @@ impl World {
                 return None;
             }
         }
-        // It ends at a moment at which all of the traffic rests.
+        // The period must end at an instant when no message is in transit.
         for _ in 0..2 * laps.len() {
             let rests = laps.iter().map(|lap| lap.rests_before(until)).min().unwrap_or(until);
             if rests >= until {
@@ -161,7 +162,7 @@ impl World {
         laps.is_empty().then_some((until, laps))
     }
 
-    /// The fetches that are idle at both ends; `None` where a link's delay is random.
+    /// Returns the fetch cycles that are idle at both ends, or `None` if a link has jitter.
     fn fetch_laps(
         &self,
         traffic: &SortedMap<NodeId, IdleTraffic>,
@@ -204,11 +205,11 @@ impl World {
         Some(laps)
     }
 
-    /// Moves traffic by as many laps as lie before `until`.
+    /// Advances each cycle by the number of its periods before `until`.
     fn skip_laps(&mut self, until: Timestamp, mut laps: Vec<Lap>) {
         laps.retain(|lap| lap.next < until);
-        // Controllers count who was there since when, so laps move in the order in which each last
-        // moved.
+        // Controllers track the order of contacts, so advance the cycles in the order of their last
+        // message.
         laps.sort_by_key(|lap| Timestamp(lap.next_from(until).0.saturating_sub(nanos(lap.rest))));
         for lap in laps {
             let next = lap.next_from(until);
@@ -248,7 +249,7 @@ impl World {
                     {
                         node.skip_heartbeats(next);
                     }
-                    // The last one was on its way for as long as this one will be.
+                    // The last heartbeat took as long to arrive as this one will.
                     let there = self.network.latency(broker, heartbeat.controller).unwrap_or_default();
                     let last = Timestamp(next.0.saturating_sub(nanos(lap.period))) + there;
                     if let Some(slot) = self.slot(heartbeat.controller) {

@@ -1,4 +1,4 @@
-//! What the rest of the crate sees of a world's nodes. It changes nothing.
+//! Read-only access to a world's nodes for the rest of the crate.
 
 use klamm_broker::Broker;
 use klamm_controller::Controller;
@@ -8,7 +8,7 @@ use super::World;
 use crate::node::Node;
 
 impl World {
-    /// The brokers that run.
+    /// Iterates over the running brokers.
     pub(crate) fn brokers(&self) -> impl Iterator<Item = (NodeId, &Broker)> {
         self.slots.iter().filter_map(|slot| match &slot.node {
             Some(Node::Broker(broker)) => Some((slot.id, &**broker)),
@@ -16,7 +16,7 @@ impl World {
         })
     }
 
-    /// A controller that runs.
+    /// Returns a controller if it is running.
     pub(crate) fn controller(&self, node: NodeId) -> Option<&Controller> {
         match &self.slots[self.slot(node)?].node {
             Some(Node::Controller(controller)) => Some(controller),
@@ -24,7 +24,7 @@ impl World {
         }
     }
 
-    /// What a node's wall clock shows.
+    /// Returns a node's wall clock time.
     pub(crate) fn wall_clock(&self, node: NodeId) -> Option<WallTime> {
         self.slot(node).map(|slot| self.slots[slot].clocks.wall(self.now))
     }

@@ -1,4 +1,4 @@
-//! How a node's process begins and ends.
+//! Starting and stopping node processes.
 
 use klamm_broker::{Broker, BrokerSettings};
 use klamm_controller::{Controller, ControllerSettings};
@@ -17,15 +17,15 @@ use crate::node::{End, Node, Slot};
 impl World {
     pub(crate) fn start(&mut self, id: NodeId, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(id) else {
-            out.push(Output::NodeFailed { node: id, message: format!("there is no node {id}") });
+            out.push(Output::NodeFailed { node: id, message: format!("unknown node {id}") });
             return;
         };
         if self.slots[slot].node.is_some() {
             return;
         }
         if self.controllers().any(|(_, controller)| controller.image().quorum.kraft_version > 0) {
-            // The log says who votes. A controller without one must not decide with the others of
-            // the beginning.
+            // The metadata log now defines the voters. A controller without a log must not form a
+            // quorum with the other initial controllers.
             self.first_voters.clear();
         }
         self.trace.record(self.now, Some(id), TraceKind::NodeStarted);
@@ -59,7 +59,7 @@ impl World {
             }
             None => out.push(Output::NodeFailed {
                 node: id,
-                message: "its disk was lost when an earlier start failed".to_owned(),
+                message: "its disk is unavailable because an earlier start failed".to_owned(),
             }),
         }
         self.schedule.follow(self.trace.effect());
@@ -67,15 +67,15 @@ impl World {
         self.effects = effects;
     }
 
-    /// Whether a controller with this id can come.
+    /// Checks that a controller with this id can be added.
     pub(crate) fn check_new_controller(&self, id: NodeId) -> Result<(), FaultError> {
         let why = if id.0 < 0 {
-            format!("a node id is not negative, and {id} is")
+            format!("invalid node id {id}: it must not be negative")
         } else if self.slot(id).is_some() {
-            format!("there is a node {id} already; a new controller needs an id of its own")
+            format!("node {id} already exists; a new controller needs an unused id")
         } else if self.slots.iter().any(|slot| slot.disk_ref().is_some_and(|disk| disk.is_real())) {
-            "a controller can be added to a cluster in memory, and this one has a data directory: start it with more \
-             controllers"
+            "cannot add a controller to a cluster with a data directory; use an in-memory cluster, or \
+             start with more controllers"
                 .to_owned()
         } else {
             return Ok(());
@@ -83,7 +83,7 @@ impl World {
         Err(FaultError::Senseless(why))
     }
 
-    /// Makes room for a controller that was not there at the beginning, and starts it.
+    /// Adds a slot for a new controller and starts it.
     pub(crate) fn add_controller(&mut self, id: NodeId, out: &mut Vec<Output>) {
         let Err(at) = self.slots.binary_search_by_key(&id, |slot| slot.id) else { return };
         let disk = Box::new(FaultyDisk::new(empty_disk(&self.settings)));
@@ -98,7 +98,7 @@ impl World {
         self.start(id, out);
     }
 
-    /// The controllers that run get to know it too.
+    /// Sets a controller's address and passes it to the running controllers.
     pub(super) fn set_controller_address(&mut self, id: NodeId, address: Address) {
         for slot in &mut self.slots {
             if let Some(Node::Controller(controller)) = &mut slot.node {
@@ -108,7 +108,7 @@ impl World {
         self.settings.controller_addresses.insert(id, address);
     }
 
-    /// Every broker gets to know an authority's keys, also one that comes later.
+    /// Passes an OAuth issuer's signing keys to all brokers, including those that start later.
     pub(super) fn set_keys(&mut self, url: StrBytes, keys: StrBytes) {
         for slot in &mut self.slots {
             if let Some(Node::Broker(broker)) = &mut slot.node {
@@ -148,7 +148,7 @@ impl World {
         for connection in self.connections.close_all(id) {
             self.send_to_client(id, Output::Close { connection }, out);
         }
-        // Whoever waits for this node's answer sees the connection break.
+        // Nodes that are waiting for a response from this one see their connection fail.
         for caller in 0..self.slots.len() {
             let calls: Vec<_> = self.slots[caller].calls.to(id).collect();
             let caller = self.slots[caller].id;

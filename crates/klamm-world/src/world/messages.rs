@@ -1,22 +1,22 @@
-//! The way of a message from one node to another, and of its answer back.
+//! Delivery of a request from one node to another, and of its response.
 //!
-//! Node 1 asks node 2 something. The request and its answer pass these functions, in this order:
+//! When node 1 sends a request to node 2, it passes through these functions, in order:
 //!
-//! 1. `run_step`: node 1 runs a step, and lists what it wants done (`step.rs`).
-//! 2. `carry_out`: the world opens a call for the request (`step.rs`).
+//! 1. `run_step`: node 1 runs a step and returns its effects (`step.rs`).
+//! 2. `apply_effects`: the world opens a call for the request (`step.rs`).
 //! 3. `send`: the request leaves node 1.
-//! 4. `transmit`: the network says when the request arrives. Network faults may slow, hold or lose
-//!    it.
-//! 5. `deliver`: the request arrives. If node 2's process is gone, the call fails.
-//! 6. `receive_request`: request faults may delay, hold, drop or answer the request.
+//! 4. `transmit`: the network computes the arrival time. Network faults may delay, hold or drop
+//!    the request.
+//! 5. `deliver`: the request arrives. If node 2's process has exited, the call fails.
+//! 6. `receive_request`: request faults may delay, hold, drop or reject the request.
 //! 7. `handle_request`: node 2 runs a step with the request. While node 2 cannot step, the request
-//!    waits at its door.
-//! 8. `reply`: node 2's answer, if answer faults let it through, goes back by `send`, `transmit`
-//!    and `deliver`.
-//! 9. `end_call`: node 1's call is over, and node 1 runs a step with the answer.
+//!    waits in its inbox.
+//! 8. `reply`: unless a response fault intercepts it, the response returns through `send`,
+//!    `transmit` and `deliver`.
+//! 9. `end_call`: the call completes, and node 1 runs a step with the response.
 //!
-//! A client's request comes from `connections.rs`, and joins this way at `receive_request`. Its
-//! answer leaves it at `reply`.
+//! A client's request comes from `connections.rs` and joins this path at `receive_request`. Its
+//! response leaves the path at `reply`.
 
 use klamm_node::{CallId, Incoming, NodeId, Origin, ReplyTo, SendError};
 use klamm_wire::api::api_of;
@@ -38,8 +38,8 @@ impl World {
         self.transmit(from, to, kind, Event::Arrival(Message { from, to, body }));
     }
 
-    /// Puts a message on the network: `event` happens when it arrives. Clients' messages pass here
-    /// too.
+    /// Sends a message over the network, scheduling `event` for its arrival. Clients' messages use
+    /// this too.
     pub(super) fn transmit(&mut self, from: NodeId, to: NodeId, kind: Messages, event: Event) {
         if self.faults.network.is_armed() {
             self.transmit_past_faults(from, to, kind, event);
@@ -50,7 +50,7 @@ impl World {
         self.schedule.push(self.now, at, event);
     }
 
-    /// Hands a message to the node that it was sent to.
+    /// Delivers a message to its destination node.
     pub(super) fn deliver(&mut self, message: Message, out: &mut Vec<Output>) {
         let Message { from, to, body } = message;
         match body {
@@ -108,7 +108,7 @@ impl World {
         self.slot(node).is_some_and(|slot| self.slots[slot].door.is_shut(self.now))
     }
 
-    /// A request has come to a node. Request faults may hit it before the node handles it.
+    /// Receives a request at a node and applies request faults before it is handled.
     pub(super) fn receive_request(&mut self, node: NodeId, incoming: Incoming, out: &mut Vec<Output>) {
         if self.faults.requests.is_empty() {
             self.handle_request(node, incoming, out);
@@ -117,7 +117,7 @@ impl World {
         }
     }
 
-    /// Has a node handle a request, now or as soon as the node can step.
+    /// Passes a request to a node, now or as soon as the node can step.
     pub(super) fn handle_request(&mut self, node: NodeId, mut incoming: Incoming, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(node) else { return };
         if self.slots[slot].door.is_shut(self.now) {
@@ -140,7 +140,7 @@ impl World {
             api_version: incoming.api_version,
             request: (*incoming.request).clone(),
         });
-        // Time is taken only while a fault makes it.
+        // Steps take time only while a fault slows them down.
         if self.faults.doors && matches!(incoming.origin, Origin::Client { .. }) {
             self.asked = Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
         }
@@ -150,7 +150,7 @@ impl World {
         self.asked = None;
     }
 
-    /// Sends a node's answer to whoever asked. Only a client outside can be sent a damaged one.
+    /// Sends a node's response to the requester. `damage` applies only to external clients.
     pub(super) fn reply(
         &mut self,
         node: NodeId,
@@ -170,7 +170,7 @@ impl World {
         }
     }
 
-    /// Counts that a node answers a call of another.
+    /// Records a node's response to another node in the request metrics.
     pub(super) fn count_answer(&mut self, node: NodeId, caller: NodeId, call: CallId, response: &Response) {
         let (Some(slot), Some(caller)) = (self.slot(node), self.slot(caller)) else { return };
         let Some(Some(asked)) = self.slots[caller].calls.asked(call).copied() else { return };
@@ -182,7 +182,7 @@ impl World {
         }
     }
 
-    /// Notes how long a request that has waited, or whose step takes time, was in the node's hands.
+    /// Updates the timing of a request that was queued or whose step takes time.
     pub(super) fn note_timing(&mut self, to: ReplyTo, note: impl FnOnce(&mut Timing)) {
         match to {
             ReplyTo::Client { connection, ordinal } => {
@@ -201,7 +201,7 @@ impl World {
         }
     }
 
-    /// Closes the connection that a request came over, instead of an answer.
+    /// Closes a request's connection instead of responding.
     pub(super) fn disconnect_caller(&mut self, node: NodeId, to: ReplyTo, out: &mut Vec<Output>) {
         match to {
             ReplyTo::Node { node: caller, call } => {
@@ -216,8 +216,8 @@ impl World {
         }
     }
 
-    /// Ends a call with its result. A call that timed out, or whose caller's process is gone, has
-    /// ended already.
+    /// Completes a call with its result. Does nothing if the call has timed out or its caller has
+    /// exited.
     fn end_call(
         &mut self,
         caller: NodeId,
@@ -232,7 +232,7 @@ impl World {
         }
     }
 
-    /// Has a node handle the result of a call that is closed.
+    /// Passes the result of a completed call to its node.
     pub(super) fn handle_result(
         &mut self,
         slot: usize,
@@ -247,7 +247,7 @@ impl World {
     }
 }
 
-/// A request's kind, for a person.
+/// Returns the name of a request's API.
 fn name(request: &Request) -> &'static str {
     api_of(request).name
 }

@@ -1,5 +1,5 @@
-//! The world's simulated clients: their steps, the operations that scripted ones are asked for,
-//! and what all of them show.
+//! Simulated clients in a world: their steps, the operations of scripted clients, and their
+//! reports.
 
 use std::collections::BTreeMap;
 
@@ -15,20 +15,20 @@ use crate::fault::Messages;
 use crate::input::ClientRequest;
 
 impl World {
-    /// Adds a client; the first is 0, the next 1.
+    /// Adds a client. Ids are assigned in order, starting at 0.
     pub(super) fn add_client(&mut self, spec: ClientSpec) {
         let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
         self.clients.push(Client::new(id, self.settings.seed, spec));
     }
 
-    /// Asks a client to do something.
+    /// Starts an operation on a client.
     pub(super) fn ask_client(&mut self, client: ClientId, op: Box<ClientOp>) {
         let Some(index) = self.clients.iter().position(|other| other.id() == client) else { return };
         let id = self.clients[index].begin_op(self.now, self.settings.client_history);
         self.client_step(index, ClientEvent::Op(id, op));
     }
 
-    /// Ends a client, and closes its connections.
+    /// Stops a client and closes its connections.
     pub(super) fn stop_client(&mut self, id: ClientId) {
         let now = self.now;
         let Some(client) = self.clients.get_mut(id.0 as usize) else { return };
@@ -37,7 +37,8 @@ impl World {
         }
     }
 
-    /// Runs one step of a client, then sends and closes what it wants sent and closed.
+    /// Runs one step of a client, then sends its requests and closes the connections that it
+    /// released.
     pub(super) fn client_step(&mut self, index: usize, event: ClientEvent) {
         let wall = WallTime(self.settings.wall_epoch.millis() + self.now.as_millis());
         let mut actions = std::mem::take(&mut self.client_actions);
@@ -130,66 +131,66 @@ impl World {
     }
 }
 
-/// What clients that make a load have done.
+/// Reports of the clients that generate load.
 impl World {
-    /// What a simulated producer has done.
+    /// Returns a simulated producer's report.
     pub fn producer(&self, id: ClientId) -> Option<&ProducerReport> {
         self.client(id)?.producer()
     }
 
-    /// What a simulated transactional producer has done.
+    /// Returns a simulated transactional producer's report.
     pub fn transactional(&self, id: ClientId) -> Option<&TransactionalReport> {
         self.client(id)?.transactional()
     }
 
-    /// What a simulated consumer has seen.
+    /// Returns a simulated consumer's report.
     pub fn consumer(&self, id: ClientId) -> Option<&ConsumerReport> {
         self.client(id)?.consumer()
     }
 }
 
-/// What scripted clients did, and what they know.
+/// History and state of scripted clients.
 impl World {
-    /// Everything that scripted clients did and saw, in the order in which it happened, as far as
-    /// it is kept ([`WorldSettings::client_history`](crate::WorldSettings::client_history)).
+    /// Returns the history of all scripted clients in chronological order, limited to
+    /// [`WorldSettings::client_history`](crate::WorldSettings::client_history) entries.
     pub const fn client_history(&self) -> &History {
         &self.client_history
     }
 
-    /// An operation of a scripted client; `None` when it was never asked for, or ended so long ago
-    /// that it is forgotten.
+    /// Returns an operation of a scripted client, or `None` if it was never started or is too old
+    /// to be kept.
     pub fn client_op(&self, client: ClientId, op: OpId) -> Option<&OpRecord> {
         self.client(client)?.op(op)
     }
 
-    /// How many operations a client was asked for: the id of the next.
+    /// Returns the id of a client's next operation, which is the number of operations started so
+    /// far.
     pub fn next_client_op(&self, client: ClientId) -> Option<OpId> {
         self.client(client).map(Client::next_op)
     }
 
-    /// Whether every operation of every scripted client has ended.
+    /// Returns `true` if all operations of all scripted clients have completed.
     pub fn clients_are_idle(&self) -> bool {
         self.clients.iter().all(Client::is_idle)
     }
 
-    /// What a scripted client believes of a partition's leader.
+    /// Returns a partition's leader according to a scripted client's metadata.
     pub fn client_known_leader(&self, client: ClientId, partition: &TopicPartition) -> Option<KnownLeader> {
         self.client(client)?.known_leader(partition)
     }
 
-    /// The partitions that a scripted consumer reads, and the offset that it reads next in each,
-    /// where it has one.
+    /// Returns a scripted consumer's assigned partitions, each with its position if it has one.
     pub fn client_positions(&self, client: ClientId) -> BTreeMap<TopicPartition, Option<i64>> {
         self.client(client).map(Client::positions).unwrap_or_default()
     }
 
-    /// A scripted consumer's place in its group, as it sees itself.
+    /// Returns a scripted consumer's own view of its group membership.
     pub fn client_member(&self, client: ClientId) -> Option<MemberStatus> {
         self.client(client)?.member()
     }
 
-    /// The name under which a client's links are set: the network knows clients by negative node
-    /// ids.
+    /// Returns the node id that represents a client in the network, for use with links. These ids
+    /// are negative.
     pub fn client_node(&self, client: ClientId) -> Option<NodeId> {
         self.client(client).map(Client::node)
     }

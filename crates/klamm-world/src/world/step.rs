@@ -1,8 +1,8 @@
-//! A step of a node, and what it asks for.
+//! Node steps and their effects.
 //!
-//! `run_step` lets a node handle one thing: a request, an answer, a timer. The node only lists
-//! what it wants done; `carry_out` does it. A slow node's effects are carried out once the step's
-//! time is over.
+//! `run_step` lets a node handle one event: a request, a response or a timer. The node only returns
+//! a list of effects, and `apply_effects` performs them. A slow node's effects are applied when its
+//! step ends.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::network::Body;
 use crate::node::{End, Node};
 
 impl World {
-    /// Runs one step of a node, then carries out what it asked for.
+    /// Runs one step of a node, then applies its effects.
     pub(crate) fn run_step(
         &mut self,
         slot: usize,
@@ -63,7 +63,7 @@ impl World {
         self.hand_over(out);
     }
 
-    /// Counts the time that a step took against the quota of the client that asked for it.
+    /// Charges a step's duration to the request quota of the client whose request it handled.
     fn charge_time(&mut self, slot: usize, took: Duration, effects: &mut Vec<Effect>) {
         let Some((to, client_id)) = self.asked.take() else { return };
         let wall = self.slots[slot].clocks.wall(self.now);
@@ -89,7 +89,7 @@ impl World {
         effects.insert(0, Effect::Throttle { to, by });
     }
 
-    /// Does what a node's step asked for.
+    /// Applies the effects of a node's step.
     pub(super) fn carry_out(&mut self, slot: usize, effects: &mut Vec<Effect>, out: &mut Vec<Output>) {
         let node = self.slots[slot].id;
         for effect in effects.drain(..) {
@@ -151,19 +151,19 @@ impl World {
         }
     }
 
-    /// Notes that a node waits for another one's answer.
+    /// Registers a node's outgoing call and its timeout.
     pub(super) fn open_call(&mut self, slot: usize, to: NodeId, call: CallId, timeout_ms: u32) {
         let times_out = self.now + Duration::from_millis(u64::from(timeout_ms));
         self.slots[slot].calls.open(call, to, times_out, self.schedule.cause());
     }
 
-    /// Which of its lives a node is in, if it is up.
+    /// Returns a node's incarnation, or `None` if it is down.
     pub(super) fn incarnation(&self, node: NodeId) -> Option<u32> {
         let slot = &self.slots[self.slot(node)?];
         slot.node.is_some().then_some(slot.incarnation)
     }
 
-    /// Says that a client could not log in.
+    /// Reports a client's failed authentication to the driver.
     fn tell_refusal(&mut self, to: ReplyTo, cause: Option<String>, out: &mut Vec<Output>) {
         if let ReplyTo::Client { connection, .. } = to
             && let Some(connection) = self.connections.get(connection)
@@ -172,13 +172,13 @@ impl World {
         }
     }
 
-    /// Until when a request has to wait, since its connection was told to keep quiet.
+    /// Returns the time until which a request must wait because its connection is throttled.
     fn quiet_until(&mut self, node: NodeId, effect: &Effect) -> Option<Timestamp> {
         let Effect::Send { to, request, .. } = effect else { return None };
         self.faults.quiet.until(node, *to, || api_of(request).key, self.now)
     }
 
-    /// Tells a node that an fsync is done.
+    /// Notifies a node that an fsync has completed.
     pub(super) fn report_flush(&mut self, node: NodeId, outcome: FlushOutcome, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(node) else { return };
         if self.slots[slot].door.is_shut(self.now) {
@@ -188,7 +188,7 @@ impl World {
         }
     }
 
-    /// Lets in one who waits at a node's door, if one can be let in.
+    /// Processes one event from a node's inbox. Returns `false` if no event is ready.
     pub(super) fn admit_one(&mut self, out: &mut Vec<Output>) -> bool {
         for slot in 0..self.slots.len() {
             if let Some((event, cause)) = self.slots[slot].admit(self.now) {
@@ -202,7 +202,7 @@ impl World {
         false
     }
 
-    /// Counts a step; false when the budget is used up, which stops the world.
+    /// Counts a step. Returns `false` if the step budget is exhausted, which stops the world.
     pub(super) fn count_step(&mut self, out: &mut Vec<Output>, name: impl FnOnce() -> String) -> bool {
         match self.budget.take(self.now, name) {
             Ok(()) => true,
@@ -217,8 +217,8 @@ impl World {
     }
 }
 
-/// What a step asked for, in parts that each follow from another event: one up to each of `turns`,
-/// and one for what came after the last.
+/// Splits a step's effects into groups with the same cause: one group up to each of `turns`, and
+/// one for the rest.
 fn parts(
     effects: &mut Vec<Effect>,
     turns: Vec<(usize, Option<EventId>)>,
@@ -227,7 +227,7 @@ fn parts(
     let mut done = 0;
     let mut parts = Vec::with_capacity(turns.len() + 1);
     for (end, cause) in turns {
-        // A controller may have kept some of its effects back, for later.
+        // A controller may have deferred some of its effects.
         let count = end.saturating_sub(done).min(effects.len());
         parts.push((effects.drain(..count).collect(), cause));
         done += count;

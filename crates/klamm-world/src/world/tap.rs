@@ -1,4 +1,4 @@
-//! Listening at nodes' doors.
+//! The world's API for tapping the requests and responses of nodes.
 
 use klamm_node::{Effect, NodeId, ReplyTo};
 use klamm_wire::{FetchResponse, Response};
@@ -7,13 +7,13 @@ use super::World;
 use crate::tap::{Tapped, Traffic};
 
 impl World {
-    /// Begins to listen at every node's door.
+    /// Starts recording every request that reaches a node and every response that it sends.
     pub fn attach_tap(&mut self) {
         self.tap.get_or_insert_default();
     }
 
-    /// Replaces what is in `heard` with what was heard since this was last asked: nothing unless
-    /// [`World::attach_tap`] was called.
+    /// Replaces the contents of the buffer with the messages tapped since the last call. There are
+    /// none unless [`World::attach_tap`] was called.
     pub fn take_tapped(&mut self, heard: &mut Vec<Tapped>) {
         heard.clear();
         if let Some(tap) = &mut self.tap {
@@ -21,8 +21,8 @@ impl World {
         }
     }
 
-    /// The node whose step it was, after [`World::step_next`]; `None` when it was a client's, or
-    /// nobody's.
+    /// Returns the node that stepped in the last call to [`World::step_next`], or `None` if no node
+    /// did.
     pub const fn stepped(&self) -> Option<NodeId> {
         self.stepped
     }
@@ -39,7 +39,7 @@ impl World {
             return;
         }
         match effect {
-            // What logs got by it shows in the logs.
+            // The replicated records are visible in the logs, so they are not copied.
             Effect::Reply { to: to @ ReplyTo::Node { .. }, response: Response::Fetch(_) } => {
                 self.listen(node, *to, || Traffic::Response(FetchResponse::default().into()));
             }

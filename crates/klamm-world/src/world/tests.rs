@@ -1,4 +1,4 @@
-//! The world moves its nodes in order, and the same way every time.
+//! Tests that the world schedules its nodes in order and deterministically.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::settings::{BrokerSpec, LinkSettings};
 
 const CLIENT: ConnectionId = ConnectionId(1);
 
-/// A world of probes, one a given order, with ids from 1.
+/// A world with one probe per given behavior, with ids starting at 1.
 struct Stage {
     world: World,
     out: Vec<Output>,
@@ -58,7 +58,8 @@ impl Stage {
         self.at(millis, request(correlation_id));
     }
 
-    /// Runs until nothing waits; when each answer came, in milliseconds.
+    /// Runs until nothing is pending. Returns each response's correlation id and time in
+    /// milliseconds.
     fn run(&mut self) -> Vec<(i32, i64)> {
         let mut answers = Vec::new();
         loop {
@@ -90,7 +91,11 @@ fn at_zero_latency_a_chain_of_calls_ends_within_one_handle() {
     let mut stage = Stage::new(0, &[Order::Ask(NodeId(2)), Order::Ask(NodeId(3)), Order::Answer]);
     stage.ask(0, 7);
     assert!(matches!(stage.out[..], [Output::Response { correlation_id: 7, .. }]));
-    assert_eq!(stage.world.next_deadline().map(Timestamp::as_millis), Some(100), "the calls' time-out bound");
+    assert_eq!(
+        stage.world.next_deadline().map(Timestamp::as_millis),
+        Some(100),
+        "the lower bound on the calls' timeouts"
+    );
     assert_eq!(stage.world.pending(), 0);
 }
 
@@ -140,7 +145,7 @@ fn a_call_in_flight_fails_when_its_node_dies_even_if_another_incarnation_starts(
     let mut out = Vec::new();
     stage.world.install(NodeId(2), Order::Answer, &mut out);
     assert_eq!(stage.run(), [(1, 6)]);
-    assert_eq!(stage.world.seen(NodeId(2)), [], "the new incarnation has not got the old one's connection");
+    assert_eq!(stage.world.seen(NodeId(2)), [], "the new incarnation does not inherit the connection");
 }
 
 #[test]
@@ -166,7 +171,11 @@ fn a_dead_broker_closes_its_connections_and_forgets_their_requests() {
         20,
         Input::Connect { connection: ConnectionId(2), broker: NodeId(1), host: "h".into(), login: None },
     );
-    assert_eq!(stage.out, [Output::Close { connection: ConnectionId(2) }], "nobody listens");
+    assert_eq!(
+        stage.out,
+        [Output::Close { connection: ConnectionId(2) }],
+        "a stopped broker accepts no connections"
+    );
 }
 
 #[test]
@@ -179,7 +188,7 @@ fn two_nodes_that_never_come_to_rest_are_named() {
     assert!(what == "ApiVersions from node 1 to node 2" && *times >= 500, "{stall}");
     assert_eq!(stage.world.next_deadline(), None);
     stage.ask(1, 2);
-    assert_eq!(stage.out, [], "a stalled world does nothing more");
+    assert_eq!(stage.out, [], "a stalled world processes no further input");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Replication as one step leaves what replication by messages leaves, down to the last field.
+//! The replication fast path must leave exactly the same state as replication by messages.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use crate::seeds;
 
 const BROKERS: u64 = 3;
 
-/// One cluster in which replication may be one step, and one in which somebody listens to the
-/// messages.
+/// Two identical clusters. One may use the fast path, and the other has a tap attached, which
+/// forces messages.
 struct Twins {
     seed: u64,
     close: Cluster,
@@ -35,11 +35,11 @@ impl Twins {
         };
         let mut twins = Self { seed, close: start(), heard: start() };
         twins.heard.world.attach_tap();
-        twins.compare("the start");
+        twins.compare("startup");
         twins
     }
 
-    /// Has the same happen in both.
+    /// Applies the same action to both clusters and compares them.
     fn both<T: PartialEq + std::fmt::Debug>(&mut self, what: &str, act: impl Fn(&mut Cluster) -> T) {
         let (close, heard) = (act(&mut self.close), act(&mut self.heard));
         assert_eq!(close, heard, "KLAMM_SEED={}: {what}", self.seed);
@@ -68,7 +68,10 @@ impl Twins {
             })
             .collect();
         let (a, b) = lines().nth(at).unwrap_or_default();
-        panic!("KLAMM_SEED={}, after {what}: at once\n{a}\nbut by messages\n{b}\nin {path:#?}", self.seed);
+        panic!(
+            "KLAMM_SEED={}, after {what}: fast path\n{a}\nbut with messages\n{b}\nin {path:#?}",
+            self.seed
+        );
     }
 }
 
@@ -76,7 +79,7 @@ fn cut(link: Link, fate: Fate) -> Fault {
     Fault::Network(NetworkFault::Cut { link, messages: Messages::All, fate })
 }
 
-/// Something that gets between nodes, and later does not.
+/// Returns a random fault that interrupts communication between nodes until it is healed.
 fn fault(rng: &mut Rng, node: NodeId) -> Fault {
     let other = NodeId(1 + node.0 % BROKERS as i32);
     match rng.below(3) {
@@ -96,7 +99,7 @@ fn random_clusters_are_left_as_by_messages() {
             twins.both("a new topic", |cluster| cluster.create(topic, partitions, replicas, &[]));
         }
         for step in 0..60 {
-            // A quiet beginning: commits need every broker.
+            // No faults at first, because commits need every broker.
             let kind = if step < 20 { 4 + rng.below(9) } else { rng.below(18) };
             let topic = ["t3", "t2"][rng.below(2) as usize];
             let (partition, node) = (rng.below(3) as i32, NodeId(1 + rng.below(BROKERS) as i32));
@@ -121,8 +124,9 @@ fn random_clusters_are_left_as_by_messages() {
                         cluster.input(Input::Command(Command::Inject { id: FaultId(step), fault })).len()
                     });
                 }
-                9 => twins
-                    .both("all well again", |cluster| cluster.input(Input::Command(Command::HealAll)).len()),
+                9 => twins.both("healing all faults", |cluster| {
+                    cluster.input(Input::Command(Command::HealAll)).len()
+                }),
                 _ => {
                     let key = format!("k{step}");
                     twins.both("a record", |cluster| cluster.produce(topic, partition, &key, None));

@@ -1,9 +1,9 @@
-//! What coordinators answer when the ISR falls below `min.insync.replicas` after they have written.
+//! Coordinator responses when the ISR shrinks below `min.insync.replicas` after an append.
 //!
-//! Up to Kafka 3.6 the high watermark moves on then (KAFKA-15583), and a produce with acks=all ends
-//! with `NOT_ENOUGH_REPLICAS_AFTER_APPEND`. The transaction coordinator appends as such a produce
-//! does (`ReplicaManager.appendRecords`) and tells its clients `COORDINATOR_NOT_AVAILABLE`; the
-//! group coordinator only waits for the high watermark (`CoordinatorRuntime`).
+//! Up to Kafka 3.6 the high watermark still advances in that case (KAFKA-15583), and a Produce with
+//! `acks=all` fails with `NOT_ENOUGH_REPLICAS_AFTER_APPEND`. The transaction coordinator appends
+//! like such a Produce (`ReplicaManager.appendRecords`) and returns `COORDINATOR_NOT_AVAILABLE` to
+//! its clients. The group coordinator only waits for the high watermark (`CoordinatorRuntime`).
 
 use std::time::Duration;
 
@@ -50,7 +50,7 @@ fn code(response: Option<Response>) -> ErrorCode {
     ErrorCode::from_code(code).unwrap()
 }
 
-/// The coordinator of [`NAME`], which is a group or a transactional id, once it is ready.
+/// Waits for the coordinator of [`NAME`], as a group id or transactional id, and returns it.
 fn coordinator(cluster: &mut Cluster, key_type: i8) -> NodeId {
     for _ in 0..20 {
         let request = FindCoordinatorRequest::default()
@@ -64,7 +64,7 @@ fn coordinator(cluster: &mut Cluster, key_type: i8) -> NodeId {
         }
         cluster.run(SECOND);
     }
-    panic!("there is no coordinator");
+    panic!("no coordinator was found");
 }
 
 fn commit() -> Request {
@@ -92,8 +92,8 @@ fn produce() -> Request {
     produce_request(NAME, 0, batch.build().unwrap().to_bytes()).into()
 }
 
-/// What becomes of an append in the log of `asked`'s leader that loses its only follower right
-/// then.
+/// Sends a request to a leader that loses its only follower at that moment, and returns the error
+/// code.
 fn alone(
     strict: bool,
     leader: impl FnOnce(&mut Cluster) -> NodeId,
@@ -135,7 +135,7 @@ fn the_transaction_coordinator_gives_up_what_too_few_have() {
         let ask = (ApiKey::InitProducerId, 4);
         let (mut cluster, leader, answer) = alone(strict, |cluster| coordinator(cluster, 1), ask, init);
         assert_eq!(answer, ErrorCode::CoordinatorNotAvailable, "strict: {strict}");
-        // It was not taken over, so the next one is not in its way.
+        // The failed transition was not applied, so it does not block the next one.
         assert_eq!(code(cluster.ask(leader, ApiKey::InitProducerId, 4, init())), ErrorCode::None);
     }
 }

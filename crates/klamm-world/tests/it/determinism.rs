@@ -1,4 +1,4 @@
-//! The same seed, the same history.
+//! The same seed produces the same history.
 
 use crate::seeds;
 use crate::simulation::{Faults, Simulation};
@@ -18,7 +18,7 @@ fn story(seed: u64) -> String {
 fn random_workloads_run_twice_have_one_history() {
     for seed in seeds(0..8) {
         let (first, second) = (story(seed), story(seed));
-        assert!(first.len() > 10_000, "seed {seed} told next to nothing");
+        assert!(first.len() > 10_000, "seed {seed} produced almost no history");
         if let Some((a, b)) = first.lines().zip(second.lines()).find(|(a, b)| a != b) {
             panic!("KLAMM_SEED={seed}: two runs differ, first at\n{a}\n{b}");
         }

@@ -1,4 +1,4 @@
-//! What was acknowledged is there, once, where it was said to be, whatever crashed.
+//! Acknowledged records survive crashes, exactly once and at the acknowledged offset.
 
 use klamm_sorted::SortedMap;
 use klamm_world::PartitionStatus;
@@ -6,7 +6,7 @@ use klamm_world::PartitionStatus;
 use crate::simulation::{Faults, Simulation, TOPIC};
 use crate::{leave, seeds};
 
-/// Runs one seed, and says what is wrong after it.
+/// Runs one seed and returns the problems found.
 fn wrong(seed: u64) -> Vec<String> {
     let mut simulation = Simulation::new(seed);
     simulation.run(Faults { crashes: true, power_losses: false, skew: true });
@@ -29,12 +29,15 @@ fn wrong(seed: u64) -> Vec<String> {
     for (id, spec) in &simulation.producers {
         let report = world.producer(*id).unwrap();
         if report.failed > 0 {
-            wrong.push(format!("client {} gave {} records up", id.0, report.failed));
+            wrong.push(format!("client {} failed to send {} records", id.0, report.failed));
         }
         // A partition may have been without a leader for longer than `delivery.timeout.ms`.
         let decided = report.records + report.expired;
         if decided < spec.records || report.expired > spec.records / 10 {
-            wrong.push(format!("client {} got {} of {} records through", id.0, report.records, spec.records));
+            wrong.push(format!(
+                "client {} delivered only {} of {} records",
+                id.0, report.records, spec.records
+            ));
         }
         if spec.acks != -1 {
             continue;
@@ -49,7 +52,7 @@ fn wrong(seed: u64) -> Vec<String> {
                 let there = consumer.at(partition, offset).map(|record| (record.producer, record.number));
                 if batch.base_offset >= 0 && there != Some((id.0, value)) {
                     wrong.push(format!(
-                        "client {} value {value} is not at {offset} of {TOPIC}-{partition}",
+                        "client {} value {value} is not at offset {offset} of {TOPIC}-{partition}",
                         id.0
                     ));
                 }
@@ -58,7 +61,7 @@ fn wrong(seed: u64) -> Vec<String> {
     }
     wrong.truncate(10);
     if !wrong.is_empty() {
-        wrong.push(format!("the whole story is in {}", leave(&simulation.story, seed)));
+        wrong.push(format!("the full trace is in {}", leave(&simulation.story, seed)));
     }
     wrong
 }

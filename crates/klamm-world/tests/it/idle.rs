@@ -1,4 +1,4 @@
-//! Time that is passed over leaves what time that passes event by event leaves.
+//! Skipping idle time must give the same result as processing every event.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::seeds;
 const SECOND: Duration = Duration::from_secs(1);
 pub(crate) const WALL: i64 = 1_700_000_000_000;
 
-/// A cluster, and one who asks things of it.
+/// A cluster with helpers that send requests to it.
 pub(crate) struct Cluster {
     pub(crate) world: World,
     asked: i32,
@@ -52,7 +52,7 @@ impl Cluster {
         out
     }
 
-    /// Lets time pass as a server does: each deadline is an input.
+    /// Advances time as a server does, with one input per deadline.
     pub(crate) fn tick(&mut self, time: Duration) {
         let end = self.world.now() + time;
         while let Some(next) = self.world.next_deadline().filter(|at| *at <= end) {
@@ -66,7 +66,7 @@ impl Cluster {
         self.world.run_until(end, |_, _| ());
     }
 
-    /// Asks a broker over a connection of its own; the answer, within a minute.
+    /// Sends a request to a broker on a new connection, and waits up to a minute for the response.
     pub(crate) fn ask(
         &mut self,
         broker: NodeId,
@@ -135,8 +135,8 @@ impl Cluster {
         self.ask(leader, ApiKey::Produce, 9, produce_request(topic, partition, records).into());
     }
 
-    /// Appends one record to partition 0 of a topic, a tombstone where it has no value, with a
-    /// timestamp so far ahead; the error code.
+    /// Appends one record to partition 0 of a topic and returns the error code. A `value` of `None`
+    /// is a tombstone. The timestamp is `ahead_ms` in the future.
     pub(crate) fn append(&mut self, topic: &str, key: &str, value: Option<&[u8]>, ahead_ms: i64) -> i16 {
         let leader = self.world.partition(topic, 0).and_then(|status| status.leader).unwrap();
         let mut batch = BatchBuilder::new();
@@ -156,7 +156,7 @@ impl Cluster {
         for _ in 0..10 {
             let Some(Response::Other(found)) = self.ask(NodeId(1), ApiKey::FindCoordinator, 4, find().into())
             else {
-                panic!("no answer")
+                panic!("no response")
             };
             let ResponseKind::FindCoordinator(found) = *found else { panic!("{found:?}") };
             coordinator = (found.coordinators[0].error_code == 0).then(|| found.coordinators[0].node_id.0);
@@ -176,7 +176,7 @@ impl Cluster {
         self.ask(NodeId(coordinator.unwrap()), ApiKey::OffsetCommit, 8, request.into());
     }
 
-    /// Leaves a consumer's fetch of records to come waiting.
+    /// Starts a consumer's long-polling fetch at the log end offset.
     pub(crate) fn long_poll(&mut self, topic: &str, wait_ms: i32) {
         let Some(status) = self.world.partition(topic, 0) else { return };
         let (Some(broker), Some(end)) = (status.leader, status.log_end()) else { return };
@@ -231,8 +231,8 @@ pub(crate) fn settings(brokers: i32, controllers: i32, config: &[(&str, String)]
     }
 }
 
-/// A cluster with what has a life of its own in it, drawn from a seed. Intervals are short, so that
-/// a quarter of an hour is long.
+/// Returns a random cluster with background activity such as retention and compaction. The
+/// intervals are short, so that a lot happens in 15 minutes.
 fn random_cluster(seed: u64) -> (Cluster, Rng) {
     let mut rng = Rng::stream(seed, "idle");
     let (brokers, controllers) = (1 + rng.below(3) as i32, [1, 1, 3][rng.below(3) as usize]);
@@ -298,7 +298,7 @@ fn random_cluster(seed: u64) -> (Cluster, Rng) {
     (cluster, rng)
 }
 
-/// What was decided since `from`, without the numbers of events, and without what was passed over.
+/// Returns the trace events after `from`, without their ids and without `IdleTimeSkipped`.
 fn story(world: &World, from: u64) -> Vec<(Timestamp, Option<NodeId>, TraceKind)> {
     let events = world.trace().events().filter(|event| event.id.0 > from);
     let told = events.map(|event| (event.at, event.node, event.kind.clone()));
@@ -318,7 +318,7 @@ fn compare(seed: u64, stepped: &World, skipped: &World, from: u64) {
     let (told, short) = (story(stepped, from), story(skipped, from));
     if let Some((a, b)) = told.iter().zip(&short).find(|(a, b)| a != b) {
         panic!(
-            "KLAMM_SEED={seed}: event by event\n{} {:?} {:?}\nbut\n{} {:?} {:?}",
+            "KLAMM_SEED={seed}: without skipping\n{} {:?} {:?}\nbut with skipping\n{} {:?} {:?}",
             a.0, a.1, a.2, b.0, b.1, b.2
         );
     }
@@ -329,16 +329,16 @@ fn compare(seed: u64, stepped: &World, skipped: &World, from: u64) {
         "KLAMM_SEED={seed}: one history is longer"
     );
     let seen = |world: &World| {
-        // Whether a message is on its way at just this moment is a matter of laps.
+        // Whether a message is in transit at this instant depends on the phase of its cycle.
         Snapshot { pending: 0, ..world.snapshot() }
     };
     let (long, short) = (seen(stepped), seen(skipped));
     assert_eq!(long, short, "KLAMM_SEED={seed}: {}", long.diff(&short));
 }
 
-/// Random clusters, nearly idle: event by event and with idle time passed over, they come to the
-/// same state by the same decisions, and go on alike when a broker then dies, whose session,
-/// followers and leaderships depend on when it was last heard of.
+/// Runs random, mostly idle clusters with and without skipping. Both must reach the same state with
+/// the same trace. They must also behave the same when a node then crashes, since session expiry,
+/// ISR changes and elections depend on the time of its last contact.
 #[test]
 fn time_that_is_passed_over_leaves_what_time_that_passes_leaves() {
     let mut passed_over = 0;
@@ -361,7 +361,7 @@ fn time_that_is_passed_over_leaves_what_time_that_passes_leaves() {
         }
         compare(seed, &stepped, &short, from);
     }
-    assert!(2 * passed_over >= seeds.len(), "only {passed_over} clusters passed over a minute");
+    assert!(2 * passed_over >= seeds.len(), "only {passed_over} clusters skipped more than a minute");
 }
 
 fn a_week_of_idleness() -> Cluster {
@@ -391,7 +391,7 @@ fn a_week_of_idleness() -> Cluster {
     cluster
 }
 
-/// A week and an hour on three brokers with a topic under retention, one that is compacted, and
+/// Runs a week and an hour on three brokers, with a topic under retention, a compacted topic, and
 /// committed offsets that expire.
 #[test]
 fn a_week_goes_by_in_a_moment() {
@@ -416,15 +416,15 @@ fn a_week_goes_by_in_a_moment() {
     assert_eq!(
         compacted.map(|(at, ..)| days(*at)).collect::<Vec<_>>(),
         [2; 3],
-        "after their lag of two days"
+        "after the compaction lag of two days"
     );
     for partition in 0..2 {
         let status = world.partition("aged", partition).unwrap();
         assert_eq!(status.isr.len(), 3);
         assert!(status.logs.values().all(|log| log.log_start == 6 && log.log_end == 6), "{status:?}");
     }
-    assert_eq!(world.groups().len(), 0, "its offsets have expired, and it with them");
+    assert_eq!(world.groups().len(), 0, "the group expired with its offsets");
     assert!(skipped(world, from) > Duration::from_secs(7 * 24 * 3600));
     let sent = world.messages() - messages;
-    assert!(sent < 2_000, "{sent} messages, of the ten millions of a week");
+    assert!(sent < 2_000, "{sent} messages were sent; a full week would have about ten million");
 }

@@ -1,5 +1,5 @@
-//! Whole clusters in virtual time.
-#![expect(clippy::unwrap_used, reason = "a test may unwrap, and so may its helpers")]
+//! Integration tests of whole clusters in virtual time.
+#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod at_once;
 mod coordinator_min_isr;
@@ -18,9 +18,8 @@ mod topic_configs;
 mod transactional;
 mod voters;
 
-/// The seeds to run: those of the range, or the one that the environment variable `KLAMM_SEED`
-/// names.
-#[expect(clippy::disallowed_methods, reason = "a person repeats one seed through the environment")]
+/// Returns the seeds to run: `range`, or the single seed in the environment variable `KLAMM_SEED`.
+#[expect(clippy::disallowed_methods, reason = "KLAMM_SEED reproduces a single seed")]
 fn seeds(range: std::ops::Range<u64>) -> Vec<u64> {
     match std::env::var("KLAMM_SEED") {
         Ok(seed) => vec![seed.parse().unwrap()],
@@ -28,8 +27,8 @@ fn seeds(range: std::ops::Range<u64>) -> Vec<u64> {
     }
 }
 
-/// Leaves a run's whole story in the temporary directory; where, for a person.
-#[expect(clippy::disallowed_methods, reason = "a story is too long for a failure's message")]
+/// Writes a run's full trace to the temporary directory and returns the path.
+#[expect(clippy::disallowed_methods, reason = "a trace is too long for a failure message")]
 fn leave(story: &str, seed: u64) -> String {
     let path = std::env::temp_dir().join(format!("klamm-seed-{seed}.txt"));
     std::fs::write(&path, story).unwrap();

@@ -1,8 +1,8 @@
-//! ListOffsets with the timestamp -3 tells where the record with the largest timestamp is
-//! (KIP-734), whatever has become of the log.
+//! ListOffsets with timestamp -3 returns the offset of the record with the largest timestamp
+//! (KIP-734), after any change to the log.
 //!
-//! The answers are those of `UnifiedLog.fetchOffsetByTimestamp`: the largest timestamp of the
-//! batches that are in the segments, and the first record that has it.
+//! The expected results follow `UnifiedLog.fetchOffsetByTimestamp`: the largest timestamp among the
+//! batches in the segments, and the first record that has it.
 
 use std::time::Duration;
 
@@ -36,8 +36,8 @@ impl Log {
         Self { cluster, leader }
     }
 
-    /// Appends one batch of records of 300 bytes, each with a key and seconds since the world
-    /// began.
+    /// Appends one batch of 300-byte records, each given as a key and a timestamp in seconds since
+    /// the world started.
     fn append(&mut self, records: &[(&str, i64)]) {
         let mut batch = BatchBuilder::new();
         for (key, at) in records {
@@ -51,8 +51,8 @@ impl Log {
         self.cluster.run(SECOND);
     }
 
-    /// The offset with the largest timestamp, that timestamp in seconds since the world began, and
-    /// its leader epoch.
+    /// Returns the offset with the largest timestamp, that timestamp in seconds since the world
+    /// started, and its leader epoch.
     fn largest(&mut self) -> (i64, i64, i32) {
         let asked = ListOffsetsPartition::default().with_timestamp(-3);
         let asked = ListOffsetsTopic::default()
@@ -68,7 +68,7 @@ impl Log {
         (found.offset, at, found.leader_epoch)
     }
 
-    /// The same, which no end of the process changes.
+    /// Like `largest`, and asserts that the result survives a shutdown, a crash and a power loss.
     fn largest_for_good(&mut self) -> (i64, i64) {
         let (offset, at, _) = self.largest();
         for end in [Command::Stop, Command::Crash, Command::PowerLoss] {
@@ -98,7 +98,7 @@ impl Log {
     }
 }
 
-/// So that a loss of power takes nothing with it.
+/// Flushes every record, so that a power loss loses nothing.
 const FLUSHED: (&str, &str) = ("flush.messages", "1");
 
 #[test]
@@ -142,8 +142,8 @@ fn what_retention_deleted_counts_no_more() {
     log.cluster.run(10 * SECOND);
     assert_eq!(log.left()[0], 4);
     assert_eq!(log.largest_for_good(), (5, 70));
-    // A segment that is kept for its last record counts as a whole, though its first records can be
-    // read no more.
+    // A segment that is kept for its last record counts in full, even though its first records can
+    // no longer be read.
     log.delete_below(6);
     assert_eq!(log.left()[0], 6);
     assert_eq!(log.largest_for_good(), (7, 60));
@@ -164,7 +164,7 @@ fn what_compaction_removed_counts_no_more() {
     log.append(&[("d", 80), ("e", 5)]);
     log.append(&[("b", 20), ("f", 10)]);
     log.append(&[("d", 30)]);
-    // The active segment is not compacted, so its records say nothing yet.
+    // The active segment is not compacted, so its records do not supersede older ones yet.
     log.append(&[("g", 1), ("h", 1)]);
     log.append(&[("i", 1), ("j", 1)]);
     log.cluster.run(30 * SECOND);
@@ -185,7 +185,7 @@ fn what_a_follower_truncates_counts_no_more() {
     log.append(&[("d", 30)]);
     log.cluster.run(5 * SECOND);
     let (first, second) = (log.leader, NodeId(3 - log.leader.0));
-    // The leader alone has what is the largest now, and goes down with it.
+    // Only the leader gets the record with the largest timestamp, and then it crashes.
     let link = Link::between(first, second);
     let cut = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
     let cut = log.cluster.world.inject(log.cluster.world.now(), cut, &mut Vec::new()).unwrap();

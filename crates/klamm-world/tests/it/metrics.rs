@@ -1,4 +1,4 @@
-//! Metrics agree with what clients did, with the trace, and with the clock.
+//! Tests that metrics agree with the clients' activity, the trace and the clock.
 
 use std::time::Duration;
 
@@ -41,10 +41,14 @@ fn records_and_requests_are_counted_as_the_clients_saw_them() {
     let bytes = of(world, 1, "Size,topic=t");
     assert!(bytes > 5.0 * 61.0, "{bytes}");
     assert_eq!(metric(world, "BytesInPerSec"), bytes);
-    assert_eq!(metric(world, "ReplicationBytesInPerSec"), 2.0 * bytes, "two followers have it all");
+    assert_eq!(
+        metric(world, "ReplicationBytesInPerSec"),
+        2.0 * bytes,
+        "both followers have replicated everything"
+    );
     assert_eq!(metric(world, "ReplicationBytesOutPerSec"), 2.0 * bytes);
     assert_eq!(metric(world, "RequestsPerSec,request=Produce"), 5.0);
-    // Over links of a millisecond: to a follower and back, with its next fetch.
+    // With 1 ms links: the response to a follower, and its next fetch back.
     let remote = metric(world, "RemoteTimeMs,request=Produce");
     assert!((1.0..=4.0).contains(&remote), "{remote}");
     assert_eq!(metric(world, "TotalTimeMs,request=Produce"), remote);
@@ -53,7 +57,7 @@ fn records_and_requests_are_counted_as_the_clients_saw_them() {
 
     stage.crash(2);
     stage.crash(3);
-    stage.run_until("the leader to be alone", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
+    stage.run_until("an ISR with only the leader", |world| metric(world, "UnderMinIsrPartitionCount") == 1.0);
     let refused = ScriptedProducerSpec { retries: 0, idempotent: false, ..ScriptedProducerSpec::default() };
     let producer = stage.producer(refused);
     assert_eq!(stage.refused(producer, "f"), "NOT_ENOUGH_REPLICAS");
@@ -70,7 +74,7 @@ fn isr_changes_are_those_of_the_trace_and_a_crash_forgets_them() {
     let pause = Fault::Node { node: NodeId(3), fault: NodeFault::Pause };
     stage.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
     stage.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
-    assert!(stage.world.metrics(NodeId(3)).is_none(), "a stopped process tells nothing");
+    assert!(stage.world.metrics(NodeId(3)).is_none(), "a paused process reports no metrics");
     stage.command(Command::Heal(FaultId(1)));
     stage.run_until("the ISR to grow", |world| metric(world, "UnderReplicatedPartitions") == 0.0);
     let proposed = |cause: &str| {
@@ -83,7 +87,7 @@ fn isr_changes_are_those_of_the_trace_and_a_crash_forgets_them() {
         (of(&stage.world, 1, "IsrExpandsPerSec"), of(&stage.world, 1, "IsrShrinksPerSec"));
     assert_eq!(expands, proposed("follower caught up") as f64);
     assert_eq!(expands, 1.0);
-    // The controller may have fenced the broker before its leader missed it.
+    // The controller may have fenced the broker before the leader noticed the lag.
     assert!(shrinks <= proposed("replica lags") as f64);
 
     stage.crash(1);
@@ -123,7 +127,7 @@ fn what_goes_on_while_time_is_passed_over_is_counted() {
         assert!(lived > 1_000.0, "{name}: {lived}");
         assert!(
             (lived - passed).abs() <= lived * 0.002,
-            "{name}: {lived} lived through, {passed} passed over"
+            "{name}: {lived} without skipping, {passed} with skipping"
         );
     }
 }
@@ -138,7 +142,7 @@ fn elections_are_counted_by_the_controllers() {
     stage.run_until("the ISR to shrink", |world| metric(world, "UnderReplicatedPartitions") == 1.0);
     stage.crash(1);
     stage.start(2);
-    stage.run_until("a leader that was not in sync", |world| {
+    stage.run_until("an unclean leader election", |world| {
         world.partition("u", 0).is_some_and(|partition| partition.leader == Some(NodeId(2)))
     });
     assert_eq!(metric(&stage.world, "UncleanLeaderElectionsPerSec"), 1.0);
@@ -147,7 +151,7 @@ fn elections_are_counted_by_the_controllers() {
 
 #[test]
 fn requests_that_wait_and_replicas_that_lag_are_counted() {
-    // A follower gets one batch at a time.
+    // Followers fetch one batch at a time.
     let mut stage = Stage::with_topic(6, &[("replica.fetch.max.bytes", "1")]);
     let delayed = |world: &World, kind: &str| {
         let of = |name: &str| metric(world, &format!("{name},delayedOperation={kind}"));
@@ -161,7 +165,7 @@ fn requests_that_wait_and_replicas_that_lag_are_counted() {
     stage.command(Command::Inject { id: FaultId(1), fault: Box::new(pause) });
     let sent = stage.send(producer, "a");
     stage.run(Duration::from_secs(1));
-    assert_eq!(delayed(&stage.world, "Produce"), (1.0, 1.0), "it waits for the third replica");
+    assert_eq!(delayed(&stage.world, "Produce"), (1.0, 1.0), "the produce waits for the third replica");
     stage.command(Command::Heal(FaultId(1)));
     assert!(stage.result(producer, sent).is_ok());
     assert_eq!(delayed(&stage.world, "Produce"), (0.0, 0.0));
@@ -173,7 +177,7 @@ fn requests_that_wait_and_replicas_that_lag_are_counted() {
     assert_eq!(metric(&stage.world, "MaxLag"), 0.0);
     stage.start(3);
     stage.run_until("the first of five batches", |world| metric(world, "MaxLag") == 4.0);
-    stage.run_until("the last", |world| metric(world, "MaxLag") == 0.0);
+    stage.run_until("the last batch", |world| metric(world, "MaxLag") == 0.0);
 }
 
 #[test]
@@ -183,7 +187,10 @@ fn clients_with_a_quota_are_measured() {
     let producer = stage.producer(ScriptedProducerSpec { client, ..ScriptedProducerSpec::default() });
     stage.sent(producer, "a");
     let rate = "byte-rate,type=Produce";
-    assert!(matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })), "nobody has one");
+    assert!(
+        matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
+        "no client has a quota"
+    );
 
     let entity = EntityData::default()
         .with_entity_type("client-id".into())
@@ -193,12 +200,12 @@ fn clients_with_a_quota_are_measured() {
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
     let ResponseKind::AlterClientQuotas(answer) = stage.request(ApiKey::AlterClientQuotas, request.into())
     else {
-        panic!("another answer")
+        panic!("unexpected response")
     };
     assert_eq!(answer.entries[0].error_code, 0, "{answer:?}");
     stage.run(Duration::from_secs(1));
     stage.sent(producer, "a");
-    // A request of a few hundred bytes, over ten seconds.
+    // A request of a few hundred bytes, averaged over ten seconds.
     let measured = metric(&stage.world, "byte-rate,type=Produce,client-id=shop");
     assert!((8.0..60.0).contains(&measured), "{measured}");
     let throttled = metric(&stage.world, "throttle-time,type=Produce");
@@ -207,14 +214,17 @@ fn clients_with_a_quota_are_measured() {
         "{throttled} ms for {measured} B/s"
     );
     let unclear = stage.world.metric("byte-rate", None).unwrap_err().to_string();
-    assert!(unclear.ends_with("add the type that you mean, as in \"byte-rate,type=Produce\""), "{unclear}");
+    assert!(unclear.ends_with("add one, as in \"byte-rate,type=Produce\""), "{unclear}");
 
     stage.run(2 * MINUTE);
     assert_eq!(metric(&stage.world, rate), 0.0);
     let throttled = stage.world.metric("throttle-time,type=Produce", None);
     assert!(matches!(throttled, Err(MetricError::NoValue { .. })), "{throttled:?}");
     stage.run(60 * MINUTE);
-    assert!(matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })), "it is forgotten");
+    assert!(
+        matches!(stage.world.metric(rate, None), Err(MetricError::NoSuchTags { .. })),
+        "the idle client's metrics have expired"
+    );
 }
 
 #[test]
@@ -227,7 +237,7 @@ fn what_three_controllers_tell_of_one_cluster_is_not_added_up() {
     let all = world.all_metrics();
     let (_, brokers) = all.iter().find(|(metric, _)| metric.name == "ActiveBrokerCount").unwrap();
     assert_eq!(brokers.value, 3.0);
-    assert_eq!(of(world, CONTROLLERS[1].0, "ActiveBrokerCount"), 3.0, "each of them can be asked");
+    assert_eq!(of(world, CONTROLLERS[1].0, "ActiveBrokerCount"), 3.0, "every controller reports the metric");
 }
 
 #[test]
@@ -263,7 +273,7 @@ fn markers_that_have_nowhere_to_go_are_counted() {
         interval: Duration::from_secs(1),
         aborts: 0,
         rest: Duration::from_secs(1),
-        // It tells the coordinator of the partition before it writes there.
+        // The producer adds the partition to its transaction before it writes to it.
         v2: false,
         hasty: false,
     })));
@@ -272,13 +282,13 @@ fn markers_that_have_nowhere_to_go_are_counted() {
     assert_eq!(metric(&cluster.world, queue), 0.0);
     let leader = cluster.world.partition("t", 0).unwrap().leader.unwrap();
     cluster.command(Command::Crash(leader));
-    // The coordinator aborts what is open for longer than its timeout.
+    // The coordinator aborts the transaction when it times out.
     let settle = |cluster: &mut Cluster, at: f64| {
         let is_there = (0..200).any(|_| {
             cluster.run_for(Duration::from_secs(1));
             metric(&cluster.world, queue) == at
         });
-        assert!(is_there, "{queue} never was {at}:\n{}", cluster.story());
+        assert!(is_there, "{queue} never reached {at}:\n{}", cluster.story());
     };
     settle(&mut cluster, 1.0);
     cluster.command(Command::Start(leader));
@@ -291,14 +301,14 @@ fn a_wrong_name_is_answered_with_the_nearest() {
     let said = |question: &str| stage.world.metric(question, None).unwrap_err().to_string();
     assert_eq!(
         said("UnderReplicatedPartition"),
-        "there is no metric \"UnderReplicatedPartition\"; did you mean \"UnderReplicatedPartitions\"?"
+        "unknown metric \"UnderReplicatedPartition\"; did you mean \"UnderReplicatedPartitions\"?"
     );
-    assert_eq!(said("xyzzy"), "there is no metric \"xyzzy\"");
+    assert_eq!(said("xyzzy"), "unknown metric \"xyzzy\"");
     assert!(said(&"a".repeat(1 << 20)).len() < 200);
-    assert!(said("MessagesInPerSec,t").contains("behind a metric's name stands tag=value"));
+    assert!(said("MessagesInPerSec,t").contains("expected tag=value after the metric name"));
     assert_eq!(
         said("MessagesInPerSec,topic=x"),
-        "MessagesInPerSec has no value for topic=x; its tags are topic=t"
+        "MessagesInPerSec has no value for topic=x; available tags: topic=t"
     );
-    assert_eq!(said("current-state"), "current-state is a word, not a number");
+    assert_eq!(said("current-state"), "current-state is a string, not a number");
 }

@@ -1,4 +1,4 @@
-//! The controllers' quorum: elections, failovers, and what they keep and undo.
+//! Tests of the metadata quorum: elections, failovers, and which writes survive them.
 
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ pub(crate) fn settings(seed: u64, brokers: i32) -> WorldSettings {
     }
 }
 
-/// A cluster and one client of it.
+/// A cluster with helpers that act as its client.
 pub(crate) struct Cluster {
     pub(crate) world: World,
     out: Vec<Output>,
@@ -51,7 +51,7 @@ impl Cluster {
         cluster
     }
 
-    /// A cluster that has elected its first controller.
+    /// Starts a cluster and waits until it is ready.
     pub(crate) fn ready(settings: WorldSettings) -> Self {
         let mut cluster = Self::new(settings);
         cluster.wait_for(10, "readiness", World::is_ready);
@@ -67,7 +67,7 @@ impl Cluster {
         self.world.handle(now, input, &mut self.out);
     }
 
-    /// Lets the next thing happen that is due by `end`; false when there is none.
+    /// Processes the next event that is due by `end`. Returns `false` if there is none.
     pub(crate) fn step(&mut self, end: Timestamp) -> bool {
         self.world.step_next(end, &mut self.out)
     }
@@ -78,13 +78,13 @@ impl Cluster {
         self.world.run_until(end, |_, out| kept.append(out));
     }
 
-    /// Runs until something holds; how long that took.
+    /// Runs until a condition is true, and returns the elapsed time.
     pub(crate) fn wait_for(&mut self, seconds: u64, what: &str, holds: impl Fn(&World) -> bool) -> Duration {
         let start = self.world.now();
         while !holds(&self.world) {
             assert!(
                 self.world.now() < start + Duration::from_secs(seconds),
-                "waited in vain for {what}:\n{}\n{:#?}",
+                "timed out waiting for {what}:\n{}\n{:#?}",
                 self.story(),
                 self.world.quorum()
             );
@@ -105,7 +105,7 @@ impl Cluster {
         self.world.quorum()[&node]
     }
 
-    /// Cuts some nodes off from all the others; messages between them are lost.
+    /// Partitions some nodes from all others. Messages between the two sides are dropped.
     pub(crate) fn isolate(&mut self, nodes: &[NodeId]) -> FaultId {
         let settings = self.world.settings();
         let all = settings.controllers.iter().copied().chain(settings.brokers.iter().map(|b| b.node));
@@ -119,7 +119,7 @@ impl Cluster {
         self.world.heal(self.world.now(), fault, &mut self.out).unwrap();
     }
 
-    /// Asks a broker to create a topic; a number that [`answer`](Self::answer) knows.
+    /// Sends a CreateTopics request to a broker. Returns an id for `create_topic_result`.
     pub(crate) fn ask_for_topic(&mut self, broker: i32, name: &str, replicas: i16, timeout_ms: i32) -> u64 {
         let topic = CreatableTopic::default()
             .with_name(TopicName(StrBytes::from_string(name.to_owned())))
@@ -129,8 +129,8 @@ impl Cluster {
         self.send(broker, ApiKey::CreateTopics, 7, request)
     }
 
-    /// Sends a broker a request over a connection of its own; a number that
-    /// [`response`](Self::response) knows.
+    /// Sends a request to a broker on a new connection. Returns an id for
+    /// [`response`](Self::response).
     pub(crate) fn send(
         &mut self,
         broker: i32,
@@ -156,7 +156,7 @@ impl Cluster {
         connection.0
     }
 
-    /// The answer to a request; `None` while there is none.
+    /// Returns the response to a request, or `None` if it has not arrived yet.
     pub(crate) fn response(&self, asked: u64) -> Option<&ResponseKind> {
         self.out.iter().find_map(|output| match output {
             Output::Response { connection, response: Response::Other(kind), .. } if connection.0 == asked => {
@@ -166,7 +166,7 @@ impl Cluster {
         })
     }
 
-    /// What became of a topic that was asked for; `None` while nobody knows.
+    /// Returns the error code of a CreateTopics request, or `None` if there is no response yet.
     pub(crate) fn answer(&self, asked: u64) -> Option<ErrorCode> {
         let Some(ResponseKind::CreateTopics(response)) = self.response(asked) else { return None };
         ErrorCode::from_code(response.topics[0].error_code)
@@ -176,7 +176,7 @@ impl Cluster {
         let asked = self.ask_for_topic(broker, name, replicas, 30_000);
         let start = self.world.now();
         while self.answer(asked).is_none() {
-            assert!(self.world.now() < start + Duration::from_secs(30), "no answer:\n{}", self.story());
+            assert!(self.world.now() < start + Duration::from_secs(30), "no response:\n{}", self.story());
             self.run_for(Duration::from_millis(1));
         }
         assert_eq!(self.answer(asked), Some(ErrorCode::None), "{}", self.story());
@@ -201,7 +201,7 @@ fn three_controllers_elect_one_within_two_election_timeouts() {
     for seed in crate::seeds(0..20) {
         let mut cluster = Cluster::new(settings(seed, 1));
         let took = cluster.wait_for(10, "a leader", |world| world.active_controller().is_some());
-        assert!(took >= millis(1000), "nobody stands before an election timeout, but after {took:?}");
+        assert!(took >= millis(1000), "an election started after {took:?}, before the election timeout");
         let epoch = cluster.view(cluster.active()).epoch;
         assert!(took < millis(2100) || epoch > 1, "seed {seed}: {took:?} in epoch {epoch}");
         cluster.run_for(Duration::from_secs(30));
@@ -217,7 +217,7 @@ fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
     for seed in crate::seeds(0..10) {
         let mut cluster = Cluster::ready(settings(seed, 3));
         cluster.create_topic(1, "before", 3);
-        // A broker that dies just before the failover is fenced a whole session after it.
+        // A broker that crashes just before the failover is fenced a full session timeout after it.
         cluster.command(Command::Crash(NodeId(3)));
         cluster.run_for(millis(100));
         let (old, epoch) = (cluster.active(), cluster.view(cluster.active()).epoch);
@@ -225,7 +225,7 @@ fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
         let took = cluster.wait_for(10, "a successor", |world| {
             world.active_controller().is_some_and(|active| active != old)
         });
-        // A fetch timeout of 2 s from the last fetch, then pre-votes and votes.
+        // A fetch timeout of 2 s since the last fetch, then the pre-vote and the vote.
         assert!(took > millis(1400) && took < millis(5000), "seed {seed}: {took:?}");
         assert!(cluster.view(cluster.active()).epoch > epoch);
         let activation = cluster.world.now();
@@ -235,10 +235,10 @@ fn when_the_active_controller_crashes_another_takes_over_with_fresh_sessions() {
         assert!(session >= millis(9000) && session < millis(10_300), "seed {seed}: {session:?}");
         assert!(cluster.has_topic("before"));
         cluster.create_topic(2, "after", 2);
-        // Nobody else was fenced: the others found the new controller in time.
+        // No other broker was fenced, because they found the new controller in time.
         let others = |_: NodeId, kind: &TraceKind| matches!(kind, TraceKind::BrokerFenced { broker, .. } if *broker != NodeId(3));
         assert!(!cluster.happened(activation, others), "{}", cluster.story());
-        // The old one comes back and follows.
+        // The old controller restarts as a follower.
         cluster.command(Command::Start(old));
         cluster.wait_for(5, "the old controller to follow", |world| world.quorum()[&old].state == "Follower");
         cluster.wait_for(5, "the old controller to catch up", |world| {
@@ -256,7 +256,7 @@ fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
     let mut cluster = Cluster::ready(settings(3, 3));
     cluster.create_topic(1, "before", 3);
     let old = cluster.active();
-    // Broker 1 stays with the old controller; nothing that they do together can be committed.
+    // Broker 1 is partitioned with the old controller, which therefore cannot commit its requests.
     let cut = cluster.isolate(&[old, NodeId(1)]);
     let asked = cluster.ask_for_topic(1, "lost", 1, 2_000);
     cluster.run_for(millis(50));
@@ -273,7 +273,7 @@ fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
     };
     assert!(cluster.happened(start, deposed), "{}", cluster.story());
     cluster.run_for(Duration::from_secs(3));
-    assert_eq!(cluster.answer(asked), None, "the broker asks on");
+    assert_eq!(cluster.answer(asked), None, "the broker keeps retrying");
     assert!(!cluster.has_topic("lost"));
     cluster.heal(cut);
     cluster.wait_for(5, "the old controller to follow", |world| {
@@ -285,8 +285,8 @@ fn what_an_isolated_controller_wrote_is_undone_and_its_caller_told() {
             && matches!(kind, TraceKind::LogTruncated { cause: "diverged from the quorum's leader", .. })
     };
     assert!(cluster.happened(start, truncated), "{}", cluster.story());
-    // Broker 1 was refused with NOT_CONTROLLER; the new controller decides afresh.
-    cluster.wait_for(20, "the new controller's answer", |world| {
+    // Broker 1 got `NOT_CONTROLLER` and retries with the new controller.
+    cluster.wait_for(20, "the new controller to create the topic", |world| {
         world.metadata().unwrap().topics.by_name("lost").is_some()
     });
     cluster.wait_for(20, "broker 1 to be back", World::is_ready);
@@ -300,14 +300,14 @@ fn a_leader_that_a_majority_does_not_fetch_from_resigns() {
     let old = cluster.active();
     let cut = cluster.isolate(&[old]);
     let took = cluster.wait_for(10, "a resignation", |world| world.quorum()[&old].state != "Leader");
-    // One and a half fetch timeouts from when a majority was last known to be there.
+    // 1.5 fetch timeouts after the last contact with a majority.
     assert!(took >= millis(2400) && took <= millis(3002), "{took:?}");
     assert_eq!(cluster.view(old).state, "Resigned");
     cluster.heal(cut);
     cluster.run_for(Duration::from_secs(5));
     assert_eq!(cluster.world.quorum().values().filter(|view| view.state == "Leader").count(), 1);
 
-    // Without the rule it leads on, alone.
+    // Without check-quorum, the isolated leader stays leader.
     let mut old_rule = settings(4, 1);
     old_rule.eras = Eras::NEWEST.with_old(Era::CheckQuorum);
     let mut cluster = Cluster::ready(old_rule);
@@ -336,8 +336,8 @@ fn a_follower_that_was_cut_off_comes_back_without_disturbing_anybody() {
     };
     assert_eq!(run(Eras::NEWEST), (0, 0, true), "with pre-votes");
     let (away, now, _) = run(Eras::NEWEST.with_old(Era::Prevote));
-    assert!(away > 5, "without them it stands again and again: {away}");
-    assert!(now > away, "and brings a later epoch back: {now}");
+    assert!(away > 5, "without pre-vote it keeps starting elections: {away}");
+    assert!(now > away, "without pre-vote it forces a later epoch when it rejoins: {now}");
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn without_a_majority_nothing_is_decided_and_with_one_everything_is_there_again(
         cluster.command(Command::Start(others[0]));
         cluster.wait_for(10, "a leader", |world| world.active_controller().is_some());
         assert!(cluster.has_topic("kept") && cluster.has_topic("two-of-three"), "{}", cluster.story());
-        assert_eq!(cluster.active(), others[1], "only its log has everything");
+        assert_eq!(cluster.active(), others[1], "only its log has all committed records");
         cluster.create_topic(3, "again", 3);
     }
 }
@@ -369,14 +369,14 @@ fn a_leader_that_stops_in_order_is_followed_at_once() {
     cluster.command(Command::Stop(old));
     let took = cluster
         .wait_for(5, "a successor", |world| world.active_controller().is_some_and(|active| active != old));
-    assert!(took < millis(50), "the first of the successors stands at once: {took:?}");
-    cluster.wait_for(1, "the old one to end", |world| !world.is_up(old));
+    assert!(took < millis(50), "the preferred successor starts an election immediately: {took:?}");
+    cluster.wait_for(1, "the old controller to stop", |world| !world.is_up(old));
     cluster.create_topic(1, "t", 1);
-    // The last two: one of them alone can do nothing, and does not wait for what cannot come.
+    // Stop the other two. The last one has no majority, so it must not wait for a successor.
     for node in CONTROLLERS.into_iter().filter(|id| *id != old) {
         cluster.command(Command::Stop(node));
     }
-    cluster.wait_for(2, "all to end", |world| world.quorum().is_empty());
+    cluster.wait_for(2, "all controllers to stop", |world| world.quorum().is_empty());
 }
 
 #[test]
@@ -388,9 +388,9 @@ fn no_vote_leaves_a_controller_before_it_is_durable() {
     let votes = |_: NodeId, kind: &TraceKind| {
         matches!(kind, TraceKind::VoteAnswered { pre_vote: false, granted: true, .. })
     };
-    assert!(!cluster.happened(Timestamp::ZERO, votes), "no candidate has said that it votes for itself");
+    assert!(!cluster.happened(Timestamp::ZERO, votes), "no vote is granted while fsyncs are pending");
     assert!(cluster.world.quorum().values().all(|view| view.state != "Leader"));
-    // The fsyncs that they wait for end: one of them is elected, and commits once its records are
+    // Complete the pending fsyncs. One controller is elected, and commits once its records are
     // durable too.
     let start = cluster.world.now();
     while cluster.world.active_controller().is_none() {
@@ -422,13 +422,16 @@ fn a_broker_that_lags_behind_the_metadata_acts_on_what_it_has() {
     let now = cluster.world.partition("t", 0).unwrap();
     assert_eq!((now.leader, now.leader_epoch), (Some(next), before.leader_epoch + 1));
     assert_eq!(now.logs[&next].leader_epoch, now.leader_epoch);
-    assert_eq!(now.logs[&late].leader_epoch, before.leader_epoch, "it has not heard of the new epoch");
-    let took = cluster.wait_for(10, "the late broker to hear of it", |world| {
+    assert_eq!(
+        now.logs[&late].leader_epoch, before.leader_epoch,
+        "the broker has not received the new epoch"
+    );
+    let took = cluster.wait_for(10, "the lagging broker to receive the new epoch", |world| {
         let now = world.partition("t", 0).unwrap();
         now.logs[&late].leader_epoch == now.leader_epoch
     });
     assert!(took > millis(500), "{took:?}");
-    assert!(cluster.world.is_ready(), "its heartbeats came in time: it was not fenced");
+    assert!(cluster.world.is_ready(), "its heartbeats arrived in time, so it was not fenced");
 }
 
 #[test]

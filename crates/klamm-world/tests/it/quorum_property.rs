@@ -1,5 +1,5 @@
-//! Whatever happens to controllers, the quorum's rules hold after every event (SIMULATION's K1 to
-//! K7), and what was acknowledged is there in the end.
+//! Under random controller faults, the quorum's invariants (K1 to K7) hold after every event, and
+//! acknowledged changes are never lost.
 
 use std::time::Duration;
 
@@ -12,18 +12,18 @@ use klamm_world::{Command, FaultId, Input, QuorumView, World};
 
 use crate::quorum::{CONTROLLERS, Cluster, settings};
 
-/// What a checker remembers of the quorum.
+/// The test's model of the quorum.
 #[derive(Default)]
 struct Ghost {
     leaders: SortedMap<i32, NodeId>,
     votes: SortedMap<(NodeId, i32), NodeId>,
     epochs: SortedMap<NodeId, i32>,
-    /// The durable end of each log; a controller that is down still has it.
+    /// The durable end offset of each controller's log, which persists while it is down.
     ends: SortedMap<NodeId, i64>,
     high_watermark: i64,
-    /// What each committed batch is, by its base offset.
+    /// The bytes of each committed batch, by base offset.
     committed: SortedMap<i64, Vec<u8>>,
-    /// How far each controller's committed batches were compared.
+    /// The offset up to which each controller's committed batches have been compared.
     compared: SortedMap<NodeId, i64>,
 }
 
@@ -40,7 +40,7 @@ impl Ghost {
         {
             assert!(
                 view.high_watermark >= self.high_watermark,
-                "K3 the high watermark went back at {id}: {view:?}"
+                "K3 the high watermark decreased at {id}: {view:?}"
             );
             self.high_watermark = view.high_watermark;
             let have = self.ends.values().filter(|end| **end >= view.high_watermark).count();
@@ -61,18 +61,18 @@ impl Ghost {
             let before = *self.votes.entry((id, view.epoch)).or_insert(voted);
             assert_eq!(before, voted, "K2 {id} voted twice in epoch {}", view.epoch);
         }
-        // What was durable stays so unless it is truncated, though a restarted process does not
-        // know it at once.
+        // Durable data stays durable unless it is truncated, even though a restarted process does
+        // not report it immediately.
         let durable = self.ends.get(&id).copied().unwrap_or(0).min(view.log_end).max(view.flushed);
         self.ends.insert(id, durable);
         if view.log_start > 0 {
-            let snapshot = view.earliest_snapshot.expect("K6 a log that does not begin at 0 has a snapshot");
+            let snapshot = view.earliest_snapshot.expect("K6 a log that does not start at 0 has a snapshot");
             assert!(snapshot.0 >= view.log_start, "K6 {id}: {view:?}");
         }
         self.compare(world, id, view);
     }
 
-    /// K5: committed batches are the same everywhere and for ever.
+    /// K5: committed batches are identical on all controllers and never change.
     fn compare(&mut self, world: &World, id: NodeId, view: &QuorumView) {
         let from = self.compared.get(&id).copied().unwrap_or(0).max(view.log_start);
         if view.high_watermark <= from {
@@ -89,7 +89,7 @@ impl Ghost {
             let known = self.committed.entry(batch.header.base_offset).or_insert_with(|| bytes.clone());
             assert!(
                 *known == bytes,
-                "K5 offset {} of {id} is not what was committed",
+                "K5 offset {} of {id} differs from the committed batch",
                 batch.header.base_offset
             );
             self.compared.insert(id, batch.header.next_offset());
@@ -103,7 +103,7 @@ struct Run {
     ghost: Ghost,
     asked: SortedMap<String, u64>,
     cut: Option<FaultId>,
-    /// Fsyncs under way, and how many events they still take.
+    /// The pending fsyncs, each with the number of events until it completes.
     flushes: Vec<(u64, NodeId, FlushOutcome)>,
 }
 
@@ -138,7 +138,7 @@ impl Run {
         self.flush();
     }
 
-    /// Lets fsyncs take a while.
+    /// Completes fsyncs after a random number of events.
     fn flush(&mut self) {
         for (node, job) in self.cluster.world.take_flush_jobs() {
             self.flushes.push((self.rng.below(4), node, job.run()));
@@ -155,7 +155,8 @@ impl Run {
         self.flushes.extend(later);
     }
 
-    /// A fsync of a process that has ended tells its successor nothing.
+    /// Stops a node and discards its pending fsyncs, which must not be reported to its next
+    /// incarnation.
     fn end(&mut self, command: Command, node: NodeId) {
         self.flushes.retain(|(_, of, _)| *of != node);
         self.cluster.command(command);
@@ -227,7 +228,7 @@ fn run(seed: u64) -> (u64, usize) {
             let metadata = run.cluster.world.metadata().unwrap();
             assert!(
                 metadata.topics.by_name(name).is_some(),
-                "seed {seed}: {name} was acknowledged and is lost"
+                "seed {seed}: {name} was acknowledged but is lost"
             );
         }
     }
@@ -244,8 +245,8 @@ fn the_rules_of_the_quorum_hold_whatever_happens_to_controllers() {
         let (hash, snapshots) = run(seed);
         loaded += snapshots;
         if seed < 4 {
-            assert_eq!(hash, run(seed).0, "seed {seed} has two histories");
+            assert_eq!(hash, run(seed).0, "seed {seed} is not deterministic");
         }
     }
-    assert!(loaded > 0, "nobody ever lagged so far that a snapshot was loaded");
+    assert!(loaded > 0, "no run lagged far enough to load a snapshot");
 }

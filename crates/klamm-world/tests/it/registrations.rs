@@ -1,4 +1,4 @@
-//! Controllers that the cluster forgets, and that come back (KIP-919, KIP-1312).
+//! Controller unregistration and re-registration (KIP-919, KIP-1312).
 
 use std::time::Duration;
 
@@ -22,9 +22,9 @@ impl Cluster {
         }
     }
 
-    /// The controllers that the log names.
+    /// Returns the controllers that have a registration in the metadata log.
     fn registered(&self) -> Vec<NodeId> {
-        let metadata = self.world.metadata().expect("no controller runs");
+        let metadata = self.world.metadata().expect("no controller is running");
         metadata.controllers.iter().map(|(id, _)| id).collect()
     }
 
@@ -43,7 +43,10 @@ fn unknown(node: i32) -> Answer {
 fn a_controller_that_is_gone_is_forgotten_until_it_starts_again() {
     for seed in crate::seeds(0..10) {
         let mut cluster = Cluster::ready(settings(seed, 1));
-        assert!(cluster.registered().is_empty(), "the log names nobody while all are registered");
+        assert!(
+            cluster.registered().is_empty(),
+            "the log has no registrations while all controllers are registered"
+        );
         let [gone, other] = cluster.followers();
         cluster.command(Command::Crash(gone));
         assert_eq!(cluster.unregister(gone), good(), "{}", cluster.story());
@@ -55,7 +58,8 @@ fn a_controller_that_is_gone_is_forgotten_until_it_starts_again() {
         cluster.command(Command::Start(gone));
         cluster.run_for(Duration::from_secs(5));
         assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.story());
-        // Every process has told its own id by now, and nobody registers again and again.
+        // Every process has now registered its own incarnation id, and none keeps registering
+        // again.
         let registered = &cluster.world.metadata().unwrap().controllers;
         assert!(registered.iter().all(|(_, registration)| !registration.incarnation_id.is_nil()));
         let before = cluster.world.quorum()[&gone].log_end;
@@ -76,7 +80,7 @@ fn a_controller_that_runs_registers_again() {
     assert!(cluster.world.trace().events().any(|event| told(&event.kind)), "{}", cluster.story());
     cluster.run_for(Duration::from_secs(1));
     assert_eq!(cluster.registered(), CONTROLLERS, "{}", cluster.story());
-    // So does whoever led, once another does.
+    // The active controller can be unregistered only once another one leads.
     let old = cluster.active();
     let (code, why) = cluster.unregister(old);
     assert_eq!(code, ErrorCode::InvalidRequest);

@@ -1,4 +1,4 @@
-//! A random cluster under a random load with random failures, all from one seed.
+//! A random cluster with a random workload and random failures, all derived from one seed.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use klamm_world::{
 pub(crate) const TOPIC: &str = "t";
 const SECOND: Duration = Duration::from_secs(1);
 
-/// What may happen to nodes in a run.
+/// The kinds of failures that a run may inject.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Faults {
     pub(crate) crashes: bool,
@@ -24,13 +24,13 @@ pub(crate) struct Faults {
     pub(crate) skew: bool,
 }
 
-/// A run: the world, what it was made of, and what came out of it.
+/// A run: its world, its configuration and its output.
 pub(crate) struct Simulation {
     pub(crate) world: World,
     pub(crate) brokers: u64,
     pub(crate) producers: Vec<(ClientId, ProducerSpec)>,
     pub(crate) consumer: ClientId,
-    /// Everything that the run made known, as text.
+    /// All commands, outputs and trace events of the run, as text.
     pub(crate) story: String,
     rng: Rng,
     told: u64,
@@ -124,8 +124,8 @@ impl Simulation {
         self.command(Command::AddClient(ClientSpec::Consumer(spec)));
     }
 
-    /// Lets `faults` happen at random for a while; then everything runs again, and time passes
-    /// until all is quiet.
+    /// Injects random `faults` for a while, then restarts all nodes and runs until the cluster is
+    /// idle.
     pub(crate) fn run(&mut self, faults: Faults) {
         for _ in 0..20 {
             let pause = Duration::from_millis(self.rng.below(6_000));
@@ -154,13 +154,14 @@ impl Simulation {
             };
             self.command(command);
         }
-        // A slow link may make the load last for hours.
+        // Reset the links, because a slow one could make the workload last for hours.
         let nodes = (1..=self.brokers).map(|id| NodeId(id as i32));
         let pairs: Vec<_> = nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to))).collect();
         for (from, to) in pairs {
             self.command(Command::SetLink { from, to, link: LinkSettings::default() });
         }
-        // Twice: a broker may still be stopping in order, which takes until a controller lives.
+        // Start the nodes twice: a broker may still be in controlled shutdown, which cannot finish
+        // without a controller.
         for seconds in [90, 200] {
             self.command(Command::Start(NodeId(WorldSettings::FIRST_CONTROLLER)));
             for id in 1..=self.brokers {
@@ -189,7 +190,7 @@ impl Simulation {
     }
 }
 
-/// Writes down what the world has made known since it was last asked.
+/// Appends the new outputs and trace events to the run's text.
 fn note(world: &World, out: &mut Vec<Output>, story: &mut String, told: &mut u64) {
     for output in out.drain(..) {
         if matches!(output, Output::Stalled(_) | Output::NodeFailed { .. }) {

@@ -1,9 +1,8 @@
-//! A topic's keys take effect when they are changed while the topic is in use.
+//! Topic configuration changes take effect while the topic is in use.
 //!
-//! Each row of a table is played three times: with a topic that gets the key later, with one that
-//! is made with it, and with one that never has it. What becomes of the first two is the same, and
-//! of the third is not. Rows of the first table are about one log, those of the second about its
-//! replicas.
+//! Each case runs three times: with the key set dynamically, with the key set at creation, and
+//! without it. The first two must have the same result, and the third a different one. The first
+//! table covers a single log, and the second covers replication.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -24,13 +23,13 @@ const SECOND: Duration = Duration::from_secs(1);
 const HOUR_MS: i64 = 3_600_000;
 const TOPIC: &str = "t";
 
-/// A key, its value, and what the topic has besides.
+/// A test case: a key, its value, and the topic's other settings.
 #[derive(Clone, Copy)]
 struct Row {
     key: &'static str,
     value: &'static str,
     others: &'static [(&'static str, &'static str)],
-    /// How many bytes most of the records' values have.
+    /// The size of most record values, in bytes.
     size: usize,
 }
 
@@ -51,7 +50,7 @@ const SMALL: (&str, &str) = ("internal.segment.bytes", "1000");
 const COMPACT: (&str, &str) = ("cleanup.policy", "compact");
 const AT_ONCE: (&str, &str) = ("min.cleanable.dirty.ratio", "0");
 
-/// What one log does with its records.
+/// The keys that affect a single log.
 const OF_A_LOG: &[Row] = &[
     row("cleanup.policy", "compact", &[SMALL, AT_ONCE]),
     large("compression.gzip.level", "1", &[("compression.type", "gzip")], 5_000),
@@ -79,7 +78,7 @@ const OF_A_LOG: &[Row] = &[
     row("segment.ms", "10000", &[COMPACT, AT_ONCE]),
 ];
 
-/// What becomes of a partition whose brokers come and go.
+/// The keys that affect replication when brokers stop and start.
 const OF_REPLICAS: &[Row] = &[
     row("follower.replication.throttled.replicas", "*", &[]),
     row("leader.replication.throttled.replicas", "*", &[]),
@@ -87,14 +86,14 @@ const OF_REPLICAS: &[Row] = &[
     row("unclean.leader.election.enable", "true", &[]),
 ];
 
-/// What is seen where there are files (`preallocate`, in the tests of the embedded cluster), and
-/// what changes no log: the size of a record once it is decompressed.
+/// The keys that are not tested here, because they need real files (`preallocate`, in the tests of
+/// the embedded cluster) or do not change a log (such as the maximum decompressed record size).
 const ELSEWHERE: &[&str] =
     &["errors.deadletterqueue.group.enable", "max.decompressed.message.bytes", "preallocate"];
 
 const FILE_DELETE_DELAY: &str = "file.delete.delay.ms";
 
-/// When a topic gets the row's key.
+/// The point at which a topic gets the case's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Gets {
     Later,
@@ -102,23 +101,22 @@ enum Gets {
     Never,
 }
 
-/// What became of a topic's log: how its records were answered, what was decided about it, and what
-/// is left.
+/// The observed behavior of a topic's log: the produce error codes, the maintenance events, and the
+/// remaining records.
 #[derive(Debug, PartialEq, Eq)]
 struct Fate {
     answers: Vec<i16>,
     decided: Vec<(Duration, String)>,
     size: i64,
     left: Vec<i64>,
-    /// How many bytes more there are on the disk than when it began, where that is what the key is
-    /// about.
+    /// The growth of disk usage in bytes, sampled every second. Only set if the key affects it.
     on_disk: Vec<i64>,
-    /// Whether all of it outlives a loss of power, where that is what the key is about: of what is
-    /// not flushed a part may.
+    /// Whether all records survive a power loss. Only set for the flush keys, because some
+    /// unflushed data may survive otherwise.
     outlives_power: Option<bool>,
 }
 
-/// Changes a key of a topic, which is resource type 2, or of a broker, which is 4.
+/// Changes a configuration key of a topic (resource type 2) or a broker (resource type 4).
 fn alter(cluster: &mut Cluster, resource_type: i8, name: &str, key: &str, value: &str) {
     let config =
         AlterableConfig::default().with_name(key.to_owned().into()).with_value(Some(value.to_owned().into()));
@@ -151,7 +149,7 @@ fn on_disk(cluster: &Cluster) -> i64 {
     i64::try_from(cluster.world.disk_used_bytes(NodeId(1)).unwrap()).unwrap()
 }
 
-/// Bytes that can be compressed, more or less.
+/// Returns moderately compressible bytes.
 fn value(size: usize) -> Vec<u8> {
     let next = |state: &mut u32, _| {
         *state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
@@ -160,7 +158,7 @@ fn value(size: usize) -> Vec<u8> {
     (0..size).scan(1, next).collect()
 }
 
-/// Makes the row's topic on a cluster that has just started, and gives it the key, if it gets one.
+/// Creates the case's topic on a new cluster, and sets the key as `when` specifies.
 fn begin(cluster: &mut Cluster, row: Row, replicas: i16, gets: Gets) {
     let mut configs: Vec<(&str, String)> =
         row.others.iter().map(|(key, value)| (*key, (*value).to_owned())).collect();
@@ -175,7 +173,7 @@ fn begin(cluster: &mut Cluster, row: Row, replicas: i16, gets: Gets) {
     cluster.run(SECOND);
 }
 
-/// Plays a row about a log; what became of it.
+/// Runs a case that affects a single log.
 fn play(row: Row, gets: Gets) -> Fate {
     let quick = [("log.retention.check.interval.ms", "1000"), ("log.cleaner.backoff.ms", "1000")];
     let quick = quick.map(|(key, value)| (key, value.to_owned()));
@@ -187,7 +185,7 @@ fn play(row: Row, gets: Gets) -> Fate {
     let mut append = |cluster: &mut Cluster, key: &str, value: Option<&[u8]>, ahead_ms: i64| {
         answers.push(cluster.append(TOPIC, key, value, ahead_ms));
     };
-    // Some keys are about segments, from the next one on.
+    // Some keys apply only from the next segment on.
     for _ in 0..2 {
         append(&mut cluster, "a", Some(&usual), 0);
         cluster.run(21 * SECOND);
@@ -228,7 +226,7 @@ fn play(row: Row, gets: Gets) -> Fate {
     Fate { answers, decided, size, left: before, on_disk, outlives_power }
 }
 
-/// What was decided about the topic's log.
+/// Returns the retention and compaction events of the topic's log.
 fn decided(cluster: &Cluster, began: Timestamp, from: u64) -> Vec<(Duration, String)> {
     let events = cluster.world.trace().events().filter(|event| event.id.0 > from);
     let of_log = events.filter(|event| {
@@ -238,10 +236,10 @@ fn decided(cluster: &Cluster, began: Timestamp, from: u64) -> Vec<(Duration, Str
     of_log.map(|event| (event.at.since(began), event.kind.to_string())).collect()
 }
 
-/// Plays a row about replicas; how the records were answered, and where the partition was, second
-/// by second.
+/// Runs a case that affects replication. Returns the produce error codes, and the partition's state
+/// for each second.
 fn play_replicas(row: Row, gets: Gets) -> (Vec<i16>, Vec<String>) {
-    // A throttle counts what was fetched: one fetch must not bring everything.
+    // Throttles are enforced between fetches, so a single fetch must not return everything.
     let config = [("replica.fetch.max.bytes", "10000".to_owned())];
     let mut cluster = Cluster::start(settings(3, 1, &config));
     for key in ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] {
@@ -285,7 +283,7 @@ fn place(status: &PartitionStatus) -> String {
     format!("{:?} {:?} {:?} {ends:?}", status.leader, ids(&status.isr), ids(&status.elr))
 }
 
-/// Plays every row of a table in the three ways; what is wrong.
+/// Runs every case in all three ways and returns a description of the mismatches.
 fn wrong<T: PartialEq + std::fmt::Debug>(rows: &[Row], play: fn(Row, Gets) -> T) -> String {
     let mut wrong = String::new();
     for row in rows {
@@ -313,8 +311,8 @@ fn a_key_of_replicas_that_is_changed_has_the_effect_of_one_that_was_there_from_t
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// Every key that a topic has is in one of the tables, or is known to have no effect, which
-/// `docs/differences.md` tells.
+/// Every topic key is in one of the tables, or is documented in `docs/differences.md` as having no
+/// effect.
 #[test]
 fn every_key_is_played_or_told_to_have_no_effect() {
     let differences = include_str!("../../../../docs/differences.md");
@@ -324,11 +322,11 @@ fn every_key_is_played_or_told_to_have_no_effect() {
     let known: Vec<&str> = played.chain(ELSEWHERE.iter().chain(NO_EFFECT).copied()).collect();
     let keys: SortedSet<&str> = TOPIC_KEYS.iter().map(|key| key.name).collect();
     assert_eq!(known.iter().copied().collect::<SortedSet<_>>(), keys);
-    assert_eq!(known.len(), keys.len(), "a key is there twice: {known:?}");
+    assert_eq!(known.len(), keys.len(), "a key is listed twice: {known:?}");
 }
 
-/// How long a deleted topic's files stay is the broker's to say: `file.delete.delay.ms` is about
-/// segments of a log that lives.
+/// The broker's setting determines how long a deleted topic's files stay. `file.delete.delay.ms`
+/// applies only to the segments of an existing log.
 #[test]
 fn a_deleted_topic_stays_on_the_disk_for_as_long_as_the_broker_says() {
     let mut cluster = Cluster::start(settings(1, 1, &[("log.segment.delete.delay.ms", "30000".to_owned())]));

@@ -1,4 +1,4 @@
-//! What a simulated transactional producer does where its partition is away for long.
+//! Tests the simulated transactional producer when its partition is offline for a long time.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::quorum::{CONTROLLERS, Cluster, settings};
 const SECOND: Duration = Duration::from_secs(1);
 
 fn report(cluster: &Cluster) -> TransactionalReport {
-    cluster.world.transactional(ClientId(0)).expect("it is a transactional producer").clone()
+    cluster.world.transactional(ClientId(0)).expect("client 0 is a transactional producer").clone()
 }
 
 #[test]
@@ -25,7 +25,7 @@ fn a_batch_that_gets_too_old_has_its_transaction_aborted_and_the_next_ones_go_on
             let partition = metadata.topics.by_name("t")?.partitions.first()?;
             Some(partition.leader)
         });
-        let leader: NodeId = leader.expect("it has a leader");
+        let leader: NodeId = leader.expect("the partition has a leader");
         cluster.command(Command::AddClient(ClientSpec::Transactional(TransactionalSpec {
             id: "id".into(),
             topic: "t".into(),

@@ -1,4 +1,4 @@
-//! Controllers that come and go while the cluster runs (KIP-853).
+//! Tests of adding and removing quorum voters at run time (KIP-853).
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use klamm_world::fault::ClusterFault;
 
 use crate::quorum::{CONTROLLERS, Cluster, settings};
 
-/// An error and its words.
+/// An error code and its message.
 pub(crate) type Answer = (ErrorCode, String);
 
 const NEW: NodeId = NodeId(103);
@@ -26,13 +26,13 @@ impl Cluster {
         let asked = self.send(1, api_key, version, request);
         let start = self.world.now();
         while self.response(asked).is_none() {
-            assert!(self.world.now() < start + Duration::from_secs(40), "no answer:\n{}", self.story());
+            assert!(self.world.now() < start + Duration::from_secs(40), "no response:\n{}", self.story());
             self.run_for(Duration::from_millis(1));
         }
         self.response(asked).unwrap().clone()
     }
 
-    /// The quorum as its leader sees it, once the broker that is asked has heard who that is.
+    /// Returns the leader's description of the quorum, retrying until the broker knows the leader.
     fn describe(&mut self) -> Described {
         let topic = TopicData::default()
             .with_topic_name(TopicName("__cluster_metadata".into()))
@@ -42,7 +42,7 @@ impl Cluster {
             let ResponseKind::DescribeQuorum(mut answer) =
                 self.ask(ApiKey::DescribeQuorum, 2, request.clone())
             else {
-                panic!("another answer")
+                panic!("unexpected response")
             };
             let described = answer.topics.remove(0).partitions.remove(0);
             if described.error_code == 0 {
@@ -50,16 +50,16 @@ impl Cluster {
             }
             self.run_for(Duration::from_millis(100));
         }
-        panic!("nobody leads:\n{}", self.story())
+        panic!("the quorum has no leader:\n{}", self.story())
     }
 
-    /// The log directories of every controller, as `kafka-metadata-quorum describe --replication`
-    /// shows them.
+    /// Returns a controller's directory id, as `kafka-metadata-quorum describe --replication` shows
+    /// it.
     fn directory(&mut self, node: NodeId) -> Uuid {
         let described = self.describe();
         let all = described.current_voters.iter().chain(&described.observers);
         let found = all.filter(|replica| replica.replica_id.0 == node.0).map(|r| r.replica_directory_id);
-        found.into_iter().next().unwrap_or_else(|| panic!("{node} is not there: {described:?}"))
+        found.into_iter().next().unwrap_or_else(|| panic!("controller {node} is not listed: {described:?}"))
     }
 
     fn set_kraft_version(&mut self, level: i16, upgrade_type: i8) -> Answer {
@@ -92,7 +92,7 @@ impl Cluster {
         }
     }
 
-    /// A cluster whose voters can change, and a controller that follows.
+    /// Returns a cluster with dynamic voters and an extra controller that is an observer.
     fn with_observer(seed: u64) -> Self {
         let mut cluster = Self::ready(settings(seed, 1));
         assert_eq!(cluster.set_kraft_version(1, 1), good());
@@ -141,7 +141,7 @@ fn voters_are_fixed_until_the_feature_is_raised() {
     assert_eq!(cluster.set_kraft_version(1, 1), good());
     let voters = cluster.describe().current_voters;
     assert!(voters.iter().all(|voter| !voter.replica_directory_id.is_nil()), "{voters:?}");
-    assert_eq!(cluster.set_kraft_version(1, 1), good(), "it is so already");
+    assert_eq!(cluster.set_kraft_version(1, 1), good(), "the upgrade is idempotent");
     let (code, why) = cluster.set_kraft_version(0, 2);
     assert_eq!(code, ErrorCode::InvalidUpdateVersion);
     assert!(why.contains("Can't downgrade the version of this feature."), "{why}");
@@ -151,7 +151,7 @@ fn voters_are_fixed_until_the_feature_is_raised() {
 fn a_new_controller_becomes_a_voter_and_can_lead() {
     for seed in crate::seeds(0..10) {
         let mut cluster = Cluster::with_observer(seed);
-        assert_eq!(cluster.voters(), [100, 101, 102], "it only follows");
+        assert_eq!(cluster.voters(), [100, 101, 102], "the new controller is only an observer");
         let directory = cluster.directory(NEW);
         assert_eq!(cluster.add(NEW, directory), good(), "{}", cluster.story());
         assert_eq!(cluster.voters(), [100, 101, 102, 103]);
@@ -163,17 +163,17 @@ fn a_new_controller_becomes_a_voter_and_can_lead() {
         for old in CONTROLLERS.into_iter().filter(|node| *node != first) {
             let directory = cluster.directory(old);
             assert_eq!(cluster.remove(old, directory), good(), "{}", cluster.story());
-            cluster.wait_for(20, "a leader that votes", |world| {
+            cluster.wait_for(20, "a leader that is still a voter", |world| {
                 world.active_controller().is_some_and(|active| active != old)
             });
         }
         assert_eq!(cluster.active(), NEW, "{}", cluster.story());
-        // The broker has to hear who leads now.
+        // Give the broker time to discover the new leader.
         cluster.run_for(Duration::from_secs(1));
         let (code, _) = cluster.remove(NEW, directory);
-        assert_eq!(code, ErrorCode::VoterNotFound, "the last one stays");
+        assert_eq!(code, ErrorCode::VoterNotFound, "the last voter cannot be removed");
         cluster.create_topic(1, "after", 1);
-        // Who was removed comes back as an observer, and never stands.
+        // A removed voter restarts as an observer and never becomes a candidate.
         cluster.command(Command::Start(first));
         cluster.run_for(Duration::from_secs(10));
         assert_eq!(cluster.view(first).state, "Follower");
@@ -193,7 +193,7 @@ fn a_leader_that_is_removed_resigns_and_follows() {
         cluster.run_for(Duration::from_secs(10));
         assert_eq!(cluster.view(old).state, "Follower", "{}", cluster.story());
         assert!(!cluster.voters().contains(&old.0));
-        // One of the two that are left does not decide alone.
+        // One of the two remaining voters is not a majority.
         let new = cluster.active();
         cluster.command(Command::Crash(new));
         cluster.run_for(Duration::from_secs(20));
@@ -213,25 +213,25 @@ fn what_cannot_be_changed_is_refused() {
     let (code, why) = cluster.add(NEW, Uuid::nil());
     assert_eq!((code, &*why), (ErrorCode::InvalidRequest, "Add voter request didn't include a valid voter"));
     let (code, why) = cluster.add(NEW, Uuid::from_u128(7));
-    assert_eq!(code, ErrorCode::RequestTimedOut, "nobody fetches from that directory");
+    assert_eq!(code, ErrorCode::RequestTimedOut, "no replica fetches with that directory id");
     assert!(why.ends_with("since it is lagging behind"), "{why}");
     let (code, why) = cluster.add(NodeId(110), directory);
-    assert_eq!(code, ErrorCode::RequestTimedOut, "there is no such node");
+    assert_eq!(code, ErrorCode::RequestTimedOut, "the node does not exist");
     assert!(why.contains("BROKER_NOT_AVAILABLE"), "{why}");
     let (code, why) = cluster.remove(NodeId(100), Uuid::from_u128(7));
     assert_eq!(code, ErrorCode::VoterNotFound);
     assert!(why.starts_with("Cannot remove voter ReplicaKey(id=100, directoryId="), "{why}");
     let request = add_request(NEW, directory).with_listeners(Vec::new());
     let ResponseKind::AddRaftVoter(answer) = cluster.ask(ApiKey::AddRaftVoter, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response")
     };
     assert_eq!(answer.error_code, ErrorCode::InvalidRequest.code(), "{answer:?}");
     let request = add_request(NEW, directory).with_cluster_id(Some("another".into()));
     let ResponseKind::AddRaftVoter(answer) = cluster.ask(ApiKey::AddRaftVoter, 1, request) else {
-        panic!("another answer")
+        panic!("unexpected response")
     };
     assert_eq!(answer.error_code, ErrorCode::InconsistentClusterId.code(), "{answer:?}");
-    assert_eq!(cluster.voters(), [100, 101, 102], "nothing of it had an effect");
+    assert_eq!(cluster.voters(), [100, 101, 102], "the rejected changes had no effect");
 }
 
 #[test]
@@ -239,7 +239,8 @@ fn changes_come_one_after_the_other_and_survive_restarts() {
     let mut cluster = Cluster::with_observer(5);
     let directory = cluster.directory(NEW);
     let leader = cluster.active();
-    // With both followers away, the leader can write the new set, and nobody commits it.
+    // With both followers unreachable, the leader can append the new voter set but cannot commit
+    // it.
     let followers: Vec<NodeId> = CONTROLLERS.into_iter().filter(|node| *node != leader).collect();
     cluster.isolate(&followers);
     let first = cluster.send(1, ApiKey::AddRaftVoter, 1, add_request(NEW, directory));
@@ -249,7 +250,7 @@ fn changes_come_one_after_the_other_and_survive_restarts() {
     assert_eq!(code, ErrorCode::RequestTimedOut);
     assert!(why.contains("previous voter change request"), "{why}");
     cluster.run_for(Duration::from_secs(10));
-    assert!(cluster.response(first).is_some(), "its time is over");
+    assert!(cluster.response(first).is_some(), "the request has timed out");
     let all = [100, 101, 102, 103].map(NodeId);
     cluster.input(klamm_world::Input::Command(Command::HealAll));
     cluster.wait_for(30, "a leader", |world| {
@@ -263,5 +264,5 @@ fn changes_come_one_after_the_other_and_survive_restarts() {
         cluster.command(Command::Start(node));
     }
     cluster.wait_for(30, "a leader", |world| world.active_controller().is_some());
-    assert_eq!(cluster.voters(), voters, "either the old set or the new one, and always the same");
+    assert_eq!(cluster.voters(), voters, "the voter set, old or new, is unchanged by the restart");
 }

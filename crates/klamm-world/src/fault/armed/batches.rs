@@ -1,31 +1,30 @@
-//! Where the batches of a log segment lie, read from its bytes alone.
+//! Locates the record batches in the raw bytes of a log segment.
 
-/// Offset and size of a batch in front of what its header says of itself.
+/// The size of the base offset and length fields that precede the rest of a batch's header.
 const OVERHEAD: usize = 12;
-/// Where a batch says how far its last offset is from its base offset
+/// The position of the last offset delta in a batch
 /// (`DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET`).
 const LAST_OFFSET_DELTA: usize = 23;
 
-/// One batch.
+/// The location of a batch in a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Batch {
-    /// Where it begins.
+    /// The batch's byte position in the segment.
     pub(super) position: u64,
-    /// Its bytes.
+    /// The batch's size in bytes.
     pub(super) size: u64,
     base_offset: i64,
-    /// The offset of its last record.
     pub(super) last_offset: i64,
 }
 
 impl Batch {
-    /// Whether it holds the record at an offset.
+    /// Returns `true` if the batch's offset range includes `offset`.
     pub(super) const fn holds(&self, offset: i64) -> bool {
         self.base_offset <= offset && offset <= self.last_offset
     }
 }
 
-/// The batches of a segment, up to the first that is not whole.
+/// Iterates over the batches of a segment, stopping at the first incomplete one.
 pub(super) fn of(segment: &[u8]) -> impl Iterator<Item = Batch> {
     let mut position = 0;
     std::iter::from_fn(move || {

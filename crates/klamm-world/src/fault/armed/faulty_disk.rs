@@ -1,5 +1,5 @@
-//! A disk with faults. Every node's disk is wrapped in one; while no fault is armed, that costs
-//! one branch.
+//! A disk wrapper that injects faults. Every node's disk is wrapped in one, which costs a single
+//! branch while no fault is armed.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -16,24 +16,24 @@ use klamm_sorted::SortedMap;
 use super::batches;
 use crate::fault::{DiskFault, DiskOperation, DiskScope, FaultId, Keep, Place};
 
-/// What faults have done since the world last looked.
+/// The effects of disk faults since the world last collected them.
 #[derive(Debug, Default)]
 pub(crate) struct Deeds {
-    /// Which fired, and what they did.
+    /// The faults that fired, each with a description for the trace.
     pub(crate) fired: Vec<(FaultId, String)>,
-    /// Which are used up.
+    /// The faults that are exhausted.
     pub(crate) over: Vec<FaultId>,
-    /// How much longer the step takes.
+    /// The time that slow operations add to the current step.
     pub(crate) cost: Duration,
 }
 
-/// A disk, and what is wrong with it.
+/// A disk and its armed faults.
 #[derive(Debug)]
 pub(crate) struct FaultyDisk {
     inner: Box<dyn Disk>,
-    /// The open files' paths. Only a fault asks for them, and until then nobody keeps them.
+    /// The paths of the open files. Only faults need them, so the map is built lazily.
     open: RefCell<Option<SortedMap<FileId, String>>>,
-    /// Behind a cell because reading fails too.
+    /// In a `RefCell` because reads take `&self` and can fail too.
     faults: RefCell<Vec<Armed>>,
     deeds: RefCell<Deeds>,
 }
@@ -42,7 +42,7 @@ pub(crate) struct FaultyDisk {
 struct Armed {
     id: FaultId,
     fault: DiskFault,
-    /// Bytes that still fit, or operations that still fail.
+    /// The number of bytes that can still be written, or of operations that will still fail.
     left: u64,
 }
 
@@ -72,7 +72,7 @@ impl Armed {
         Self { id, fault, left }
     }
 
-    /// What it does to an operation that writes so many bytes.
+    /// Applies the fault to an operation that writes `bytes` bytes.
     fn hit(
         &mut self,
         path: &str,
@@ -130,7 +130,7 @@ impl FaultyDisk {
         }
     }
 
-    /// What faults have done since this was last asked.
+    /// Returns the effects of faults since the last call, and disarms the exhausted faults.
     pub(crate) fn take_deeds(&mut self) -> Deeds {
         let deeds = std::mem::take(self.deeds.get_mut());
         for id in &deeds.over {
@@ -139,10 +139,11 @@ impl FaultyDisk {
         deeds
     }
 
-    /// Flips bits of a stored byte; where it was.
+    /// Flips bits of a stored byte and returns a description of its location.
     ///
     /// # Errors
-    /// What is wrong with the place, for a person.
+    ///
+    /// Returns a human-readable message if the location does not exist.
     pub(crate) fn rot(&mut self, place: &Place, mask: u8) -> Result<String, String> {
         let mask = if mask == 0 { 0xff } else { mask };
         let (path, position) = match place {
@@ -165,19 +166,21 @@ impl FaultyDisk {
             if let Some(batch) = batches::of(&contents).find(|batch| batch.holds(offset)) {
                 let (start, size) = (batch.position, batch.size);
                 if u64::from(byte) >= size {
-                    return Err(format!("the batch at offset {offset} has {size} bytes, numbered from 0"));
+                    return Err(format!(
+                        "the batch at offset {offset} has only {size} bytes (positions start at 0)"
+                    ));
                 }
                 return Ok((path, start + u64::from(byte)));
             }
         }
-        Err(format!("{partition} has no record at offset {offset} here"))
+        Err(format!("{partition} has no record at offset {offset} on this disk"))
     }
 
-    /// The log segments in a scope, in order of paths.
+    /// Returns the paths of the log segments in `scope`, sorted.
     fn segments(&self, scope: &DiskScope) -> Vec<String> {
         let (mut found, mut left) = (Vec::new(), vec![".".to_owned()]);
         while let Some(dir) = left.pop() {
-            // What cannot be listed has nothing that could be read.
+            // A directory that cannot be listed has no readable segments.
             for entry in self.inner.list(&dir).unwrap_or_default() {
                 let path = if dir == "." { entry.name } else { format!("{dir}/{}", entry.name) };
                 if entry.is_dir {
@@ -214,7 +217,7 @@ impl FaultyDisk {
         self.hit(open.get(&file).map_or("", String::as_str), operation, bytes)
     }
 
-    /// Whether a path cannot be reached.
+    /// Returns `true` if a `LostDirectory` fault covers `path`.
     fn is_lost(&self, path: &str) -> bool {
         self.faults
             .borrow()
@@ -222,13 +225,13 @@ impl FaultyDisk {
             .any(|armed| matches!(&armed.fault, DiskFault::LostDirectory { scope } if scope.covers(path)))
     }
 
-    /// Open files may have other paths, or ids, from now on.
+    /// Invalidates the cached paths, because open files may change their paths or ids.
     fn forget_paths(&mut self) {
         *self.open.get_mut() = None;
     }
 
-    /// What the armed faults say of a power loss: how many of a segment's bytes stay, flushed or
-    /// not, and how many it has.
+    /// Returns, for each segment covered by an offset-based `AtPowerLoss` fault, the length that
+    /// survives a power loss (flushed or not) and the current length.
     fn kept_lengths(&self) -> SortedMap<String, (u64, u64)> {
         let mut kept = SortedMap::new();
         for armed in self.faults.borrow().iter() {
@@ -416,7 +419,7 @@ impl Disk for FaultyDisk {
         let faults = self.faults.get_mut();
         let deeds = self.deeds.get_mut();
         self.inner.power_loss(&mut |path, unflushed| {
-            // The one that was armed last has the last word.
+            // The most recently armed fault takes precedence.
             let armed = faults.iter().rev().find_map(|armed| match &armed.fault {
                 DiskFault::AtPowerLoss { scope, keep } if scope.covers(path) => Some((armed.id, *keep)),
                 _ => None,
@@ -426,7 +429,7 @@ impl Disk for FaultyDisk {
                 Keep::Nothing => 0,
                 Keep::Everything => unflushed,
                 Keep::Bytes(bytes) => bytes.min(unflushed),
-                // Indexes are built anew from the log.
+                // Indexes are rebuilt from the log.
                 Keep::UpTo { .. } | Keep::Torn { .. } => {
                     let (target, len) = lengths.get(path).copied().unwrap_or((0, unflushed));
                     target.saturating_sub(len.saturating_sub(unflushed)).min(unflushed)

@@ -1,5 +1,5 @@
-//! What is remembered of faults that were injected. While no fault of a kind is armed, each place
-//! where one could take effect costs one branch.
+//! The state of injected faults. While no fault of a kind is armed, each of its injection points
+//! costs a single branch.
 
 mod batches;
 mod faulty_disk;
@@ -19,30 +19,30 @@ use self::registry::Registry;
 pub use self::request::Aim;
 pub(crate) use self::request::{Held, Only, RequestRule, Struck};
 
-/// Everything the world keeps of its faults.
+/// All fault state of a world.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Faults {
     pub(crate) registry: Registry,
-    /// The faults of requests that are armed, by id.
+    /// The armed request faults, ordered by id.
     pub(crate) requests: Vec<RequestRule>,
-    /// The requests that were let through and whose answers will be hit.
+    /// The faults to apply to the responses of requests that are being handled.
     pub(crate) answers: SortedMap<ReplyTo, Struck>,
-    /// Nodes that an answer has told to wait.
+    /// The nodes that are backing off after a throttled response.
     pub(crate) quiet: Quiet,
-    /// Whether a fault ever looked at answers whatever their requests were.
+    /// Whether any fault has ever matched on responses, regardless of their requests.
     pub(crate) looks_at_answers: bool,
     pub(crate) network: NetworkFaults,
-    /// Whether a disk ever had a fault.
+    /// Whether any disk has ever had a fault.
     pub(crate) disks: bool,
-    /// Whether stored or sent bytes may have been changed: then followers check what they are
-    /// sent.
+    /// Whether stored or transmitted bytes may have been corrupted. If so, followers validate the
+    /// batches that they fetch.
     pub(crate) corrupts: bool,
-    /// Whether a node's door was ever shut.
+    /// Whether any node's inbox has ever been blocked.
     pub(crate) doors: bool,
 }
 
 impl Faults {
-    /// Whether answers have to be looked at on their way out.
+    /// Returns `true` if outgoing responses must be checked against faults.
     pub(crate) fn hit_answers(&self) -> bool {
         self.looks_at_answers || !self.answers.is_empty()
     }

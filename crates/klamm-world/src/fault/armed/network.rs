@@ -1,4 +1,5 @@
-//! Faults of the network: which links each of them slows or cuts, and which messages it holds.
+//! The state of network faults: the links that each one slows or cuts, and the messages that it
+//! holds.
 
 use std::time::Duration;
 
@@ -10,17 +11,17 @@ use crate::event::Event;
 use crate::fault::{Fate, FaultId, Link, Messages, NetworkFault, Peer};
 use crate::network::OUTSIDE;
 
-/// The faults that are armed, and what they hold.
+/// The armed network faults and the messages that they hold.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NetworkFaults {
     rules: NetworkRules,
     held: Vec<HeldMessage>,
-    /// Whether there ever was one: messages that leave later must not overtake one that was
-    /// slowed.
+    /// Whether a network fault has ever been armed. This stays set because later messages must not
+    /// overtake one that was delayed.
     ever: bool,
 }
 
-/// The faults that are armed: what each does to a message.
+/// The armed network faults, which decide whether and when each message arrives.
 #[derive(Debug, Clone, Default)]
 pub struct NetworkRules {
     armed: Vec<Rule>,
@@ -33,13 +34,13 @@ struct Rule {
     links: SortedMap<(NodeId, NodeId), LinkState>,
 }
 
-/// What a rule keeps of one direction of one link.
+/// A rule's state for one direction of one link.
 #[derive(Debug, Clone)]
 struct LinkState {
-    /// Keyed by fault and link, so that neither other faults nor traffic elsewhere shift the
-    /// draws.
+    /// Seeded per fault and link, so that other faults and traffic on other links do not shift the
+    /// random sequence.
     rng: Rng,
-    /// When the last byte that is on its way has left.
+    /// The time at which the last queued byte has been transmitted.
     free_at: Timestamp,
 }
 
@@ -59,12 +60,12 @@ pub(crate) struct HeldMessage {
     pub(crate) event: Event,
 }
 
-/// What becomes of a message.
+/// The result of applying the network faults to a message.
 #[derive(Debug)]
 pub enum Passage {
-    /// It arrives, so much later for each of these faults.
+    /// The message arrives, delayed by each of these faults for the given duration.
     Arrives(Vec<(FaultId, Duration)>),
-    /// A fault holds it, or it is lost.
+    /// A fault holds or drops the message.
     Stopped(FaultId, Fate),
 }
 
@@ -86,14 +87,14 @@ impl Link {
                 || self.both_ways && self.from.is(to) && self.to.is(from))
     }
 
-    /// Whether it is between two peers, in whichever direction.
+    /// Returns `true` if the link connects `a` and `b`, in either direction.
     pub fn joins(&self, a: NodeId, b: NodeId) -> bool {
         a != b && (self.from.is(a) && self.to.is(b) || self.from.is(b) && self.to.is(a))
     }
 }
 
 impl NetworkFaults {
-    /// Whether messages have to ask.
+    /// Returns `true` if messages must be checked against network faults.
     pub(crate) const fn is_armed(&self) -> bool {
         self.ever
     }
@@ -102,19 +103,18 @@ impl NetworkFaults {
         self.held.iter().filter(|held| held.by == id).count()
     }
 
-    /// Arms a fault.
     pub(crate) fn arm(&mut self, id: FaultId, fault: NetworkFault) {
         self.ever = true;
         self.rules.arm(id, fault);
     }
 
-    /// Ends a fault, and returns the messages that it held.
+    /// Disarms a fault and returns the messages that it held.
     pub(crate) fn disarm(&mut self, id: FaultId) -> Vec<HeldMessage> {
         self.rules.disarm(id);
         self.held.extract_if(.., |held| held.by == id).collect()
     }
 
-    /// The fault that lets nothing, or no request, get from one node to another, or no answer back.
+    /// Returns the fault that blocks requests from `from` to `to`, or their responses.
     pub(crate) fn stops(&self, from: NodeId, to: NodeId) -> Option<FaultId> {
         let stopped = self.rules.stopped(from, to, Messages::Requests);
         stopped.or_else(|| self.rules.stopped(to, from, Messages::Answers)).map(|(fault, _)| fault)
@@ -125,13 +125,14 @@ impl NetworkFaults {
         self.held.push(message);
     }
 
-    /// Takes away the messages that are held on a link.
+    /// Removes and returns the messages held on a link.
     pub(crate) fn take(&mut self, link: Link) -> Vec<HeldMessage> {
         self.ever = true;
         self.held.extract_if(.., |held| link.joins(held.from, held.to)).collect()
     }
 
-    /// What becomes of a message that leaves now. What is drawn comes from `seed`.
+    /// Applies the faults to a message that is sent now. `now_and_seed` includes the seed for
+    /// jitter.
     pub(crate) fn passage(
         &mut self,
         drawn: (Timestamp, u64),
@@ -144,13 +145,14 @@ impl NetworkFaults {
 }
 
 impl NetworkRules {
-    /// Arms a fault. A reset happens at once, and is none of these.
+    /// Arms a fault. A `Reset` has no effect here: it is a one-time action that the caller
+    /// performs.
     pub fn arm(&mut self, id: FaultId, fault: NetworkFault) {
         let at = self.armed.partition_point(|other| other.id < id);
         self.armed.insert(at, Rule { id, fault, links: SortedMap::new() });
     }
 
-    /// Ends a fault.
+    /// Disarms a fault.
     pub fn disarm(&mut self, id: FaultId) {
         self.armed.retain(|rule| rule.id != id);
     }
@@ -170,8 +172,10 @@ impl NetworkRules {
         })
     }
 
-    /// What becomes of a message of so many bytes that leaves now. What is drawn comes from `seed`.
-    /// Clients that nobody simulates are [`OUTSIDE`].
+    /// Applies the faults to a message that is sent now.
+    ///
+    /// `weight` returns the message's size in bytes, and `seed` seeds the jitter. Use [`OUTSIDE`]
+    /// for clients that are not simulated.
     pub fn passage(
         &mut self,
         (now, seed): (Timestamp, u64),

@@ -1,30 +1,31 @@
-//! Nodes that a throttled answer told to wait. Kafka's nodes talk to each other with its
-//! `NetworkClient` too, which then sends nothing more over the connection for the time that the
-//! answer names (KIP-219).
+//! Back-off between nodes after a throttled response.
+//!
+//! Kafka's nodes also use `NetworkClient` to talk to each other, and it sends nothing on a
+//! connection for the throttle time given in the response (KIP-219).
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 
-/// Until when a node sends nothing, by sender, receiver and connection.
+/// The end of each back-off, keyed by sender, receiver and connection.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Quiet {
     until: SortedMap<(NodeId, NodeId, i16), Timestamp>,
 }
 
 impl Quiet {
-    /// Has `from` send nothing to `to` before `until`, over the connection that `api` goes over.
+    /// Blocks requests from `from` to `to` until `until`, on the connection that carries `api`.
     pub(crate) fn begin(&mut self, from: NodeId, to: NodeId, api: ApiKey, until: Timestamp) {
         let end = self.until.entry((from, to, connection(api) as i16)).or_default();
         *end = until.max(*end);
     }
 
-    /// Whether nobody has to.
+    /// Returns `true` if no node is backing off.
     pub(crate) fn is_empty(&self) -> bool {
         self.until.is_empty()
     }
 
-    /// Until when a request must wait; `None` when it need not.
+    /// Returns the time until which a request must wait, or `None` if it can be sent now.
     pub(crate) fn until(
         &mut self,
         from: NodeId,
@@ -39,16 +40,18 @@ impl Quiet {
         self.until.get(&(from, to, connection(api()) as i16)).copied()
     }
 
-    /// A node's process is gone, and its connections with it.
+    /// Removes the back-offs of a node whose process has exited, which closed its connections.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.until.retain(|(from, to, _), _| *from != node && *to != node);
     }
 }
 
-/// The connection that a request between two nodes goes over, named by one of the requests that
-/// share it. Fetchers have a connection of their own (`BrokerBlockingSender`). So do a broker's
-/// registration and heartbeats, its ISR changes, its directories and everything that it forwards
-/// (`NodeToControllerChannelManager`), and the coordinators' senders.
+/// Returns the connection that carries an inter-node request, identified by one of the APIs that
+/// share it.
+///
+/// Fetchers have their own connection (`BrokerBlockingSender`). There are also separate connections
+/// for a broker's registration and heartbeats, its ISR changes, its directory assignments and its
+/// forwarded requests (`NodeToControllerChannelManager`), and for the coordinators' senders.
 const fn connection(api: ApiKey) -> ApiKey {
     match api {
         ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch => ApiKey::Fetch,

@@ -1,4 +1,4 @@
-//! Which faults there are, and how often each fired.
+//! The registry of injected faults and their fire counts.
 
 use klamm_node::{NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::SortedMap;
@@ -19,17 +19,17 @@ struct Entry {
 }
 
 impl Registry {
-    /// Adds a fault, armed.
+    /// Registers a fault as armed.
     pub(crate) fn arm(&mut self, id: FaultId, fault: Fault) {
         self.all.insert(id, Entry { fault, armed: true, fired: 0 });
     }
 
-    /// Disarms a fault. Returns false when it was not armed.
+    /// Disarms a fault. Returns `false` if it was not armed.
     pub(crate) fn disarm(&mut self, id: FaultId) -> bool {
         self.all.get_mut(&id).is_some_and(|entry| std::mem::take(&mut entry.armed))
     }
 
-    /// Counts and tells that a fault fired.
+    /// Increments the fault's fire count and records a `FaultFired` trace event.
     pub(crate) fn fired(
         &mut self,
         id: FaultId,
@@ -58,7 +58,7 @@ impl Registry {
         self.all.iter().filter(|(_, entry)| entry.armed).map(|(id, entry)| (*id, &entry.fault))
     }
 
-    /// Whether there never was one.
+    /// Returns `true` if no fault was ever injected.
     pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }

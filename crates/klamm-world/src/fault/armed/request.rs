@@ -1,4 +1,5 @@
-//! Faults of requests and their answers: which requests each has seen and hit, and what it holds.
+//! The state of request and response faults: the requests that each has matched and fired on, and
+//! the messages that it holds.
 
 use std::collections::VecDeque;
 
@@ -7,7 +8,7 @@ use klamm_wire::{ApiKey, Response};
 
 use crate::fault::{FaultId, RequestAction, RequestMatch};
 
-/// A fault that is armed, and what it has seen.
+/// An armed request fault and its state.
 #[derive(Debug, Clone)]
 pub(crate) struct RequestRule {
     pub(crate) id: FaultId,
@@ -15,27 +16,27 @@ pub(crate) struct RequestRule {
     pub(crate) only: Only,
     pub(crate) action: RequestAction,
     aim: Aim,
-    /// What it holds until it is healed.
+    /// The messages held until the fault is healed.
     pub(crate) held: VecDeque<Held>,
 }
 
-/// What a match cannot say.
+/// An extra filter for conditions that `RequestMatch` cannot express.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Only {
-    /// Nothing more.
+    /// No extra condition.
     All,
-    /// Fetches of brokers from brokers.
+    /// Fetch requests between brokers.
     ReplicaFetches,
-    /// Answers with records to fetches of brokers from brokers, those of fetches that wait already
-    /// among them.
+    /// Non-empty Fetch responses between brokers, including those to fetches that are already
+    /// waiting.
     ReplicaFetchAnswers,
-    /// Answers with records to fetches of controllers from controllers, those of fetches that wait
-    /// already among them.
+    /// Non-empty Fetch responses between controllers, including those to fetches that are already
+    /// waiting.
     QuorumFetchAnswers,
 }
 
 impl Only {
-    /// Whether answers are looked at, not requests.
+    /// Returns `true` if the filter matches responses instead of requests.
     pub(crate) const fn is_of_answers(self) -> bool {
         matches!(self, Self::ReplicaFetchAnswers | Self::QuorumFetchAnswers)
     }
@@ -48,13 +49,13 @@ pub(crate) enum Held {
     Answer { node: NodeId, to: ReplyTo, response: Response },
 }
 
-/// What will happen to the answer of a request that was let through.
+/// A fault to apply to the response of a request that is being handled.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Struck {
     pub(crate) id: FaultId,
     pub(crate) action: RequestAction,
     pub(crate) api: ApiKey,
-    /// The node that answers.
+    /// The node that sends the response.
     pub(crate) node: NodeId,
 }
 
@@ -63,7 +64,7 @@ impl RequestRule {
         Self { id, on, only, action, aim: Aim::new(seed, id), held: VecDeque::new() }
     }
 
-    /// Counts a request that fits; whether it is hit.
+    /// Counts a matching request and returns `true` if the fault fires on it.
     pub(crate) fn hits(&mut self) -> bool {
         self.aim.hits(&self.on)
     }
@@ -72,30 +73,30 @@ impl RequestRule {
         self.aim.is_used_up(&self.on)
     }
 
-    /// Whether it holds what it hits: it is over only when healed.
+    /// Returns `true` if the fault holds messages. Such a fault ends only when it is healed.
     pub(crate) const fn holds(&self) -> bool {
         self.action.holds()
     }
 }
 
-/// Which of the requests that fit are hit: they are counted, and chances are drawn from a random
-/// stream of the fault's own.
+/// The selector that decides which matching requests a fault fires on. It counts matches and
+/// samples probabilities from the fault's own random stream.
 #[derive(Debug, Clone)]
 pub struct Aim {
-    /// How many requests fitted.
+    /// The number of requests that matched.
     seen: u32,
-    /// How many of them were hit.
+    /// The number of requests that the fault fired on.
     hits: u32,
     rng: Rng,
 }
 
 impl Aim {
-    /// That of a fault that has met no request.
+    /// Creates the selector for a fault that has not matched any request yet.
     pub fn new(seed: u64, id: FaultId) -> Self {
         Self { seen: 0, hits: 0, rng: Rng::stream(seed, &format!("fault {}", id.0)) }
     }
 
-    /// Counts a request that fits `on`; whether it is hit.
+    /// Counts a request that matches `on` and returns `true` if the fault fires on it.
     pub fn hits(&mut self, on: &RequestMatch) -> bool {
         self.seen = self.seen.saturating_add(1);
         if self.seen <= on.skip {
@@ -107,7 +108,7 @@ impl Aim {
         drawn
     }
 
-    /// Whether it has hit as many as `on` asks for.
+    /// Returns `true` if the fault has fired `on.count` times.
     pub fn is_used_up(&self, on: &RequestMatch) -> bool {
         on.count.is_some_and(|count| self.hits >= count)
     }

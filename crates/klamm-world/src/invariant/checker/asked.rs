@@ -1,5 +1,4 @@
-//! What nodes were asked and have not answered yet, with all that has to be known when the answer
-//! comes.
+//! In-flight requests, with the state that the checker needs when their responses are sent.
 
 use klamm_node::{NodeId, ReplyTo, TopicPartition};
 use klamm_sorted::SortedMap;
@@ -14,42 +13,44 @@ use crate::invariant::rules::g01_groups::Member;
 use crate::invariant::rules::s19_fencing::FollowerFetch;
 use crate::invariant::rules::t09_offsets;
 
-/// Requests that are not answered yet.
+/// The requests that have no response yet.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Doors {
-    /// Looked up for every request and every answer, and never walked through in order.
+    /// A hash map, because it is accessed for every request and response and never iterated in
+    /// order.
     pub(super) asked: FxHashMap<(NodeId, ReplyTo), Asked>,
     /// The metadata offset of each broker's last heartbeat.
     pub(super) told: SortedMap<NodeId, i64>,
-    /// Requests that came in this step.
+    /// The requests that arrived in this step.
     pub(super) new: Vec<(NodeId, ReplyTo)>,
     pub(super) fetched: Vec<(usize, NodeId, FollowerFetch)>,
 }
 
-/// What was asked. It is small: there is one for each request.
+/// An in-flight request. Keep this type small, because there is one per request.
 #[derive(Debug, Clone)]
 pub(super) enum Asked {
     Produce {
         acks: i16,
         batches: Vec<(usize, Entry)>,
     },
-    /// A client's; whether it reads only what is committed.
+    /// A client's Fetch. `committed` is set for `read_committed`.
     Fetch {
         committed: bool,
     },
-    /// Where logs end, as clients see it.
+    /// A client's ListOffsets request for the latest offsets.
     Latest,
-    /// `newer` is the epoch of a later life of the broker, if there was one when the broker asked.
+    /// A broker's request to the controller. `newer` is the epoch of a later incarnation of the
+    /// broker, if one existed when the request arrived.
     Broker {
         id: NodeId,
         newer: Option<i64>,
         epoch: i64,
         what: &'static str,
     },
-    /// Offsets that a member commits.
+    /// A group member's offset commit.
     Commit(Box<CommitAsked>),
-    /// `coordinator` is the leader epoch of the group's partition of `__consumer_offsets`, where
-    /// it was asked.
+    /// `coordinator` is the leader epoch of the group's `__consumer_offsets` partition on the
+    /// broker that received the request.
     Join {
         coordinator: i32,
         member: Box<Member>,
@@ -59,57 +60,56 @@ pub(super) enum Asked {
         generation: i32,
         member: Box<Member>,
     },
-    /// A member of a consumer group says that it lives.
+    /// A consumer group member's heartbeat.
     Beat {
         coordinator: i32,
         group: StrBytes,
     },
-    /// `current` says that it reached the coordinator of then.
+    /// `current` is set if the request reached the current coordinator.
     Transaction {
         asked: Box<TransactionAsked>,
         current: bool,
     },
-    /// What keeps the controllers' logs alike. What it makes a node write has nothing to do with
-    /// its answer.
+    /// A Raft request between controllers. The writes that it causes are unrelated to its response.
     Raft,
     Other,
 }
 
 impl Doors {
-    /// A node's process ended: nothing of it will be answered.
+    /// Discards the requests of a node whose process has exited.
     pub(super) fn forget(&mut self, node: NodeId) {
         self.asked.retain(|(of, _), _| *of != node);
     }
 
-    /// The metadata offset of a broker's last heartbeat.
+    /// Returns the metadata offset of a broker's last heartbeat.
     pub(super) fn told(&self, broker: NodeId) -> Option<i64> {
         self.told.get(&broker).copied()
     }
 }
 
-/// An offset commit that is not answered yet.
+/// An in-flight offset commit.
 #[derive(Debug, Clone)]
 pub(super) struct CommitAsked {
     pub(super) group: StrBytes,
     pub(super) order: (i32, u64),
     pub(super) offsets: SortedMap<TopicPartition, i64>,
-    /// What would be wrong if it were accepted.
+    /// The violation to report if the commit is accepted.
     pub(super) objection: Option<String>,
 }
 
-/// A request about transactions that is not answered yet.
+/// An in-flight request that concerns transactions.
 #[derive(Debug, Clone)]
 pub(super) enum TransactionAsked {
-    /// A new epoch.
+    /// InitProducerId, which bumps the producer epoch.
     Init,
-    /// The end of a transaction.
+    /// EndTxn.
     End { id: StrBytes, commit: bool },
-    /// Offsets of one group.
+    /// OffsetFetch for a single group.
     Offsets(t09_offsets::Asked),
 }
 
 impl TransactionAsked {
-    /// What a request asks about transactions; `None` when it is about something else.
+    /// Classifies a request. Returns `None` if it does not concern transactions.
     pub(super) fn of(request: &Request, transactions: &Transactions) -> Option<Self> {
         match request {
             Request::InitProducerId(request) if request.transactional_id.is_some() => Some(Self::Init),
@@ -124,7 +124,8 @@ impl TransactionAsked {
         }
     }
 
-    /// The id or group whose coordinator is asked, and whether it is a transactional id.
+    /// Returns the key that determines the coordinator, and whether it is a transactional id rather
+    /// than a group id.
     pub(super) fn key(&self) -> Option<(&StrBytes, bool)> {
         match self {
             Self::Init => None,
@@ -133,7 +134,7 @@ impl TransactionAsked {
         }
     }
 
-    /// It is answered; `current` says that the coordinator was no stale one.
+    /// Checks the response. `current` is set if the coordinator was not stale.
     pub(super) fn answered(
         self,
         answer: &ResponseKind,
@@ -166,7 +167,7 @@ impl TransactionAsked {
     }
 }
 
-/// The group of an OffsetFetch for one group, by topics' names.
+/// Returns the group of an OffsetFetch request for a single group, with topics given by name.
 fn one_group(request: &OffsetFetchRequest) -> Option<StrBytes> {
     match &request.groups[..] {
         [group] => Some(group.group_id.0.clone()),

@@ -1,10 +1,11 @@
-//! What replicas were before a step, where they changed in it.
+//! The previous state of the replicas that changed in the current step.
 
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
 
-/// Views of replicas by the place of their partition and their node. A step changes a few, so they
-/// lie in no order. Most steps change one: what was seen in the last step lends its memory.
+/// Replica views keyed by partition index and node. A step changes only a few, so they are
+/// unsorted. Most steps change one, and the views of the previous step are reused to avoid
+/// allocation.
 #[derive(Debug, Default)]
 pub(super) struct Before {
     views: Vec<((usize, NodeId), ReplicaView)>,
@@ -12,15 +13,15 @@ pub(super) struct Before {
 }
 
 impl Before {
-    /// How many views lend their memory at most.
+    /// The maximum number of views kept for reuse.
     const SPARE: usize = 16;
 
-    /// What a replica was before this step, if it has changed in it.
+    /// Returns a replica's state before this step, or `None` if it did not change.
     pub(super) fn get(&self, place: (usize, NodeId)) -> Option<&ReplicaView> {
         self.views.iter().find(|(other, _)| *other == place).map(|(_, view)| view)
     }
 
-    /// Notes what a replica was before.
+    /// Records a replica's state before this step.
     pub(super) fn insert(&mut self, place: (usize, NodeId), view: ReplicaView) {
         match self.views.iter_mut().find(|(other, _)| *other == place) {
             Some((_, known)) => *known = view,
@@ -28,7 +29,7 @@ impl Before {
         }
     }
 
-    /// A new step begins.
+    /// Resets for a new step.
     pub(super) fn clear(&mut self) {
         while let Some((_, view)) = self.views.pop() {
             if self.spare.len() < Self::SPARE {
@@ -37,7 +38,7 @@ impl Before {
         }
     }
 
-    /// A view to be written over.
+    /// Returns a view to overwrite, reusing an allocation if possible.
     pub(super) fn spare(&mut self) -> ReplicaView {
         self.spare.pop().unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! What the checker remembers of groups.
+//! The checker's model of group coordinators.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
@@ -9,27 +9,27 @@ use crate::invariant::rules::g06_commits::Commits;
 use crate::invariant::rules::g08_sessions::Sessions;
 use crate::invariant::rules::g09_at_least_once::Deliveries;
 
-/// What the checker remembers of groups beyond generations.
+/// The checker's model of groups, other than their generations.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Coordinators {
     pub(super) epochs: SortedMap<StrBytes, Epochs>,
-    /// Each group's kind when it was last looked at.
+    /// Each group's type when it was last observed.
     pub(super) kinds: SortedMap<StrBytes, &'static str>,
     pub(super) commits: Commits,
     pub(super) sessions: Sessions,
     pub(super) deliveries: Deliveries,
-    /// How much of what scripted clients did has been read.
+    /// The number of entries of the scripted clients' history that have been processed.
     pub(super) read: u64,
 }
 
 impl Coordinators {
-    /// Records of `__consumer_offsets` were lost, and nobody promised to keep them.
+    /// Resets the model after an expected loss of `__consumer_offsets` records.
     pub(super) fn forget(&mut self) {
         self.epochs.clear();
         self.commits.forget();
     }
 
-    /// Records of a partition were lost, and nobody promised to keep them.
+    /// Resets the model of a partition after an expected loss of its records.
     pub(super) fn forget_partition(&mut self, partition: &TopicPartition) {
         self.deliveries.forget(partition);
     }

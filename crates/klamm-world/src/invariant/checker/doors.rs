@@ -1,5 +1,5 @@
-//! What passes nodes' doors: what clients, brokers and controllers ask, and what they are
-//! answered.
+//! Tracks the requests that nodes receive from clients, brokers and controllers, and checks their
+//! responses.
 
 use std::time::Duration;
 
@@ -26,13 +26,13 @@ use crate::tap::{Tapped, Traffic};
 use crate::world::World;
 
 impl Checker {
-    /// The partition that a node was asked about.
+    /// Returns the index in `partitions` of a partition named in a request or response.
     pub(super) fn locate(&self, topic: &str, id: Uuid, partition: i32) -> Option<usize> {
         let id = if id.is_nil() { self.metadata.image().topics.id(topic)? } else { id };
         self.index.get(&(id, partition)).copied()
     }
 
-    /// Notes the requests of this step, before anything else is looked at.
+    /// Records the requests of this step. This runs before the node's new state is read.
     pub(super) fn requests(&mut self, world: &World, tapped: &[Tapped]) {
         self.doors.new.clear();
         self.doors.fetched.clear();
@@ -71,13 +71,13 @@ impl Checker {
                         id,
                         newer: self.broker_epochs.newer(id, epoch),
                         epoch,
-                        what: "a heartbeat",
+                        what: "a BrokerHeartbeat request",
                     }
                 }
                 Request::AlterPartition(request) => {
                     let (id, epoch) = (NodeId(request.broker_id.0), request.broker_epoch);
                     let newer = self.broker_epochs.newer(id, epoch);
-                    Asked::Broker { id, newer, epoch, what: "an AlterPartition" }
+                    Asked::Broker { id, newer, epoch, what: "an AlterPartition request" }
                 }
                 Request::OffsetCommit(request) => {
                     let generation = request.generation_id_or_member_epoch;
@@ -131,7 +131,7 @@ impl Checker {
         }
     }
 
-    /// Somebody asks to delete records, up to an offset or (-1) the high watermark.
+    /// Records a DeleteRecords request. An offset of -1 means the high watermark.
     fn deletion_asked(&mut self, node: NodeId, request: &DeleteRecordsRequest) {
         for topic in &request.topics {
             for asked in &topic.partitions {
@@ -144,7 +144,8 @@ impl Checker {
         }
     }
 
-    /// Whether a node is the coordinator of a group or of a transactional id, and not a stale one.
+    /// Returns `true` if `node` is the current (not stale) coordinator of a group or transactional
+    /// id.
     fn coordinates(&self, node: NodeId, key: &StrBytes, is_id: bool) -> bool {
         let topic = if is_id { STATE_TOPIC } else { OFFSETS_TOPIC };
         let index = self.partition_of(topic, key).map(|(index, _)| index);
@@ -187,7 +188,7 @@ impl Checker {
         }
     }
 
-    /// Checks the answers of this step, when everything else has been looked at.
+    /// Checks the responses of this step. This runs after the node's new state has been read.
     pub(super) fn responses(&mut self, world: &World, tapped: &[Tapped]) {
         for (index, node, fetch) in &self.doors.fetched {
             let before = self.before.get((*index, *node));
@@ -210,12 +211,12 @@ impl Checker {
                 Traffic::Request { .. } => continue,
                 _ => self.doors.asked.remove(&(*node, *peer)),
             };
-            // Nothing else waits, and most requests are something else.
+            // Only Produce and Fetch wait in a purgatory, so skip the lookup for other requests.
             let waited = matches!(asked, None | Some(Asked::Produce { .. } | Asked::Fetch { .. }));
             let in_time = waited && self.waiting.answered(*node, *peer, *at, &mut self.report);
             let Some(asked) = asked else {
-                // A process that answers in the step in which it ends was forgotten before its
-                // answer is seen.
+                // If a process responds in the step in which it exits, its requests have already
+                // been discarded.
                 if !self.nodes.get(node).is_some_and(|ghost| ghost.up) {
                     continue;
                 }
@@ -225,7 +226,7 @@ impl Checker {
                 self.report.violation(
                     s20_purgatory::S20,
                     &format!("node {node}"),
-                    format!("{peer:?} was answered twice"),
+                    format!("sent two responses to the request {peer:?}"),
                 );
                 continue;
             };
@@ -234,8 +235,8 @@ impl Checker {
                 let is_ok = is_ok(response).unwrap_or(view.state == "Leader");
                 self.writes.answered(*node, *peer, is_ok, view.high_watermark, &mut self.report);
             }
-            // A controller that does not know yet that another one leads may answer from what it
-            // knows, as long as it writes nothing.
+            // A deposed controller that has not learned of its successor may respond from stale
+            // state, as long as it writes nothing.
             let is_deposed = quorum.is_some_and(|(_, view)| self.quorum.has_later(view.epoch));
             let asked = match asked {
                 Asked::Broker { .. } if is_deposed => Asked::Other,
@@ -250,7 +251,7 @@ impl Checker {
         self.nodes.get(&node).map_or(0, |ghost| ghost.seen_log_end)
     }
 
-    /// Forgets the requests of connections that are closed.
+    /// Discards the requests of closed connections.
     pub(super) fn forget_closed(&mut self, world: &World) {
         let closed: Vec<ConnectionId> = self
             .doors
@@ -269,8 +270,8 @@ impl Checker {
         }
     }
 
-    /// Checks an answer. `at_once` says that the request came in this same event, `in_time` that
-    /// it had to be answered in time.
+    /// Checks a response. `immediate` is set if the request arrived in the same event, and
+    /// `has_deadline` if the response deadline applied to it.
     fn answered(
         &mut self,
         world: &World,
@@ -333,7 +334,7 @@ impl Checker {
                 {
                     let member = Member { id: response.member_id.clone(), ..*member };
                     self.member_heard(&member.group, &member.id, self.report.at);
-                    // Members of a consumer group are each in an epoch of their own.
+                    // In a consumer group (KIP-848), each member has its own epoch.
                     let kind = self.inspect(world, node, &member.group).map(|group| group.kind);
                     if kind != Some("consumer") {
                         self.groups.joined(coordinator, response.generation_id, &member, &mut self.report);
@@ -385,7 +386,7 @@ impl Checker {
         partition.acked.push(Ack { entry: Entry { base: base_offset, last, ..sent }, level, by });
     }
 
-    /// A broker told a client where logs end.
+    /// Checks the latest offsets that a broker returned to a client.
     fn latest_told(&mut self, node: NodeId, response: &ListOffsetsResponse) {
         for topic in &response.topics {
             for told in topic.partitions.iter().filter(|told| told.error_code == 0 && told.leader_epoch >= 0)
@@ -404,7 +405,7 @@ impl Checker {
         }
     }
 
-    /// A broker shows records to a client.
+    /// Checks the records that a broker returned to a client.
     fn shown(&mut self, node: NodeId, response: &FetchResponse) {
         for topic in &response.topics {
             for shown in topic.partitions.iter().filter(|partition| !partition.records.is_empty()) {
@@ -428,7 +429,8 @@ impl Checker {
     }
 }
 
-/// Whether a consumer that reads what is committed asks where logs end, and nothing else.
+/// Returns `true` for a client's `read_uncommitted` ListOffsets request that asks only for the
+/// latest offsets.
 fn asks_for_latest(request: &ListOffsetsRequest) -> bool {
     const LATEST: i64 = -1;
     request.replica_id.0 == -1
@@ -436,8 +438,8 @@ fn asks_for_latest(request: &ListOffsetsRequest) -> bool {
         && request.topics.iter().flat_map(|topic| &topic.partitions).all(|asked| asked.timestamp == LATEST)
 }
 
-/// Whether a controller's answer to a broker says that all went well; `None` where it says so for
-/// each part by itself.
+/// Returns whether a controller's response reports success, or `None` if the response has only
+/// per-entry error codes.
 fn is_ok(response: &Response) -> Option<bool> {
     let Response::Other(kind) = response else { return None };
     let code = match &**kind {

@@ -1,5 +1,5 @@
-//! How the checker follows groups. It looks at a group, as its coordinator has it, with each
-//! request about the group and with each answer.
+//! Tracks groups. The checker inspects a group at its coordinator on every request and response for
+//! that group.
 
 use klamm_broker::{GroupInspection, TransactionView, partition_for_group};
 use klamm_client::scripted::HistoryEvent;
@@ -16,13 +16,14 @@ use crate::invariant::rules::{g04_consumer_groups, l06_transactions, l08_groups}
 use crate::world::World;
 
 impl Checker {
-    /// The partition of `__consumer_offsets` that keeps a group: its index and its number.
+    /// Returns the index and partition number of the `__consumer_offsets` partition that stores a
+    /// group.
     fn offsets_partition(&self, group: &StrBytes) -> Option<(usize, i32)> {
         self.partition_of(OFFSETS_TOPIC, group)
     }
 
-    /// The partition of an internal topic that keeps what goes by a name: its index and its
-    /// number.
+    /// Returns the index and partition number of the partition of an internal topic that `name`
+    /// maps to.
     pub(super) fn partition_of(&self, topic: &str, name: &StrBytes) -> Option<(usize, i32)> {
         let topics = &self.metadata.image().topics;
         let count = topics.by_name(topic).map_or(0, |topic| topic.partitions.len());
@@ -32,7 +33,7 @@ impl Checker {
         Some((*self.index.get(&(id, number))?, number))
     }
 
-    /// Looks at every transactional id as its coordinator has it.
+    /// Checks the state of every transactional id at its coordinator.
     pub(super) fn transactions_decided(&self, world: &World, report: &mut Report) {
         for (node, broker) in world.brokers() {
             let wall = world.wall_clock(node);
@@ -50,11 +51,12 @@ impl Checker {
         }
     }
 
-    /// Whether nothing can end a transaction whose id the partition `kept_in` of
-    /// `__transaction_state` keeps. One reason is a partition without a leader, for which the
-    /// marker waits. Another is a partition that lost records: its log may know a later epoch of
-    /// the producer than the coordinator does, and then refuses the marker for good
-    /// (`TransactionMarkerRequestCompletionHandler`).
+    /// Returns `true` if a transaction cannot be completed. `state_partition` is the
+    /// `__transaction_state` partition that stores its id.
+    ///
+    /// There are two causes. A marker may be waiting for a partition that has no leader. Or a
+    /// partition lost records, so that its log may have a later producer epoch than the coordinator
+    /// and rejects the marker permanently (`TransactionMarkerRequestCompletionHandler`).
     fn cannot_end(&self, kept_in: Option<usize>, view: &TransactionView) -> bool {
         let kept_in = kept_in.map(|index| &self.partitions[index].name);
         let is_lost = |name: &TopicPartition| self.transactions.has_lost(name);
@@ -68,8 +70,8 @@ impl Checker {
             || view.partitions.iter().any(|name| is_lost(name) || is_decided && waits(name))
     }
 
-    /// The leader epoch in which a node leads the partition of `__consumer_offsets` that keeps a
-    /// group; -1 where it does not.
+    /// Returns the leader epoch in which `node` leads the group's `__consumer_offsets` partition,
+    /// or -1 if it is not the leader.
     pub(super) fn coordinator(&self, node: NodeId, group: &StrBytes) -> i32 {
         let index = self.offsets_partition(group).map(|(index, _)| index);
         let replica = index.and_then(|index| self.partitions[index].replicas.get(&node));
@@ -78,21 +80,21 @@ impl Checker {
             .map_or(-1, |replica| replica.view.leader_epoch)
     }
 
-    /// A group as a broker has it; `None` where it does not serve it.
+    /// Returns a group's state on a broker, or `None` if the broker does not serve the group.
     pub(super) fn inspect(&self, world: &World, node: NodeId, group: &StrBytes) -> Option<GroupInspection> {
         let (_, number) = self.offsets_partition(group)?;
         world.broker(node)?.inspect_group(number, group)
     }
 
-    /// A group as its coordinator has it, with the coordinator's id and leader epoch; `None` while
-    /// no coordinator serves it.
+    /// Returns the current coordinator's id and leader epoch and the group's state there, or `None`
+    /// if no coordinator serves the group.
     fn inspect_current(&self, world: &World, group: &StrBytes) -> Option<(NodeId, i32, GroupInspection)> {
         let (index, _) = self.offsets_partition(group)?;
         let (node, leader) = self.partitions[index].true_leader()?;
         Some((node, leader.view.leader_epoch, self.inspect(world, node, group)?))
     }
 
-    /// Notes a group's kind, if this node is the group's coordinator.
+    /// Records a group's type if `node` is its coordinator.
     fn follow_kind(
         &mut self,
         world: &World,
@@ -109,7 +111,7 @@ impl Checker {
         Some((coordinator, inspection))
     }
 
-    /// A request that is about a group reaches a node, or its answer leaves it.
+    /// Checks a group when a request for it reaches a node, or when the response is sent.
     pub(super) fn look_at_group(&mut self, world: &World, node: NodeId, group: &StrBytes) {
         let Some((coordinator, inspection)) = self.follow_kind(world, node, group) else { return };
         let topics = &self.metadata.image().topics;
@@ -127,7 +129,7 @@ impl Checker {
         self.coordinators.commits.check(group, coordinator, &inspection.offsets, &mut self.report);
     }
 
-    /// Notes the members that a request shows to be alive, and looks at their group.
+    /// Records the member activity that a request implies, and checks the group.
     pub(super) fn group_asked(&mut self, world: &World, node: NodeId, at: Timestamp, request: &Request) {
         let (group, members) = match request {
             Request::ConsumerGroupHeartbeat(request) => (&request.group_id, vec![&request.member_id]),
@@ -146,7 +148,8 @@ impl Checker {
             self.coordinators.sessions.heard(&group.0, member, at);
         }
         if matches!(request, Request::OffsetCommit(_)) {
-            // What it commits may be there already, and is noted first.
+            // The offsets may already be applied, so the commit must be recorded before the group
+            // is checked.
             self.follow_kind(world, node, &group.0);
         } else {
             self.look_at_group(world, node, &group.0);
@@ -162,19 +165,19 @@ impl Checker {
         }
     }
 
-    /// A member joined: it is alive while it does not know its id either.
+    /// Records activity for a member that joined, which may not have known its member id before.
     pub(super) fn member_heard(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
         self.coordinators.sessions.heard(group, member, at);
     }
 
-    /// A member was told the epoch that it is in.
+    /// Records the member epoch that a heartbeat response returned.
     pub(super) fn epoch_told(&mut self, coordinator: i32, group: &StrBytes, epoch: i32) {
         if epoch > 0 {
             self.coordinators.epochs.entry(group.clone()).or_default().told(coordinator, epoch);
         }
     }
 
-    /// A commit reaches a node.
+    /// Records an OffsetCommit request that reached a node.
     pub(super) fn commit_asked(
         &mut self,
         world: &World,
@@ -211,7 +214,7 @@ impl Checker {
         CommitAsked { group, order: (coordinator, turn), offsets, objection }
     }
 
-    /// A commit is answered.
+    /// Records the offsets that an OffsetCommit response acknowledged.
     pub(super) fn commit_answered(&mut self, asked: &CommitAsked, response: &OffsetCommitResponse) {
         let CommitAsked { group, order, offsets, .. } = asked;
         let topics = &self.metadata.image().topics;
@@ -227,7 +230,8 @@ impl Checker {
         self.coordinators.commits.answered(*order, group, acked);
     }
 
-    /// Reads what members were handed and committed since it last looked.
+    /// Processes the records that members consumed and the offsets that they committed since the
+    /// last call.
     pub(super) fn follow_members(&mut self, world: &World) {
         let history = world.client_history();
         if history.recorded() == self.coordinators.read {
@@ -259,7 +263,7 @@ impl Checker {
         self.coordinators.read = history.recorded();
     }
 
-    /// Looks at every group that is known.
+    /// Checks all known groups.
     pub(super) fn scan_groups(&mut self, world: &World) {
         let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
         for group in known {
@@ -271,7 +275,7 @@ impl Checker {
         }
     }
 
-    /// Whether a coordinator stands still, or cannot write.
+    /// Returns `true` if a coordinator is paused, held by a breakpoint, or unable to write.
     fn is_held_up(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
         let cannot_write = self.offsets_partition(group).is_none_or(|(index, _)| {
             let partition = &self.partitions[index];
@@ -280,14 +284,15 @@ impl Checker {
         world.is_paused(node) || cannot_write || self.waiting.is_held(node)
     }
 
-    /// Checks what must be true of groups once the faults have healed and nothing is produced any
-    /// more, while members go on reading and committing.
+    /// Checks the liveness of groups. Call this once the faults have healed and producers have
+    /// stopped, while members are still consuming and committing.
     pub fn settled(&mut self, world: &World) {
         let unsettled = self.unsettled(world);
         self.report.add(unsettled);
     }
 
-    /// Whether that is true already. An election may interrupt it at any time.
+    /// Returns `true` if the group liveness checks already pass. An election can make them fail
+    /// again at any time.
     pub fn has_settled(&mut self, world: &World) -> bool {
         self.unsettled(world).violations.is_empty()
     }
@@ -305,7 +310,7 @@ impl Checker {
                 continue;
             }
             let Some((_, _, inspection)) = self.inspect_current(world, &group) else {
-                let what = "its coordinator does not serve it".to_owned();
+                let what = "the coordinator has not loaded the group".to_owned();
                 report.violation(l08_groups::L8, &group, what);
                 continue;
             };

@@ -1,9 +1,8 @@
-//! The checker: it follows a world step by step, keeps the ghost, and asks the rules.
+//! The checker: tracks a world step by step, updates the model and runs the rules.
 //!
-//! After each step the checker looks, in this order, at nodes that came and went, at the requests
-//! of the step, at the node that stepped, at what the rules say of the partitions that were
-//! touched, and at the answers of the step. Only this room sees the world, through
-//! `world/inspect.rs` and what is public.
+//! After each step it processes, in order: nodes that started or stopped, the step's requests, the
+//! node that stepped, the rules for the changed partitions, and the step's responses. This is the
+//! only layer that accesses the world, through `world/checker_view.rs` and the public API.
 
 mod asked;
 mod before;
@@ -39,31 +38,31 @@ use crate::input::Output;
 use crate::tap::Tapped;
 use crate::world::World;
 
-/// What the checker remembers of a node.
+/// The checker's model of a node.
 #[derive(Debug, Clone, Default)]
 struct NodeGhost {
     incarnation: u32,
     up: bool,
-    /// Whether its last end was a power loss.
+    /// Whether the node last stopped because of a power loss.
     lost_power: bool,
-    /// Whether its broker is registered in this life.
+    /// Whether the broker has registered in this incarnation.
     registered: bool,
-    /// How much of the metadata log its broker has applied.
+    /// The metadata log offset that the broker has applied.
     applied: i64,
-    /// Each of its replicas, in the broker's order: the partition, its index, and the mark that
-    /// was last seen.
+    /// For each replica, in the broker's order: the partition, its index in `Checker::partitions`,
+    /// and the replica's last observed change marker.
     marks: Vec<((Uuid, i32), usize, u64)>,
-    /// [`klamm_broker::Broker::touches`] when the marks were taken.
+    /// The broker's replica change counter at the time `marks` was taken.
     touches: Option<u64>,
-    /// A controller's log end, now and before this step.
+    /// A controller's log end offset, now and before this step.
     log_end: i64,
     seen_log_end: i64,
-    /// A controller's epoch when it was last seen to lead.
+    /// The epoch in which the controller was last observed as leader.
     led_epoch: Option<i32>,
 }
 
 impl NodeGhost {
-    /// Whether each replica of its broker is as it was when the marks were taken.
+    /// Returns `true` if none of the broker's replicas has changed since `marks` was taken.
     fn is_marked(&self, broker: &Broker) -> bool {
         let marks = self.marks.iter().map(|((topic_id, partition), _, mark)| (*topic_id, *partition, *mark));
         marks.eq(broker
@@ -77,12 +76,12 @@ impl NodeGhost {
 pub struct Checker {
     partitions: Vec<Partition>,
     index: SortedMap<(Uuid, i32), usize>,
-    /// [`World::turns`] at the last step.
+    /// The value of `World::lifecycle_changes` at the last step.
     turns: u64,
     nodes: SortedMap<NodeId, NodeGhost>,
     config: BrokerConfig,
-    /// Whether an era switch took eligible leader replicas away from a release that has them. What
-    /// is lost then is not an expected loss.
+    /// Whether a legacy behavior switch disabled eligible leader replicas in a release that has
+    /// them. Data loss then counts as a violation, not as an expected loss.
     elr_taken: bool,
     metadata: MetadataPublisher,
     quorum: k01_quorum::Quorum,
@@ -97,14 +96,14 @@ pub struct Checker {
     doors: Doors,
     report: Report,
     before: Before,
-    /// What was heard in this step.
+    /// The requests and responses tapped in this step.
     tapped: Vec<Tapped>,
-    /// Partitions that this step touched, and by which replica.
+    /// The partitions that changed in this step, each with the replica that changed.
     touched: Vec<(usize, Option<NodeId>)>,
 }
 
 impl Checker {
-    /// A checker of this world, from its beginning on.
+    /// Creates a checker for a world that has not run yet.
     pub fn new(world: &mut World) -> Self {
         world.attach_tap();
         let settings = world.settings();
@@ -134,7 +133,7 @@ impl Checker {
         }
     }
 
-    /// Looks at the world after a step, with the outputs of that step.
+    /// Checks the world after a step. `out` holds the outputs of that step.
     pub fn after_event(&mut self, world: &mut World, out: &[Output]) {
         self.report.at = world.now();
         self.before.clear();
@@ -151,11 +150,11 @@ impl Checker {
         self.tapped = tapped;
         self.follow_members(world);
         if let Some(stall) = world.stall() {
-            self.report.violation(l01_liveness::L11, &"the world", stall.to_string());
+            self.report.violation(l01_liveness::L11, &"the cluster", stall.to_string());
         }
     }
 
-    /// Reads whole logs.
+    /// Runs the checks that scan entire logs.
     pub fn checkpoint(&mut self, world: &World) {
         self.report.at = world.now();
         for index in 0..self.partitions.len() {
@@ -180,23 +179,28 @@ impl Checker {
         self.scan_groups(world);
     }
 
-    /// Checks what must be true of producers while they still go on, once the faults have healed
-    /// and twice their delivery timeout has passed. After an expected loss this is not asked: a
-    /// transactional producer may have nobody left who ends its transaction.
+    /// Checks that running producers have completed their sends. Call this once the faults have
+    /// healed and twice the delivery timeout has passed.
+    ///
+    /// The check is skipped after an expected loss, because a transactional producer may have no
+    /// coordinator left to end its transaction.
     pub fn delivered(&mut self, world: &World) {
         self.report.at = world.now();
         let since = Timestamp(world.now().0.saturating_sub(DELIVERY_TIMEOUT.as_nanos() as u64));
         let undecided = self.undecided(world, since);
         if undecided > 0 {
-            let what = format!("{undecided} records that were sent before {since} were not decided in time");
+            let what = format!(
+                "{undecided} records sent before {since} were neither acknowledged nor failed within \
+                 the delivery timeout"
+            );
             self.report.violation(l01_liveness::L5, &"the producers", what);
         }
     }
 
-    /// How many records that were sent before `since` are not decided, and have to be.
+    /// Returns the number of records sent before `since` that should have been acknowledged or
+    /// failed, but were not.
     fn undecided(&self, world: &World, since: Timestamp) -> u64 {
-        // A partition without a leader, and without a candidate, is unavailable. Clients go on
-        // asking.
+        // A partition with no leader and no candidate is unavailable, and clients keep retrying.
         let available = |partition: &Partition| {
             partition.registration.as_ref().is_none_or(|registration| registration.has_leader())
         };
@@ -206,8 +210,8 @@ impl Checker {
         world.clients().iter().map(|client| client.undecided_since(since)).sum()
     }
 
-    /// Checks what must be true once the faults have healed, the load has ended, and the time to
-    /// recover is over.
+    /// Checks liveness. Call this once the faults have healed, the workload has ended and the
+    /// recovery time has passed.
     pub fn healed(&mut self, world: &World) {
         self.report.at = world.now();
         let unwell = self.unwell(world);
@@ -215,13 +219,15 @@ impl Checker {
         self.transactions_told(world);
     }
 
-    /// Whether that is true already. An election may interrupt it at any time.
+    /// Returns `true` if the liveness checks already pass. An election can make them fail again at
+    /// any time.
     pub fn is_well(&self, world: &World) -> bool {
         self.unwell(world).violations.is_empty()
     }
 
-    /// Whether the cluster has recovered from faults that healed at `healed`: what was sent until
-    /// then is decided, and all is well but for what cannot be while the load goes on.
+    /// Returns `true` if the cluster has recovered from faults that healed at `healed`: all records
+    /// sent before then are acknowledged or failed, and all liveness checks pass except those that
+    /// need the workload to stop.
     pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
         let needs_quiet = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
         self.undecided(world, healed) == 0
@@ -249,19 +255,20 @@ impl Checker {
         report
     }
 
-    /// A node is about to stand still. What it owes now may come late.
+    /// Exempts a node's pending requests from the response deadline, because the node is about to
+    /// pause.
     pub fn excuse_waiting(&mut self, node: NodeId) {
         self.waiting.forget(node);
     }
 
-    /// Notes that a breakpoint may hold a node from now on (`true`), or no longer. What the node
-    /// is asked meanwhile may be answered late.
+    /// Records that a breakpoint starts (`true`) or stops holding a node. Requests that the node
+    /// receives in between are exempt from the response deadline.
     pub fn held(&mut self, node: NodeId, begins: bool) {
         self.waiting.held(node, begins);
     }
 
-    /// Notes that something begins (`true`) or ends that keeps a controller from talking to others
-    /// in time. `alone` says that nothing at all gets through to the controller.
+    /// Records the start (`true`) or end of a fault that delays a controller's communication.
+    /// `isolated` means that no messages reach the controller at all.
     pub fn disturbed(&mut self, controller: NodeId, begins: bool, alone: bool, at: Timestamp) {
         if alone {
             self.stability.cut_off(controller, begins, at);
@@ -270,30 +277,30 @@ impl Checker {
         }
     }
 
-    /// Every fault is healed.
+    /// Records that all faults are healed.
     pub fn calm(&mut self, at: Timestamp) {
         self.stability.healed(at);
         self.waiting.calm();
     }
 
-    /// What does not hold, in the order in which it was found.
+    /// Returns the violations in the order in which they were found.
     pub fn violations(&self) -> &[Violation] {
         &self.report.violations
     }
 
-    /// Losses that Kafka does not promise to prevent.
+    /// Returns the data losses that Kafka's guarantees allow.
     pub fn losses(&self) -> &[ExpectedLoss] {
         &self.report.losses
     }
 
-    /// How many records are known to be committed, over all partitions but those of internal
-    /// topics.
+    /// Returns the number of records known to be committed, excluding internal topics.
     pub fn committed(&self) -> i64 {
         let of_clients = self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
         of_clients.map(|partition| partition.true_hw).sum()
     }
 
-    /// How many records acks=1 acknowledged that no leader has. Nobody promised to keep them.
+    /// Returns the number of records acknowledged with `acks=1` that the leader no longer has.
+    /// Kafka does not guarantee their durability.
     pub fn lost_with_leader_acks(&self) -> u64 {
         let lost = |partition: &Partition| {
             let Some((_, leader)) = partition.true_leader() else { return 0 };
@@ -307,7 +314,7 @@ impl Checker {
         self.partitions.iter().filter(|p| p.registration.is_some() && !p.is_compacted()).map(lost).sum()
     }
 
-    /// Checks what this step touched.
+    /// Runs the rules on the partitions that changed in this step.
     fn judge(&mut self) {
         self.touched.sort_unstable();
         self.touched.dedup();
@@ -326,7 +333,7 @@ impl Checker {
                     && let Some(excuse) = partition.excuse()
                 {
                     changes = true;
-                    let what = format!("offsets {}..{} are lost", lost.start, lost.end);
+                    let what = format!("offsets {}..{} were lost", lost.start, lost.end);
                     report.loss(&partition.name, what, excuse);
                     self.coordinators.forget_partition(&partition.name);
                     self.transactions.give_up(&partition.name);

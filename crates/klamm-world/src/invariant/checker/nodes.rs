@@ -1,5 +1,4 @@
-//! How the checker follows nodes that come and go, metadata that is committed, and replicas that
-//! change.
+//! Tracks node starts and stops, committed metadata, and replica changes.
 
 use bytes::Bytes;
 use klamm_broker::{Broker, ReplicaInspection};
@@ -20,26 +19,26 @@ use crate::invariant::rules::{
 };
 use crate::world::World;
 
-/// A broker's step.
+/// The context of a broker's step.
 #[derive(Debug, Clone, Copy)]
 struct Seen {
-    /// Whether it is registered in this life.
+    /// Whether the broker has registered in this incarnation.
     running: bool,
-    /// Whether it applied metadata.
+    /// Whether the broker applied metadata in this step.
     learned: bool,
-    /// Its wall clock, in milliseconds.
+    /// The broker's wall clock time in milliseconds.
     wall_ms: i64,
 }
 
-/// The producers that have a batch in a log, and those that its state names. The state remembers
-/// some producers whose batches compaction has removed.
+/// Returns the producers that have a batch in the log or an entry in its producer state. The state
+/// can include producers whose batches were removed by compaction.
 fn known_producers(inspection: &ReplicaInspection<'_>, log: &[Entry]) -> SortedSet<i64> {
     let named = inspection.producers().into_iter().map(|producer| producer.producer_id);
     named.chain(log.iter().map(|entry| entry.producer_id)).filter(|id| *id >= 0).collect()
 }
 
 impl Checker {
-    /// Takes note of nodes that came or went.
+    /// Updates the model for nodes that started or stopped.
     pub(super) fn follow_nodes(&mut self, world: &World, out: &[Output]) {
         for output in out {
             if let Output::NodeStopped { node, cause } = output {
@@ -82,7 +81,7 @@ impl Checker {
         }
     }
 
-    /// Looks at a node after its step.
+    /// Updates the model of a node after its step.
     pub(super) fn follow_node(&mut self, world: &World, node: NodeId) {
         if let Some(broker) = world.broker(node) {
             self.follow_broker(world, node, broker);
@@ -109,8 +108,8 @@ impl Checker {
                 self.quorum.leads(node, view.log_end, voters.len(), &mut self.report);
             }
         } else if view.state != "Resigned" || ghost.led_epoch != Some(view.epoch) {
-            // A leader that is removed from the voters resigns in the step in which that is
-            // committed.
+            // A leader that is removed from the voter set resigns in the step in which the removal
+            // commits.
             return;
         }
         if view.high_watermark <= self.quorum.committed.end() {
@@ -127,7 +126,7 @@ impl Checker {
         self.load_metadata(controller, view.high_watermark);
     }
 
-    /// Folds in what was committed, record by record.
+    /// Replays the newly committed metadata records.
     fn load_metadata(&mut self, controller: &Controller, high_watermark: i64) {
         let (mut changed, mut all) = (Vec::new(), false);
         while self.metadata.next_offset() < high_watermark {
@@ -173,7 +172,7 @@ impl Checker {
         }
     }
 
-    /// Folds in one record. True when it may concern every partition.
+    /// Replays one metadata record. Returns `true` if it may affect all partitions.
     fn load_record(
         &mut self,
         offset: i64,
@@ -222,7 +221,7 @@ impl Checker {
                 k09_metadata::unfenced(broker, told, registered, &mut self.report);
             }
         }
-        // What cannot be folded in would have failed at the controller first.
+        // A record that cannot be replayed would already have failed on the controller.
         let _ = self.metadata.load(offset, epoch, record);
         if let (Some(key), Some(before)) = (change, before)
             && let Some(after) = registration(self, key)
@@ -236,17 +235,17 @@ impl Checker {
     }
 
     fn changed(&mut self, index: usize, before: &PartitionRegistration, after: &PartitionRegistration) {
-        // The configuration comes first: a record is committed after the configuration that
+        // Refresh the configuration first: a change is committed after the configuration that
         // allowed it.
         self.register(index);
         let partition = &mut self.partitions[index];
         s14_epochs::changed(partition, before, after, &mut self.report);
         if s17_unclean_exclusion::elected(partition, before, after, &mut self.report) {
-            partition.unclean = Some("an unclean election");
+            partition.unclean = Some("an unclean leader election");
         }
     }
 
-    /// A partition's place.
+    /// Returns a partition's index in `partitions`, adding the partition if it is new.
     fn place(&mut self, key: (Uuid, i32)) -> usize {
         if let Some(index) = self.index.get(&key) {
             return *index;
@@ -258,8 +257,7 @@ impl Checker {
         index
     }
 
-    /// Notes what the controller has committed of a partition, and the configuration that applies
-    /// to it.
+    /// Updates a partition's registration and configuration from the committed metadata.
     fn register(&mut self, index: usize) {
         let image = self.metadata.image();
         let partition = &mut self.partitions[index];
@@ -304,7 +302,10 @@ impl Checker {
         let learned = std::mem::replace(&mut ghost.applied, broker.applied_metadata()) < ghost.applied;
         let since = ghost.touches.replace(broker.touches());
         if !fresh && since == ghost.touches {
-            debug_assert!(ghost.is_marked(broker), "a replica of {node} changed, and nobody counted it");
+            debug_assert!(
+                ghost.is_marked(broker),
+                "a replica of broker {node} changed without incrementing the change counter"
+            );
             return;
         }
         let mut marks = std::mem::take(&mut ghost.marks);
@@ -322,10 +323,14 @@ impl Checker {
         }
         let ghost = self.nodes.entry(node).or_default();
         ghost.marks = marks;
-        debug_assert!(ghost.is_marked(broker), "a replica of {node} changed, and nobody counted it");
+        debug_assert!(
+            ghost.is_marked(broker),
+            "a replica of broker {node} changed without incrementing the change counter"
+        );
     }
 
-    /// Looks at every replica of a broker where some came or went, or where all are `fresh`.
+    /// Scans all replicas of a broker. Used when replicas were added or removed, or when all must
+    /// be read again (`fresh`).
     fn follow_replicas(
         &mut self,
         marks: &mut Vec<((Uuid, i32), usize, u64)>,
@@ -357,8 +362,8 @@ impl Checker {
         self.drop_marks(node, marks.drain(at..));
     }
 
-    /// Notes replicas that are no longer at their place in the broker's order: they were deleted,
-    /// or will be found at another place.
+    /// Marks replicas as not running when they are no longer at their position in the broker's
+    /// order. They were deleted, or will be found at another position.
     fn drop_marks(&mut self, node: NodeId, marks: impl Iterator<Item = ((Uuid, i32), usize, u64)>) {
         for (_, index, _) in marks {
             if let Some(replica) = self.partitions[index].replicas.get_mut(&node) {
@@ -386,7 +391,7 @@ impl Checker {
         self.touched.push((index, Some(node)));
         let known = partition.replicas.get(&node).filter(|replica| replica.running);
         let Some(before) = known.map(|replica| &replica.view) else {
-            // A new life, or a first sight: all is read.
+            // A new incarnation, or a replica seen for the first time: read the whole log.
             let mut log = Mirror::default();
             inspection.headers(0).iter().for_each(|header| log.push(Entry::from(header)));
             self.transactions.learn(index, inspection, log.entries(), self.report.at);
@@ -408,13 +413,13 @@ impl Checker {
         let Some(replica) = partition.replicas.get_mut(&node) else { return };
         let begins_anew = view.log_start > replica.log.end();
         if begins_anew {
-            // It starts anew where its leader's log begins.
+            // The replica truncated fully and restarts at its leader's log start offset.
             replica.log = Mirror::default();
             replica.drop_excused();
         }
         if view.log_end < ended || begins_anew {
             replica.reloaded = Some(view.log_end);
-            // Compaction in place shows in the log, and not in what was seen of it.
+            // Read the stored log, because the model does not reflect in-place compaction.
             let stored: Vec<_> = inspection.headers(0).iter().map(Entry::from).collect();
             replica.known = known_producers(inspection, &stored);
         }
@@ -435,7 +440,7 @@ impl Checker {
         }
     }
 
-    /// Reads the records of compacted partitions, for their keys.
+    /// Reads the records of compacted partitions to check their keys.
     pub(super) fn scan_compacted(&mut self, world: &World) {
         let known = !self.transactions.is_off();
         for partition in &mut self.partitions {
@@ -456,7 +461,7 @@ impl Checker {
         }
     }
 
-    /// Compares every copy of every log with what was seen of it, batch by batch.
+    /// Compares every replica's stored log with its model, batch by batch.
     pub(super) fn compare_copies(&mut self, world: &World) {
         let log_of = |headers: Vec<klamm_wire::record::batch::BatchHeader>| {
             let mut log = Mirror::default();
@@ -485,7 +490,7 @@ impl Checker {
                 let log = log_of(inspection.headers(replica.view.log_start));
                 let (from, to) = (replica.view.log_start, replica.view.log_end);
                 if let Some(offset) = log.first_difference(&replica.log, from, to, false) {
-                    let what = format!("the log of {node} changed in place at offset {offset}");
+                    let what = format!("the log of broker {node} changed in place at offset {offset}");
                     self.report.violation(s12_well_formed::S12, &partition.name, what);
                 }
             }

@@ -1,5 +1,5 @@
-//! Transactions at nodes' doors: what coordinators are asked and answer, and what consumers with
-//! `read_committed` are shown.
+//! Checks the transactional results that clients receive: `read_committed` fetches and transaction
+//! outcomes.
 
 use klamm_node::NodeId;
 use klamm_wire::FetchResponse;
@@ -9,7 +9,7 @@ use crate::invariant::rules::t01_read_committed;
 use crate::world::World;
 
 impl Checker {
-    /// A broker shows a client what is committed.
+    /// Checks a response to a `read_committed` fetch.
     pub(super) fn shown_committed(&mut self, node: NodeId, response: &FetchResponse) {
         if self.transactions.is_off() {
             return;
@@ -23,8 +23,8 @@ impl Checker {
         }
     }
 
-    /// Compares what transactional producers were told with what became of their transactions,
-    /// once everything is decided.
+    /// Compares the outcomes reported to transactional producers with the logs, once all
+    /// transactions are complete.
     pub(super) fn transactions_told(&mut self, world: &World) {
         if self.transactions.is_off() {
             return;

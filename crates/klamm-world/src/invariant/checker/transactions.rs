@@ -1,5 +1,5 @@
-//! What the checker remembers of transactions. It reads what the true leaders have committed in
-//! data partitions, in `__transaction_state` and in `__consumer_offsets`, batch by batch.
+//! The checker's model of transactions, built batch by batch from what the current leaders have
+//! committed in data partitions, `__transaction_state` and `__consumer_offsets`.
 
 use std::time::Duration;
 
@@ -21,82 +21,82 @@ use crate::invariant::report::Report;
 use crate::invariant::rules::t06_states::State;
 use crate::invariant::rules::{t04_atomic, t05_no_hanging, t06_states, t08_zombies, t09_offsets};
 
-/// What a batch is decompressed to at most.
+/// The maximum decompressed size of a batch.
 const LIMIT: usize = 64 << 20;
 
-/// What a batch says.
+/// The decoded content of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Content {
-    /// The end of a transaction.
+    /// A transaction marker.
     Marker(EndTxnMarker),
-    /// Records of a simulated client's transaction: the partition that they were read from, or -1,
-    /// and their numbers.
+    /// Records of a simulated client's transaction. `read` is the partition that they were consumed
+    /// from, or -1, and `numbers` identify the records.
     Data { tag: Tag, read: i32, numbers: Vec<u64> },
-    /// What became of transactional ids; `None` for one that is forgotten.
+    /// State changes of transactional ids. `None` is a tombstone.
     States(Vec<(StrBytes, Option<State>)>),
-    /// Offsets of groups.
+    /// Offset commits of groups.
     Offsets(Vec<t09_offsets::Commit>),
 }
 
-/// A batch as it was when it was first seen in a log.
+/// A batch as first observed in a log.
 #[derive(Debug, Clone)]
 struct Seen {
     content: Content,
     at: Timestamp,
     producer_id: i64,
-    /// The epoch that its producer had been given last.
+    /// The latest epoch that had been issued to its producer at that time.
     fence: Option<i16>,
-    /// Whether it is committed, and folded in.
+    /// Whether the batch is committed and has been applied to the model.
     folded: bool,
 }
 
-/// Everything about transactions that is not one partition's.
+/// The transaction state that is not specific to one partition.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Transactions {
-    /// What batches say, by partition, offset and checksum. The checksum alone is not enough: of
-    /// ten thousand batches, two may well share one.
+    /// Batch contents, keyed by partition, offset and CRC. The CRC alone is not enough, because
+    /// collisions are plausible among ten thousand batches.
     contents: SortedMap<(usize, i64, u32), Seen>,
     pub(super) states: t06_states::States,
     pub(super) tags: t04_atomic::Tags,
     pub(super) offsets: t09_offsets::Offsets,
-    /// The epoch that each producer was last given.
+    /// The latest epoch issued to each producer.
     pub(super) fences: SortedMap<i64, i16>,
-    /// Where each producer has an open transaction.
+    /// The partitions in which each producer has an open transaction.
     pub(super) open_in: SortedMap<i64, SortedSet<usize>>,
-    /// Markers of this step: the partition's place, and the batch.
+    /// The markers of this step: the partition's index, the batch, and whether it is a commit.
     markers: Vec<(usize, Entry, bool)>,
-    /// Producers whose transactions changed in this step.
+    /// The producers whose transactions changed in this step.
     changed: SortedSet<i64>,
-    /// The partitions that lost records which nobody promised to keep. Once there is one, nothing
-    /// is known of transactions any more.
+    /// The partitions that had an expected loss. After the first one, transactions can no longer be
+    /// checked.
     lost: SortedSet<TopicPartition>,
 }
 
 impl Transactions {
-    /// Records of a partition were lost, and nobody promised to keep them.
+    /// Stops checking transactions after an expected loss in `partition`.
     pub(super) fn give_up(&mut self, partition: &TopicPartition) {
         let mut lost = std::mem::take(&mut self.lost);
         lost.insert(partition.clone());
         *self = Self { lost, ..Self::default() };
     }
 
-    /// Whether transactions are no longer checked, because records were lost.
+    /// Returns `true` if transactions are no longer checked because records were lost.
     pub(super) fn is_off(&self) -> bool {
         !self.lost.is_empty()
     }
 
-    /// Whether a partition lost records.
+    /// Returns `true` if `partition` lost records.
     pub(super) fn has_lost(&self, partition: &TopicPartition) -> bool {
         self.lost.contains(partition)
     }
 
-    /// Whether a transaction may stay open in a partition, because its marker was lost, or what
-    /// its coordinator knew of it.
+    /// Returns `true` if a transaction may stay open in `partition`, because its marker or its
+    /// coordinator's state was lost.
     pub(super) fn may_stay_open(&self, partition: &TopicPartition) -> bool {
         self.has_lost(partition) || self.lost.iter().any(|lost| &*lost.topic == STATE_TOPIC)
     }
 
-    /// Reads what is new in a log, where it is about transactions.
+    /// Decodes the new batches of a log that concern transactions.
     pub(super) fn learn(
         &mut self,
         index: usize,
@@ -145,7 +145,7 @@ impl Transactions {
         }
     }
 
-    /// Folds in what leaders of a partition have committed since.
+    /// Applies the batches that the partition's leader has committed since the last call.
     pub(super) fn fold(&mut self, index: usize, partition: &mut Partition, report: &mut Report) {
         if self.is_off() {
             return;
@@ -167,9 +167,9 @@ impl Transactions {
         }
     }
 
-    /// Skips records below `begins` that a leader deleted before they were seen to be committed;
-    /// it may have been a stale leader until then. Their transactions are not counted. A
-    /// transaction whose marker was deleted as well is over.
+    /// Skips the records below `log_start`, which a leader deleted before they were observed as
+    /// committed (it may have been a stale leader until then). Their transactions are excluded from
+    /// the record counts. A transaction whose marker was also deleted is treated as complete.
     fn skip(&mut self, index: usize, partition: &mut Partition, begins: i64) {
         let deleted = self.contents.range_mut((index, 0, 0)..(index, begins, 0)).map(|(_, seen)| seen);
         for seen in deleted.filter(|seen| !seen.folded) {
@@ -262,8 +262,8 @@ impl Transactions {
         }
     }
 
-    /// Leaves out of the count what is open in the end. A partition without a leader waits for its
-    /// markers, and L6 knows for how long it may.
+    /// Excludes transactions that are still open at the end from the record counts. A partition
+    /// without a leader waits for its markers, and L6 checks for how long.
     pub(super) fn leave_open(&mut self, partitions: &[Partition]) {
         for open in partitions.iter().flat_map(|partition| partition.txns.open.values()) {
             if let Some(tag) = open.tag {
@@ -272,7 +272,7 @@ impl Transactions {
         }
     }
 
-    /// Compares what this step wrote in different partitions, once all of it is folded in.
+    /// Runs the cross-partition checks, after all batches of this step have been applied.
     pub(super) fn judge(&mut self, partitions: &[Partition], report: &mut Report) {
         if self.markers.is_empty() && self.changed.is_empty() {
             return;
@@ -286,7 +286,7 @@ impl Transactions {
                 if partition.registration.is_none() {
                     continue;
                 }
-                // A transaction that a stale leader has ended shows as ended when the next leader
+                // A transaction ended by a stale leader appears complete only when the next leader
                 // commits its marker.
                 let ended_before = |leader: &Replica| {
                     let led_from = leader.view.leading.as_ref().map_or(0, |leading| leading.epoch_start);
@@ -303,7 +303,7 @@ impl Transactions {
     }
 }
 
-/// What a batch says of transactions.
+/// Decodes the transactional content of a batch.
 fn read(topic: &str, batch: &RecordBatch) -> Option<Content> {
     let header = &batch.header;
     let records = batch.records(LIMIT).ok()?;
@@ -378,7 +378,8 @@ mod tests {
     use crate::invariant::fixture::{LEADER, entry, found, healthy, log, of, registration};
     use klamm_client::{TransactionOutcome, TransactionalReport};
 
-    /// The fixture's first batch as one of transaction 4 of client 1, in epoch 3 of producer 7.
+    /// Turns the fixture's first batch into part of transaction 4 of client 1, with producer id 7
+    /// and epoch 3.
     fn transactional(partition: &mut Partition) -> Transactions {
         let first = Entry { producer_id: 7, producer_epoch: 3, transactional: true, ..entry(0, 4, 0) };
         let leader = of(partition, LEADER);
@@ -414,22 +415,22 @@ mod tests {
         assert_eq!(found(|report| all.judge(std::slice::from_ref(&partition), report)), ["T5"]);
         assert!(
             found(|report| all.judge(std::slice::from_ref(&partition), report)).is_empty(),
-            "once is enough"
+            "the violation is reported only once"
         );
-        // The next leader has its marker, and has not committed that yet.
+        // The next leader has the marker, but has not committed it yet.
         all.changed.insert(7);
         let marker = Entry { producer_id: 7, transactional: true, control: true, ..entry(10, 10, 0) };
         of(&mut partition, LEADER).log.push(marker);
         assert_eq!(
             found(|report| all.judge(std::slice::from_ref(&partition), report)),
             ["T5"],
-            "a marker of its own"
+            "the marker is from the leader's own epoch"
         );
         all.changed.insert(7);
         let leading = of(&mut partition, LEADER).view.leading.as_mut();
-        leading.expect("the fixture leads").epoch_start = 11;
+        leading.expect("the fixture's replica is the leader").epoch_start = 11;
         assert!(found(|report| all.judge(&[partition], report)).is_empty());
-        assert!(all.changed.contains(&7), "it is looked at again");
+        assert!(all.changed.contains(&7), "the producer is checked again later");
     }
 
     #[test]
@@ -437,7 +438,10 @@ mod tests {
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
         all.fences.insert(7, 4);
-        assert!(found(|report| all.fold(0, &mut partition, report)).is_empty(), "it was there before");
+        assert!(
+            found(|report| all.fold(0, &mut partition, report)).is_empty(),
+            "the batch was written before the producer was fenced"
+        );
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
         all.contents.values_mut().for_each(|seen| seen.fence = Some(4));
@@ -454,7 +458,7 @@ mod tests {
         leader.log.push(first);
         leader.log.push(Entry { base: second.base, last: second.last, ..first });
         all.fold(0, &mut partition, &mut Report::default());
-        assert_eq!(partition.txns.open[&7].records, 5, "nothing is known of the second");
+        assert_eq!(partition.txns.open[&7].records, 5, "the second batch has no known content");
     }
 
     #[test]
@@ -472,7 +476,7 @@ mod tests {
         all.fold(0, &mut partition, &mut Report::default());
         assert!(told(&all).is_empty());
 
-        // A transaction that was open before is over when its marker is gone as well.
+        // A transaction that was open is complete if its marker was also deleted.
         let mut partition = healthy();
         let mut all = transactional(&mut partition);
         all.fold(0, &mut partition, &mut Report::default());

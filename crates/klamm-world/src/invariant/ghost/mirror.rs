@@ -1,13 +1,13 @@
-//! A log as the checker remembers it: the header of each batch. The CRC covers everything that a
-//! leader does not stamp, so two batches with equal headers hold equal records.
+//! The checker's model of a log: the header of each batch. The CRC covers all fields that the
+//! leader does not assign, so two batches with equal headers contain equal records.
 
 use klamm_wire::record::batch::BatchHeader;
 
-/// The bytes that a batch's length does not count: its base offset and the length itself
+/// The size of the base offset and length fields, which a batch's length excludes
 /// (`Records.LOG_OVERHEAD`).
 const LOG_OVERHEAD: i32 = 12;
 
-/// One batch.
+/// The header fields of one batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Entry {
     /// Offset of the first record.
@@ -16,7 +16,7 @@ pub(crate) struct Entry {
     pub(crate) last: i64,
     /// Epoch of the leader that appended it.
     pub(crate) epoch: i32,
-    /// CRC of everything but what the leader stamps.
+    /// CRC of all fields except those that the leader assigns.
     pub(crate) crc: u32,
     /// Producer id, -1 for none.
     pub(crate) producer_id: i64,
@@ -24,13 +24,13 @@ pub(crate) struct Entry {
     pub(crate) producer_epoch: i16,
     /// Sequence of the first record, -1 for none.
     pub(crate) sequence: i32,
-    /// Whether it holds control records.
+    /// Whether this is a control batch.
     pub(crate) control: bool,
     /// The largest timestamp of its records, in milliseconds.
     pub(crate) time: i64,
-    /// Its length in bytes.
+    /// The batch's size in bytes.
     pub(crate) size: i32,
-    /// Whether it is part of a transaction, or ends one.
+    /// Whether the batch is transactional data or a transaction marker.
     pub(crate) transactional: bool,
 }
 
@@ -53,14 +53,15 @@ impl From<&BatchHeader> for Entry {
 }
 
 impl Entry {
-    /// Whether one of two batches may be what compaction left of the other: a batch keeps its
-    /// offsets and its epoch.
+    /// Returns `true` if one batch may be the compacted form of the other. Compaction preserves a
+    /// batch's offsets and epoch.
     const fn is_rest_of(&self, other: &Self) -> bool {
         self.base == other.base && self.last == other.last && self.epoch == other.epoch
     }
 
-    /// Whether two batches hold the same records of the same producer. A batch that is sent again
-    /// may have new timestamps and so another CRC, but it keeps its sequence.
+    /// Returns `true` if two batches contain the same records from the same producer. A retried
+    /// batch may have new timestamps and therefore a different CRC, but it keeps its sequence
+    /// number.
     pub(crate) const fn is_same_send(&self, other: &Self) -> bool {
         if self.producer_id >= 0 {
             self.producer_id == other.producer_id
@@ -73,46 +74,44 @@ impl Entry {
     }
 }
 
-/// Batches in order of their offsets.
+/// Batch headers in offset order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Mirror {
     entries: Vec<Entry>,
 }
 
 impl Mirror {
-    /// No batch at all.
     pub(crate) const EMPTY: Self = Self { entries: Vec::new() };
 
-    /// Every batch.
     pub(crate) fn entries(&self) -> &[Entry] {
         &self.entries
     }
 
-    /// The offset after the last batch.
+    /// Returns the offset after the last batch.
     pub(crate) fn end(&self) -> i64 {
         self.entries.last().map_or(0, |entry| entry.last + 1)
     }
 
-    /// Adds a batch at the end.
+    /// Appends a batch.
     pub(crate) fn push(&mut self, entry: Entry) {
         self.entries.push(entry);
     }
 
-    /// Drops every batch that reaches `offset` or beyond.
+    /// Removes every batch whose last offset is `>= offset`.
     pub(crate) fn truncate(&mut self, offset: i64) {
         let keep = self.entries.partition_point(|entry| entry.last < offset);
         self.entries.truncate(keep);
     }
 
-    /// The batches that reach into `from..to`.
+    /// Returns the batches that overlap `from..to`.
     pub(crate) fn range(&self, from: i64, to: i64) -> &[Entry] {
         let begin = self.count_while(|entry| entry.last < from);
         let end = self.count_while(|entry| entry.base < to);
         &self.entries[begin.min(end)..end]
     }
 
-    /// How many batches come before the first that is not `before`. It is searched for from the
-    /// end, since most of what is asked for is new.
+    /// Returns the number of leading batches that satisfy `before`. Searches from the end, because
+    /// most lookups are for recent offsets.
     fn count_while(&self, before: impl Fn(&Entry) -> bool) -> usize {
         let (mut to, mut step) = (self.entries.len(), 1);
         while step <= to && !before(&self.entries[to - step]) {
@@ -123,13 +122,14 @@ impl Mirror {
         from + self.entries[from..to].partition_point(before)
     }
 
-    /// The batch that holds `offset`.
+    /// Returns the batch that contains `offset`.
     pub(crate) fn at(&self, offset: i64) -> Option<&Entry> {
         self.range(offset, offset + 1).first()
     }
 
-    /// The first offset in `from..to` at which two logs differ. With `sparse`, a batch that only
-    /// one log has does not count as a difference, and neither does a batch that has lost records.
+    /// Returns the first offset in `from..to` at which two logs differ. With `sparse` (compacted
+    /// logs), batches that are missing from one log or have lost records do not count as
+    /// differences.
     pub(crate) fn first_difference(&self, other: &Self, from: i64, to: i64, sparse: bool) -> Option<i64> {
         let (mut ours, mut theirs) =
             (self.range(from, to).iter().peekable(), other.range(from, to).iter().peekable());

@@ -1,37 +1,37 @@
-//! The ghost: what the checker remembers of a cluster that no node of the cluster knows.
+//! The checker's model ("ghost state"): facts about the cluster that no single node knows.
 //!
-//! For each partition it remembers what was committed, acknowledged and consumed, who wrote in
-//! which epoch, and each replica's whole log. It knows neither the world nor the rules; the
-//! checker fills it, and the rules compare it.
+//! For each partition, the model records what was committed, acknowledged and consumed, which
+//! broker wrote in which epoch, and each replica's entire log. It depends on neither the world nor
+//! the rules. The checker updates it, and the rules read it.
 //!
-//! # What is excused
+//! # Tolerated divergence
 //!
-//! Replicas must agree about what is committed. In three cases Kafka itself lets them differ. The
-//! ghost notes each in the [`Replica`] that it concerns, and the rules leave it out. A partition
-//! on the brokers 1, 2 and 3 shows all three.
+//! Replicas must agree on committed records, but Kafka itself lets them diverge in three cases. The
+//! model records each case in the affected [`Replica`], and the rules exempt it. The examples use a
+//! partition on brokers 1, 2 and 3.
 //!
 //! **`early_writes`.** Broker 1 leads in epoch 0, with records 0 to 9 committed, and crashes.
-//! Broker 2 leads in epoch 1 and commits record 10. Broker 1 starts. By the old metadata on its
-//! disk it still leads in epoch 0, and its own group coordinator appends a record 10 before the
-//! controller has registered the broker. Now two different records have offset 10. Broker 1's is
-//! an early write until broker 1 truncates it.
+//! Broker 2 leads in epoch 1 and commits record 10. Broker 1 restarts. According to the stale
+//! metadata on its disk it still leads in epoch 0, and its own group coordinator appends a record
+//! at offset 10 before the controller has registered the broker. Two different records now have
+//! offset 10. Broker 1's is an early write until broker 1 truncates it.
 //!
-//! **`kept_in_hole`.** The topic is compacted. Broker 2, which leads, has the offsets 0 to 4 of
-//! epoch 0, then 8 and 9 of epoch 1: it copied a log from which the rest was gone. So broker 2
-//! takes epoch 0 to have lasted until offset 8. Broker 3 still has a record 5 of epoch 0 that was
-//! never committed. It fetches from offset 6 on, and says that its last record is of epoch 0. That
-//! fits, so broker 2 does not tell it to truncate. Record 5 is kept in the hole of its leader's
-//! log.
+//! **`kept_in_gap`.** The topic is compacted. The leader, broker 2, has offsets 0 to 4 of epoch 0,
+//! then 8 and 9 of epoch 1, because it replicated a log from which the rest had been removed.
+//! Broker 2 therefore believes that epoch 0 ended at offset 8. Broker 3 still has an uncommitted
+//! record 5 of epoch 0. It fetches from offset 6 with last fetched epoch 0. That is consistent with
+//! the leader's epoch cache, so broker 2 reports no divergence, and broker 3 keeps record 5 in the
+//! gap of its leader's log.
 //!
-//! **`forgotten_members`.** Broker 1 leads, and proposes to take broker 3 into the ISR. From then
-//! on broker 1 commits nothing that broker 3 does not have. Then metadata comes that broker 1
-//! already had from an earlier answer, and broker 1 forgets its proposal. The controller has
-//! accepted it, and may elect broker 3; broker 1 does not count broker 3 until it hears so. Broker
-//! 3 is a forgotten member.
+//! **`forgotten_members`.** Broker 1 leads and proposes adding broker 3 to the ISR. From then on,
+//! broker 1 commits nothing that broker 3 does not have. Then a metadata update arrives that broker
+//! 1 already knew from an earlier AlterPartition response, and broker 1 discards its pending
+//! proposal. The controller has accepted the proposal and may elect broker 3, but broker 1 does not
+//! wait for broker 3 until it learns that. Broker 3 is a forgotten member.
 //!
-//! A broker with early writes, or with a record in a hole, may be elected. What was committed at
-//! those offsets is then lost, and the checker reports that as an expected loss
-//! ([`Partition::follow_excused`]).
+//! A broker with early writes or with a record in a gap may be elected. The records committed at
+//! those offsets are then lost, which the checker reports as an expected loss
+//! (`Partition::detect_divergent_leader`).
 
 mod mirror;
 mod newest;
@@ -47,7 +47,7 @@ pub(super) use self::replica::EpochPast;
 pub(super) use self::replica::Replica;
 pub(super) use self::transactions::{Done, Fate, Open, Tag, Txns};
 
-/// The topic that coordinators keep their groups in.
+/// The internal topic that stores groups and their offsets.
 pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
-/// The topic that coordinators keep transactions in.
+/// The internal topic that stores transaction state.
 pub(super) const STATE_TOPIC: &str = "__transaction_state";

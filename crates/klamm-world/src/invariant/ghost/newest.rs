@@ -4,11 +4,11 @@ use bytes::Bytes;
 use klamm_broker::StoredRecord;
 use klamm_sorted::SortedMap;
 
-/// Where a key's newest record is.
+/// The location of a key's newest record.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Place {
     pub(crate) offset: i64,
-    /// Whether it is no tombstone.
+    /// `false` for a tombstone.
     pub(crate) stays: bool,
     pub(crate) producer_id: i64,
 }
@@ -17,15 +17,14 @@ pub(crate) struct Place {
 #[derive(Debug, Clone)]
 pub(crate) struct Newest {
     pub(crate) keys: SortedMap<Bytes, Place>,
-    /// How far the log was read.
+    /// The offset up to which the log has been read.
     pub(crate) read: i64,
 }
 
 impl Newest {
-    /// Nothing is known.
     pub(crate) const EMPTY: Self = Self { keys: SortedMap::new(), read: 0 };
 
-    /// Reads what was committed since it last looked.
+    /// Reads the records committed since the last call.
     pub(crate) fn read(&mut self, committed: i64, records: &[StoredRecord]) {
         let new = records.iter().filter(|record| (self.read..committed).contains(&record.offset));
         for record in new.filter(|record| !record.control) {
@@ -41,9 +40,9 @@ impl Newest {
         self.read = self.read.max(committed);
     }
 
-    /// Forgets everything up to `end`, because records from there on were lost that nobody
-    /// promised to keep. A replica may have compacted older records away for their sake, so only
-    /// what is committed from now on is asked for.
+    /// Resets the model after an expected loss of the records from `end` on. A replica may have
+    /// compacted older records because of the lost ones, so only records committed from now on are
+    /// checked.
     pub(crate) fn forget_up_to(&mut self, end: i64) {
         *self = Self { keys: SortedMap::new(), read: end };
     }

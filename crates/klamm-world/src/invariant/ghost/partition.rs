@@ -1,5 +1,5 @@
-//! One partition: what was committed, acknowledged and consumed, and how much loss the faults so
-//! far excuse.
+//! The model of one partition: what was committed, acknowledged and consumed, and whether the
+//! faults so far make data loss expected.
 
 use klamm_sorted::SortedSet;
 use std::sync::Arc;
@@ -11,89 +11,84 @@ use klamm_wire::Uuid;
 
 use super::{Entry, Mirror, Newest, Replica, Txns};
 
-/// What a topic's configuration lets retention take.
+/// A topic's retention settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Retention {
-    /// Whether `cleanup.policy` has `delete`.
+    /// Whether `cleanup.policy` includes `delete`.
     pub(crate) deletes: bool,
-    /// `retention.ms`; negative for ever.
+    /// `retention.ms`. Negative means unlimited.
     pub(crate) ms: i64,
-    /// `retention.bytes`; negative for all.
+    /// `retention.bytes`. Negative means unlimited.
     pub(crate) bytes: i64,
 }
 
 /// A batch that a broker acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Ack {
-    /// The batch as it was sent, at the offsets that were answered.
+    /// The batch as sent, at the offsets given in the response.
     pub(crate) entry: Entry,
     /// `acks`: 1 or -1.
     pub(crate) level: i16,
-    /// Who answered.
+    /// The broker that acknowledged it.
     pub(crate) by: NodeId,
 }
 
-/// Everything about one partition.
+/// The model of one partition.
 #[derive(Debug, Clone)]
 pub(crate) struct Partition {
-    /// Its name.
     pub(crate) name: TopicPartition,
-    /// Its topic's id.
     pub(crate) topic_id: Uuid,
-    /// The metadata offset behind the record that made it.
+    /// The metadata offset after the record that created the partition.
     pub(crate) since: i64,
-    /// The controller's committed word; `None` once its topic is deleted.
+    /// The registration committed by the controller, or `None` once the topic is deleted.
     pub(crate) registration: Option<Arc<PartitionRegistration>>,
-    /// min(`min.insync.replicas`, replicas), as the controller has it.
+    /// The smaller of `min.insync.replicas` and the replica count, according to the controller.
     pub(crate) min_isr: usize,
-    /// Whether ISR and leader may be chosen outside of ISR and ELR.
+    /// Whether a leader may be elected from outside the ISR and the ELR.
     pub(crate) unclean_allowed: bool,
-    /// Whether eligible leader replicas are kept (KIP-966).
+    /// Whether eligible leader replicas are enabled (KIP-966).
     pub(crate) elr_enabled: bool,
-    /// Whether what they keep is promised.
+    /// Whether the durability guarantee of eligible leader replicas is checked.
     pub(crate) elr_promised: bool,
-    /// The highest high watermark that a leader reached while the controller took it for the
-    /// leader.
+    /// The highest high watermark reached by a leader that the controller considered current.
     pub(crate) true_hw: i64,
-    /// The highest high watermark that any leader reached, stale ones among them.
+    /// The highest high watermark reached by any leader, including stale ones.
     pub(crate) led_hw: i64,
-    /// What lay below `true_hw` when it was reached.
+    /// The batches that were below `true_hw` when it was reached.
     pub(crate) committed: Mirror,
-    /// Who appended records in each leader epoch.
+    /// The broker that appended records in each leader epoch.
     pub(crate) writers: SortedMap<i32, NodeId>,
-    /// What was acknowledged.
+    /// The acknowledged batches.
     pub(crate) acked: Vec<Ack>,
-    /// What was shown to clients, by base offset.
+    /// The batches returned to consumers, by base offset.
     pub(crate) consumed: SortedMap<i64, Entry>,
-    /// The largest log end that clients were told in each leader epoch.
+    /// The largest latest offset returned by ListOffsets in each leader epoch.
     pub(crate) told: SortedMap<i32, i64>,
-    /// The leader epoch in which the last excused loss was seen. What leaders of earlier epochs
-    /// tell belongs to another history.
+    /// The leader epoch of the last expected loss. Offsets reported by leaders of earlier epochs
+    /// belong to a discarded history.
     pub(crate) told_since: i32,
-    /// The replicas.
     pub(crate) replicas: SortedMap<NodeId, Replica>,
-    /// Why a leader was elected that does not hold everything that was committed, where Kafka
-    /// allows that. `None` again once all is well.
+    /// The reason why a leader without all committed records was elected, in a case that Kafka
+    /// allows. Reset to `None` once the partition has recovered.
     pub(crate) unclean: Option<&'static str>,
-    /// Brokers that lost power since they last held everything that is committed.
+    /// The brokers that lost power since they last had all committed records.
     pub(crate) lossy: SortedSet<NodeId>,
-    /// The leader whose log was last searched for what was acknowledged and shown.
+    /// The leader and leader epoch whose log was last searched for acknowledged and consumed
+    /// batches.
     pub(crate) searched: Option<(NodeId, i32)>,
-    /// For each producer in what is committed: its epoch, its last sequence, and the offset of
-    /// that.
+    /// For each producer with committed records: its epoch, its last sequence number, and that
+    /// record's offset.
     pub(crate) producers: SortedMap<i64, (i16, i32, i64)>,
-    /// What retention may take.
     pub(crate) retention: Retention,
-    /// Below this, somebody asked to delete the records.
+    /// The highest offset given in a DeleteRecords request.
     pub(crate) delete_asked: i64,
-    /// The newest record of each key, where the partition is compacted.
+    /// The newest record of each key, if the partition is compacted.
     pub(crate) newest: Newest,
-    /// The transactions in what is committed.
+    /// The transactions in the committed part of the log.
     pub(crate) txns: Txns,
 }
 
 impl Partition {
-    /// A partition of which nothing is known.
     pub(crate) const fn new(name: TopicPartition, topic_id: Uuid) -> Self {
         Self {
             name,
@@ -124,7 +119,8 @@ impl Partition {
         }
     }
 
-    /// The leader that the controller has chosen, if it runs and knows that it leads.
+    /// Returns the leader chosen by the controller, if it is running and knows that it is the
+    /// leader.
     pub(crate) fn true_leader(&self) -> Option<(NodeId, &Replica)> {
         let registration = self.registration.as_ref()?;
         let replica = self.replicas.get(&registration.leader)?;
@@ -134,12 +130,12 @@ impl Partition {
         current.then_some((registration.leader, replica))
     }
 
-    /// Whether compaction may take records out.
+    /// Returns `true` if compaction may remove records.
     pub(crate) fn is_compacted(&self) -> bool {
         self.replicas.values().any(|replica| replica.view.compacted)
     }
 
-    /// Whether compaction took batches from `from..to` of what is committed.
+    /// Returns `true` if compaction removed committed batches in `from..to`.
     pub(crate) fn is_thinned(&self, from: i64, to: i64) -> bool {
         let mut next = from;
         let whole = self.committed.range(from, to).iter().all(|entry| {
@@ -150,58 +146,55 @@ impl Partition {
         self.is_compacted() && !(whole && next >= to)
     }
 
-    /// Every running replica of the ISR and the ELR.
+    /// Iterates over the running replicas in the ISR and the ELR.
     pub(crate) fn candidates(&self) -> impl Iterator<Item = (NodeId, &Replica)> {
         let registration = self.registration.as_deref();
         let ids = registration.into_iter().flat_map(|r| r.isr.iter().chain(&r.elr));
         ids.filter_map(|id| Some((*id, self.replicas.get(id)?))).filter(|(_, replica)| replica.running)
     }
 
-    /// Why Kafka does not promise to prevent a loss now; `None` while it does.
+    /// Returns the reason why Kafka currently does not guarantee durability, or `None` if it does.
     pub(crate) fn excuse(&self) -> Option<String> {
         if let Some(unclean) = self.unclean {
             return Some(unclean.to_owned());
         }
         if self.lossy.len() >= self.min_isr {
             let lost: Vec<_> = self.lossy.iter().map(|id| id.0).collect();
-            return Some(format!(
-                "brokers {lost:?} lost power, and min.insync.replicas is {} here",
-                self.min_isr
-            ));
+            return Some(format!("brokers {lost:?} lost power and min.insync.replicas is {}", self.min_isr));
         }
         let last = self.lost_last_member()?;
-        Some(format!("the ISR's last member {last} lost power, and the ELR is off"))
+        Some(format!("broker {last}, the last ISR member, lost power and ELR is disabled"))
     }
 
-    /// Whether there is an excuse now.
+    /// Returns `true` if Kafka currently does not guarantee durability.
     pub(crate) fn is_excused(&self) -> bool {
         self.unclean.is_some() || self.lossy.len() >= self.min_isr || self.lost_last_member().is_some()
     }
 
-    /// The ISR's last member, if it lost power and nothing makes up for it.
+    /// Returns the last ISR member if it lost power and the ELR guarantee does not apply.
     fn lost_last_member(&self) -> Option<NodeId> {
         let [last] = self.registration.as_ref()?.isr[..] else { return None };
         (!self.elr_promised && self.lossy.contains(&last)).then_some(last)
     }
 
-    /// Cuts what is remembered of a replica's log at `offset`, where the replica truncated it.
+    /// Truncates the model of a replica's log to `offset`, as the replica did.
     pub(crate) fn cut(&mut self, node: NodeId, offset: i64) {
         if let Some(replica) = self.replicas.get_mut(&node) {
             replica.log.truncate(offset);
             replica.matches_to = replica.matches_to.min(replica.log.end());
-            // A log that is cut below its beginning begins anew there (`UnifiedLog.truncateTo`),
-            // and what comes from then on counts.
+            // A log truncated below its start offset restarts there (`UnifiedLog.truncateTo`), and
+            // later batches count again.
             replica.epochs.log_start = replica.epochs.log_start.min(offset);
             replica.drop_excused();
         }
     }
 
-    /// Notes the batches that a follower keeps where its leader's log has a hole. The follower's
-    /// log ended at `end`, and it goes on from there.
+    /// Records the batches that a follower keeps in a gap of its leader's log. The follower's log
+    /// ended at `end`, and it continues fetching from there.
     ///
-    /// A leader that copied a compacted log knows an epoch only from the first batch that was left
-    /// of it (`UnifiedLog.appendAsFollower`). It takes the epoch before to have lasted until
-    /// there, so the follower's log does not seem to diverge
+    /// A leader that replicated a compacted log knows an epoch only from its first remaining batch
+    /// (`UnifiedLog.appendAsFollower`). It assumes that the previous epoch lasted until that
+    /// offset, so the follower's log does not appear to diverge
     /// (`LeaderEpochFileCache.endOffsetFor`).
     pub(crate) fn keep_in_hole(&mut self, node: NodeId, end: i64) {
         if !self.is_compacted() {
@@ -213,7 +206,7 @@ impl Partition {
         let lasted = |entry: &&Entry| {
             let epochs = &leader.view.epochs;
             let place = epochs.iter().position(|cached| cached.epoch == entry.epoch);
-            // The last epoch lasts until the log's end.
+            // The last epoch extends to the end of the log.
             let lasts =
                 |place: usize| epochs.get(place + 1).is_none_or(|next| entry.last < next.start_offset);
             place.is_some_and(lasts)
@@ -227,8 +220,8 @@ impl Partition {
         }
     }
 
-    /// Notes that a broker was elected whose log differs from what is committed, in batches that
-    /// were excused while it followed. What was committed there is lost from then on.
+    /// Detects a new leader whose log differs from the committed one in batches that were tolerated
+    /// while it was a follower. The records committed at those offsets are lost.
     pub(crate) fn follow_excused(&mut self) {
         let Some((id, leader)) = self.true_leader() else { return };
         let differs = |entry: &&Entry| {
@@ -240,14 +233,17 @@ impl Partition {
         let Some(first) = early.into_iter().chain(kept).min() else { return };
         self.unclean = Some(match early {
             Some(_) => "the election of a broker that wrote before it was registered",
-            None => "the election of a broker that kept its own where its leader's log had a hole",
+            None => {
+                "the election of a broker that kept uncommitted records in a gap of its leader's \
+                 compacted log"
+            }
         });
         if let Some(leader) = self.replicas.get_mut(&id) {
             leader.matches_to = leader.matches_to.min(first);
         }
     }
 
-    /// Takes note of how far each replica's log equals what is committed.
+    /// Updates the offset up to which each replica's log matches the committed log.
     pub(crate) fn compare(&mut self) {
         let sparse = self.is_compacted();
         let leader = self.true_leader().map(|(id, _)| id);
@@ -270,7 +266,7 @@ impl Partition {
         }
     }
 
-    /// Follows the true high watermark as its leader moves it. Returns whether it moved.
+    /// Advances `true_hw` to the current leader's high watermark. Returns `true` if it moved.
     pub(crate) fn advance(&mut self) -> bool {
         let leaders =
             self.replicas.values().filter(|replica| replica.running && replica.view.leading.is_some());
@@ -296,8 +292,8 @@ impl Partition {
         true
     }
 
-    /// After an excused loss, takes the leader's log for what is committed. Returns the offsets
-    /// that were lost.
+    /// Adopts the leader's log as the committed log after an expected loss. Returns the lost
+    /// offsets.
     pub(crate) fn rebase(&mut self) -> Option<std::ops::Range<i64>> {
         let (_, leader) = self.true_leader()?;
         if leader.matches_to >= self.true_hw || leader.view.log_start >= self.true_hw {
@@ -317,7 +313,7 @@ impl Partition {
         self.producers.clear();
         self.newest.forget_up_to(from);
         for entry in self.committed.entries() {
-            // A marker and a coordinator's transactional offsets have no sequence.
+            // Markers and a coordinator's transactional offset commits have no sequence number.
             if entry.producer_id >= 0 && entry.sequence >= 0 {
                 let last = entry.sequence.wrapping_add((entry.last - entry.base) as i32);
                 self.producers.insert(entry.producer_id, (entry.producer_epoch, last, entry.last));
@@ -326,12 +322,14 @@ impl Partition {
         Some(from..to)
     }
 
-    /// While a loss is excused, forgets what was acknowledged or shown and a new leader does not
-    /// have: a stale leader may have acknowledged it. Searches each new leader's log once, and
-    /// once more when the excuse is `over`. Returns what was lost, for a person.
+    /// While loss is expected, discards the acknowledged and consumed batches that a new leader
+    /// does not have, because a stale leader may have acknowledged them. Returns a description of
+    /// what was lost.
     ///
-    /// Offsets and transactions are acknowledged without a produce request. What a stale leader
-    /// committed of those shows by its high watermark.
+    /// Each new leader's log is searched once, and again when loss stops being expected
+    /// (`loss_window_ended`). Offset commits and transactions are acknowledged without a Produce
+    /// request, so a stale leader's high watermark is used to determine which of those it
+    /// committed.
     pub(crate) fn forget_lost(&mut self, over: bool) -> Option<String> {
         let (id, leader) = self.true_leader()?;
         let now = Some((id, leader.view.leader_epoch));
@@ -353,14 +351,15 @@ impl Partition {
         (acked > 0 || consumed > 0 || committed > 0).then(|| {
             let committed = committed.max(0);
             format!(
-                "{acked} acknowledged batches, {consumed} shown ones, and {committed} records that a stale leader committed are lost"
+                "lost {acked} acknowledged batches, {consumed} consumed batches, and {committed} \
+                 records that a stale leader committed"
             )
         })
     }
 
-    /// Forgets an unclean election once every replica is in sync and holds everything. A broker
-    /// that was taken out of the replicas and has not heard of it may still show what was lost;
-    /// then the election is not forgotten yet.
+    /// Clears the unclean election once every replica is in sync and has all committed records. It
+    /// is not cleared while a broker that was removed from the replica set, and does not know it
+    /// yet, can still serve the lost records.
     pub(crate) fn settle(&mut self) {
         let Some(registration) = self.registration.as_ref().filter(|_| self.unclean.is_some()) else {
             return;
@@ -401,7 +400,7 @@ mod tests {
         let leading = of(&mut partition, LEADER).view.leading.take();
         let next = of(&mut partition, FOLLOWER);
         (next.view.leading, next.view.leader_epoch) = (leading, 1);
-        assert!(partition.clone().rebase().is_none(), "of what is known to be committed nothing is lost");
+        assert!(partition.clone().rebase().is_none(), "no record that is known to be committed was lost");
         let lost = partition.forget_lost(false).expect("two records are lost");
         assert!(lost.contains("and 2 records that a stale leader committed"), "{lost}");
         assert_eq!(partition.forget_lost(true), None, "once");

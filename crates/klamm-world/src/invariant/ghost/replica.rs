@@ -1,4 +1,4 @@
-//! One replica: its log, what it shows of itself, and what is excused in it.
+//! The model of one replica: its log, its reported state, and its tolerated divergence.
 
 use klamm_broker::ReplicaView;
 use klamm_log::EpochEntry;
@@ -7,40 +7,41 @@ use klamm_sorted::SortedSet;
 
 use super::{Entry, Mirror};
 
-/// One replica, with its whole log.
+/// The model of one replica, including its entire log.
 #[derive(Debug, Clone)]
 pub(crate) struct Replica {
-    /// Whether its broker runs, and is registered in this life.
+    /// Whether the broker is running and has registered in this incarnation.
     pub(crate) running: bool,
-    /// What it knows.
+    /// The state that the replica reports.
     pub(crate) view: ReplicaView,
-    /// Its log.
     pub(crate) log: Mirror,
-    /// Below this its log is known to equal what was committed.
+    /// The offset below which the log is known to match the committed log.
     pub(crate) matches_to: i64,
-    /// Whether its broker lost power, and it has not caught up since.
+    /// Whether the broker lost power and the replica has not caught up since.
     pub(crate) after_loss: bool,
-    /// What its leader epoch cache went through, over all lives of its broker.
+    /// The history of the leader epoch cache, across all incarnations of the broker.
     pub(crate) epochs: EpochPast,
-    /// Where its log ended when it last read its producers' state from a snapshot: at the start of
-    /// its broker, or at a truncation. `None` until the replica is seen in its broker's new life.
+    /// The log end offset when the replica last loaded its producer state from a snapshot, at
+    /// broker startup or on truncation. `None` until the replica is observed in the broker's new
+    /// incarnation.
     pub(crate) reloaded: Option<i64>,
-    /// The producers that its log knew when it last read their state from a snapshot (see
-    /// `reloaded`).
+    /// The producers that the log knew when it last loaded a snapshot (see `reloaded`).
     pub(crate) known: SortedSet<i64>,
-    /// Batches that its broker wrote as a leader by old metadata, before it was registered.
+    /// Batches that the broker wrote as leader according to stale metadata, before it registered.
     pub(crate) early_writes: Vec<Entry>,
-    /// Batches of its own that it kept where its leader's log has a hole.
+    /// Batches that the replica kept in a gap of its leader's compacted log.
     pub(crate) kept_in_hole: Vec<Entry>,
-    /// Brokers that it proposed for the ISR, and no longer counts because it forgot the proposal.
+    /// Brokers that the replica proposed for the ISR and no longer waits for, because it discarded
+    /// the proposal.
     pub(crate) forgotten_members: Vec<NodeId>,
 }
 
 impl Replica {
-    /// Reads a replica anew: at its first sight, and as long as its broker is not registered.
-    /// `old` is what was last seen of it, in this life of its broker or an earlier one.
-    /// `lost_power` says that the broker's last life ended in a power loss, and `known` which
-    /// producers its log knows.
+    /// Builds the model of a replica from scratch. Used when the replica is first observed, and for
+    /// as long as its broker is not registered.
+    ///
+    /// `old` is the previous model, from this or an earlier incarnation. `lost_power` is set if the
+    /// last incarnation ended in a power loss. `known` are the producers that the log knows.
     pub(crate) fn look(
         old: Option<&Self>,
         running: bool,
@@ -51,8 +52,7 @@ impl Replica {
     ) -> Self {
         let old_end = old.map_or(0, |old| old.log.end());
         let is_new_life = old.is_none_or(|old| old.reloaded.is_none());
-        // A broker that lost records has caught up neither by stopping once more nor by being
-        // looked at twice.
+        // Restarting again or being observed again does not count as catching up after a loss.
         let after_loss =
             old.is_some_and(|old| old.after_loss) || is_new_life && lost_power && log.end() < old_end;
         let mut epochs = old.map(|old| old.epochs.clone()).unwrap_or_default();
@@ -84,7 +84,7 @@ impl Replica {
         replica
     }
 
-    /// Forgets the excuses for batches that are no longer in its log.
+    /// Removes tolerated batches that are no longer in the log.
     pub(crate) fn drop_excused(&mut self) {
         let log = &self.log;
         let is_there = |entry: &Entry| log.at(entry.base) == Some(entry);
@@ -92,14 +92,14 @@ impl Replica {
         self.kept_in_hole.retain(is_there);
     }
 
-    /// The first offset in `from..to` at which its log differs from another replica's, apart from
-    /// what is excused in either.
+    /// Returns the first offset in `from..to` at which the log differs from another replica's,
+    /// ignoring the tolerated batches of both.
     pub(crate) fn differs_from(&self, other: &Self, from: i64, to: i64, sparse: bool) -> Option<i64> {
         self.first_difference(&other.log, Some(other), from, to, sparse)
     }
 
-    /// The first offset in `from..to` at which its log differs from what is committed, apart from
-    /// what is excused in it.
+    /// Returns the first offset in `from..to` at which the log differs from the committed log,
+    /// ignoring tolerated batches.
     pub(crate) fn differs_from_committed(
         &self,
         committed: &Mirror,
@@ -128,16 +128,16 @@ impl Replica {
         }
     }
 
-    /// The last offset of the excused batch that holds `offset`, if there is one. Only a compacted
-    /// log, which is `sparse`, has holes.
+    /// Returns the last offset of the tolerated batch that contains `offset`, if any. Only a
+    /// compacted (`sparse`) log has gaps.
     fn excused_at(&self, offset: i64, sparse: bool) -> Option<i64> {
         let kept = self.kept_in_hole.iter().filter(|_| sparse);
         let mut excused = self.early_writes.iter().chain(kept);
         excused.find(|entry| (entry.base..=entry.last).contains(&offset)).map(|entry| entry.last)
     }
 
-    /// Takes in what it shows of itself after a step, and returns what it showed before. `learned`
-    /// says that its broker applied metadata in the step.
+    /// Stores the replica's state after a step and returns the previous one. `applied_metadata` is
+    /// set if the broker applied metadata in the step.
     pub(crate) fn see(&mut self, view: ReplicaView, learned: bool) -> ReplicaView {
         self.epochs.see(&view);
         let before = std::mem::replace(&mut self.view, view);
@@ -145,15 +145,18 @@ impl Replica {
         before
     }
 
-    /// Notes the brokers that a leader stops to count because it forgets its proposal for the ISR.
+    /// Records the brokers that a leader stops waiting for because it discards its pending ISR
+    /// proposal.
     ///
-    /// A leader forgets the proposal that is under way when metadata of a partition epoch comes
-    /// that it already has from an earlier answer (`TopicDelta.localChanges`,
-    /// `Partition.makeLeader`, `Partition.updateAssignmentAndIsr`). The answer to the forgotten
-    /// proposal then finds another state, and is ignored (`Partition.submitAlterPartition`). So
-    /// the leader does not count the proposed brokers until metadata of a later epoch comes.
-    /// `before` is the replica before this step; `learned` says that its broker applied metadata
-    /// in it.
+    /// A leader discards the in-flight proposal when it receives metadata for a partition epoch
+    /// that it already knows from an earlier response (`TopicDelta.localChanges`,
+    /// `Partition.makeLeader`, `Partition.updateAssignmentAndIsr`). The response to the discarded
+    /// proposal then finds a different state and is ignored (`Partition.submitAlterPartition`). The
+    /// leader therefore does not wait for the proposed brokers until it receives metadata with a
+    /// later epoch.
+    ///
+    /// `before` is the replica's state before this step. `applied_metadata` is set if the broker
+    /// applied metadata in it.
     fn forget_proposal(&mut self, before: &ReplicaView, learned: bool) {
         let now = &self.view;
         let epochs = |view: &ReplicaView| (view.leader_epoch, view.partition_epoch);
@@ -169,33 +172,35 @@ impl Replica {
         }
     }
 
-    /// Whether its log knew a batch's producer when the batch was appended: from the snapshot, or
-    /// from a batch that came since. Compaction does not make a log forget a producer before
-    /// producers' state is read again.
+    /// Returns `true` if the log knew a batch's producer when the batch was appended, either from
+    /// the snapshot or from a later batch. Compaction removes a producer from the state only when
+    /// the state is reloaded.
     pub(crate) fn knew_producer(&self, entry: &Entry) -> bool {
         let since = self.log.range(self.reloaded.unwrap_or(0), entry.base);
         self.known.contains(&entry.producer_id)
             || since.iter().any(|other| other.producer_id == entry.producer_id && other.base < entry.base)
     }
 
-    /// The largest offset at which its log ever began. A crash may bring deleted records back,
-    /// because the log start is written down once a minute. Those records count for nothing.
+    /// Returns the highest log start offset that the replica ever had. A crash can bring deleted
+    /// records back, because the log start offset is checkpointed only once a minute. The checker
+    /// ignores those records.
     pub(crate) fn begins(&self) -> i64 {
         self.view.log_start.max(self.epochs.log_start)
     }
 
-    /// Where its log ends. An empty log ends where it begins.
+    /// Returns the log end offset. For an empty log, this is the log start offset.
     pub(crate) fn ends(&self) -> i64 {
         self.log.end().max(self.view.log_start)
     }
 
-    /// Whether it takes a producer's transaction that begins at `first` for stable, whatever its
-    /// high watermark. A snapshot of producers' state holds open transactions, and none that is
-    /// decided (`ProducerStateManager.loadFromSnapshot`). A snapshot is written wherever a log is
-    /// recovered or rebuilt up to (`LogLoader.recoverSegment`, `UnifiedLog.rebuildProducerState`).
+    /// Returns `true` if the replica treats the producer's transaction that starts at `first` as
+    /// stable, regardless of its high watermark.
     ///
-    /// A transaction that is decided below the replica's own high watermark is stable there too,
-    /// also on a stale leader.
+    /// A producer state snapshot contains open transactions, but not completed ones
+    /// (`ProducerStateManager.loadFromSnapshot`), and one is written at every offset up to which a
+    /// log is recovered or rebuilt (`LogLoader.recoverSegment`, `UnifiedLog.rebuildProducerState`).
+    /// A transaction completed below the replica's own high watermark is also stable there, even on
+    /// a stale leader.
     pub(crate) fn forgot_undecided(&self, producer_id: i64, first: i64) -> bool {
         let marks = |entry: &Entry| entry.control && entry.transactional && entry.producer_id == producer_id;
         let end = self.reloaded.unwrap_or(0).max(self.view.high_watermark);
@@ -203,17 +208,18 @@ impl Replica {
     }
 }
 
-/// What happened to a replica that explains why its epoch cache says less than its batches.
+/// The history that explains why a replica's leader epoch cache has less information than its
+/// batches.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct EpochPast {
-    /// The largest log start it ever had.
+    /// The highest log start offset that the replica ever had.
     pub(crate) log_start: i64,
-    /// Every leader epoch that it noted at what was its log's end then.
+    /// All leader epochs that were added at what was then the log end offset.
     pub(crate) empty: Vec<EpochEntry>,
 }
 
 impl EpochPast {
-    /// Takes note of what a replica shows now.
+    /// Updates the history from the replica's current state.
     pub(crate) fn see(&mut self, view: &ReplicaView) {
         self.log_start = self.log_start.max(view.log_start);
         let last = view.epochs.last().filter(|last| last.start_offset == view.log_end);

@@ -1,8 +1,8 @@
-//! The transactions of one partition, as far as they are committed.
+//! The transactions in the committed part of one partition's log.
 
 use klamm_sorted::SortedMap;
 
-/// A transaction of a simulated client: the client, and the number of the transaction.
+/// The identity of a simulated client's transaction: the client id and the transaction's number.
 pub(crate) type Tag = (u32, u64);
 
 /// An open transaction of a producer in one partition.
@@ -11,13 +11,13 @@ pub(crate) struct Open {
     pub(crate) first: i64,
     pub(crate) epoch: i16,
     pub(crate) tag: Option<Tag>,
-    /// How many records of the tag it holds.
+    /// The number of the tag's records that the transaction contains.
     pub(crate) records: u64,
-    /// What was read to make them.
+    /// The input records that were consumed to produce them.
     pub(crate) read: Vec<(i32, u64)>,
 }
 
-/// A transaction that is over in one partition.
+/// A completed transaction in one partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Done {
     pub(crate) producer_id: i64,
@@ -26,19 +26,19 @@ pub(crate) struct Done {
     pub(crate) commit: bool,
 }
 
-/// The transactions of one partition, as far as they are committed.
+/// The transactions in the committed part of one partition's log.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Txns {
-    /// Below this all is folded in.
+    /// The offset below which all batches have been applied.
     pub(crate) folded: i64,
     pub(crate) open: SortedMap<i64, Open>,
-    /// In the order of their markers.
+    /// Ordered by marker offset.
     pub(crate) done: Vec<Done>,
-    /// The epoch of each producer's last marker, and of the coordinator that wrote it.
+    /// For each producer, the producer epoch and coordinator epoch of its last marker.
     pub(crate) markers: SortedMap<i64, (i16, i32)>,
 }
 
-/// Whether a batch is to be read.
+/// The state of the transaction that a batch belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fate {
     Committed,
@@ -50,13 +50,13 @@ impl Txns {
     pub(crate) const EMPTY: Self =
         Self { folded: 0, open: SortedMap::new(), done: Vec::new(), markers: SortedMap::new() };
 
-    /// The first offset of an open transaction.
+    /// Returns the first offset of the earliest open transaction.
     pub(crate) fn first_open(&self) -> Option<i64> {
         self.open.values().map(|open| open.first).min()
     }
 
-    /// What became of the transaction that a producer's batch belongs to; `None` while it is not
-    /// known.
+    /// Returns the state of the transaction that a producer's batch belongs to, or `None` if it is
+    /// not known yet.
     pub(crate) fn fate(&self, producer_id: i64, base: i64) -> Option<Fate> {
         if self.open.get(&producer_id).is_some_and(|open| open.first <= base) {
             return Some(Fate::Open);
@@ -67,15 +67,15 @@ impl Txns {
         done.map(|done| if done.commit { Fate::Committed } else { Fate::Aborted })
     }
 
-    /// Whether a producer's record may be part of an aborted transaction, as far as is known.
-    /// Compaction drops such records.
+    /// Returns `true` if a producer's record may belong to an aborted transaction. Compaction
+    /// removes such records.
     pub(crate) fn may_be_aborted(&self, producer_id: i64, base: i64) -> bool {
         let known = self.open.contains_key(&producer_id);
         let known = known || self.done.iter().any(|done| done.producer_id == producer_id);
         known && self.fate(producer_id, base) != Some(Fate::Committed)
     }
 
-    /// The aborted transactions with records in `from..to`.
+    /// Iterates over the aborted transactions with records in `from..to`.
     pub(crate) fn aborted(&self, from: i64, to: i64) -> impl Iterator<Item = &Done> {
         let begin = self.done.partition_point(|done| done.marker < from);
         self.done[begin..].iter().filter(move |done| !done.commit && done.first < to)

@@ -1,4 +1,4 @@
-//! G1 to G3: groups.
+//! G1 to G3: partition ownership, generations and commits in groups.
 
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
@@ -8,69 +8,69 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const G1: Invariant = Invariant {
     id: "G1",
     name: "OneOwner",
-    statement: "within a generation, a partition is assigned to at most one member of a group; in a consumer group it has at most one owner at \
-                any time",
+    statement: "within a generation, each partition is assigned to at most one group member; in a consumer \
+         group (KIP-848), it has at most one owner at any time",
     when: When::Event,
 };
 
 pub(crate) const G2: Invariant = Invariant {
     id: "G2",
     name: "GenerationMonotone",
-    statement: "a group's generation or epoch does not go back while one coordinator has it, and for the next one not below the last that \
-                members were told with an assignment",
+    statement: "a group's generation or epoch never decreases on one coordinator, and after a failover it is \
+         at least the last one that members received with an assignment",
     when: When::Event,
 };
 
 pub(crate) const G3: Invariant = Invariant {
     id: "G3",
     name: "CommitByMember",
-    statement: "a commit that is accepted came from a member of the generation that was the coordinator's when it was asked; in a consumer \
-                group, from one that was in that epoch, or has had the partition since before it",
+    statement: "an accepted offset commit came from a member of the generation that was current when the \
+         request arrived; in a consumer group, from a member that was in that epoch or has owned the \
+         partition since then",
     when: When::Event,
 };
 
-/// A member of the classic protocol, as it names itself in a request.
+/// A member of a classic group, as identified in a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Member {
     pub(crate) group: StrBytes,
     pub(crate) id: StrBytes,
-    /// `group.instance.id` of a static member, which keeps its partitions under another member id.
+    /// The `group.instance.id` of a static member, which keeps its partitions when its member id
+    /// changes.
     pub(crate) instance: Option<StrBytes>,
 }
 
-/// What the checker remembers of groups. Each coordinator is known by the leader epoch of its
-/// partition of `__consumer_offsets`.
+/// The checker's model of classic groups. A coordinator is identified by the leader epoch of its
+/// `__consumer_offsets` partition.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Groups {
     groups: SortedMap<StrBytes, Group>,
-    /// Whether anything was ever forgotten.
+    /// Whether the model was ever reset, so that its history is incomplete.
     partial: bool,
 }
 
-/// One group.
 #[derive(Debug, Clone, Default)]
 struct Group {
-    /// The owners of (topic, partition) by generation, the last ones.
+    /// The owner of each (topic, partition) in the most recent generations.
     owners: SortedMap<i32, SortedMap<(StrBytes, i32), StrBytes>>,
-    /// The members that were told that they joined the last generation.
+    /// The members that received a successful JoinGroup response, by generation.
     members: SortedMap<i32, SortedSet<StrBytes>>,
-    /// The generation of each coordinator, once it told a member that the member joined.
+    /// Each coordinator's generation, known once it has sent a successful JoinGroup response.
     generations: SortedMap<i32, i32>,
-    /// The last generation whose assignment a member was told, and the coordinator that told it.
-    /// That generation is in the log.
+    /// The coordinator and generation of the last assignment that a member received. That
+    /// generation is persisted in the log.
     assigned: Option<(i32, i32)>,
-    /// Each static member's id.
+    /// The member id of each static member.
     instances: SortedMap<StrBytes, StrBytes>,
-    /// The first generation that was seen, if its beginning was not seen: others may have joined
-    /// it.
+    /// The first observed generation, if its start was missed. Unknown members may have joined it.
     partial: Option<i32>,
 }
 
-/// How many generations of a group are remembered.
+/// The number of generations kept per group.
 const REMEMBERED: usize = 16;
 
 impl Groups {
-    /// Forgets all groups: records of `__consumer_offsets` were lost that nobody promised to keep.
+    /// Resets the model after an expected loss of `__consumer_offsets` records.
     pub(crate) fn forget(&mut self) {
         self.groups.clear();
         self.partial = true;
@@ -81,7 +81,7 @@ impl Groups {
         self.groups.entry(name.clone()).or_insert_with(|| Group { partial, ..Group::default() })
     }
 
-    /// A member was answered its assignment by a coordinator.
+    /// Checks the assignment that a coordinator returned to a member.
     pub(crate) fn assigned(
         &mut self,
         coordinator: i32,
@@ -97,7 +97,7 @@ impl Groups {
             let owner = owners.entry(partition.clone()).or_insert_with(|| owns.clone());
             if owner != owns {
                 let what = format!(
-                    "generation {generation} gave {}-{} to {owner} and to {owns}",
+                    "generation {generation} assigned {}-{} to both {owner} and {owns}",
                     partition.0, partition.1
                 );
                 report.violation(G1, &member.group, what);
@@ -111,7 +111,7 @@ impl Groups {
         }
     }
 
-    /// A coordinator told a member that it joined a generation.
+    /// Checks the generation that a coordinator returned in a JoinGroup response.
     pub(crate) fn joined(&mut self, coordinator: i32, generation: i32, member: &Member, report: &mut Report) {
         let group = self.group(&member.group, generation);
         let own = group.generations.get(&coordinator).copied();
@@ -125,7 +125,7 @@ impl Groups {
         group.members.entry(generation).or_default().insert(member.id.clone());
         if let Some(instance) = &member.instance {
             let before = group.instances.insert(instance.clone(), member.id.clone());
-            // The coordinator fences who went by that name before.
+            // The coordinator fences the previous member with this instance id.
             if let Some(before) = before.filter(|before| *before != member.id) {
                 group.members.values_mut().for_each(|members| _ = members.remove(&before));
             }
@@ -138,9 +138,9 @@ impl Groups {
         }
     }
 
-    /// A consumer group became a classic one. Its members are in a generation that they did not
-    /// join. An empty group is replaced by a new one, which begins at 0
-    /// (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`).
+    /// Records that a consumer group was downgraded to a classic one. Its members are now in a
+    /// generation that they did not join. An empty group is instead replaced by a new one, which
+    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`).
     pub(crate) fn became_classic<'a>(
         &mut self,
         name: &StrBytes,
@@ -160,9 +160,9 @@ impl Groups {
         group.generations.clear();
     }
 
-    /// What would be wrong if a coordinator accepted what a member commits now. `None` when all is
-    /// well, or when nobody is known to have joined the group: then it has another protocol, or
-    /// none.
+    /// Returns the violation to report if the coordinator accepts this member's commit. Returns
+    /// `None` if the commit is valid, or if no member is known to have joined, in which case the
+    /// group uses another protocol or none.
     pub(crate) fn objection(&self, coordinator: i32, generation: i32, member: &Member) -> Option<String> {
         let group = self.groups.get(&member.group).filter(|_| generation >= 0)?;
         let id = &member.id;
@@ -180,7 +180,7 @@ impl Groups {
         };
         is_old.then(|| {
             let now = own.copied().or(loaded).unwrap_or_default();
-            format!("{id} committed in generation {generation}, and the generation is {now}")
+            format!("{id} committed in generation {generation}, but the current generation is {now}")
         })
     }
 }
@@ -221,7 +221,7 @@ mod tests {
         assert_eq!(found(|report| groups.clone().joined(0, 1, &a, report)), ["G2"]);
         assert!(
             found(|report| groups.joined(1, 1, &a, report)).is_empty(),
-            "generation 2 was never written down"
+            "generation 2 was never persisted"
         );
         assert!(found(|report| groups.assigned(1, 1, &a, [], report)).is_empty());
         assert!(found(|report| groups.joined(2, 2, &a, report)).is_empty());
@@ -230,10 +230,17 @@ mod tests {
         assert!(found(|report| groups.joined(1, 1, &a, report)).is_empty(), "a stale coordinator");
         let mut downgraded = groups.clone();
         downgraded.became_classic(&name("g"), 1, [&a.id].into_iter());
-        assert_eq!(found(|report| downgraded.joined(3, 1, &a, report)), ["G2"], "the group goes on");
+        assert_eq!(
+            found(|report| downgraded.joined(3, 1, &a, report)),
+            ["G2"],
+            "the downgraded group keeps its history"
+        );
         let mut replaced = groups.clone();
         replaced.became_classic(&name("g"), 1, [&name("b")].into_iter());
-        assert!(found(|report| replaced.joined(3, 1, &member("b"), report)).is_empty(), "it was empty");
+        assert!(
+            found(|report| replaced.joined(3, 1, &member("b"), report)).is_empty(),
+            "the group was empty and was replaced"
+        );
         groups.forget();
         assert!(found(|report| groups.joined(3, 1, &a, report)).is_empty());
     }
@@ -242,11 +249,14 @@ mod tests {
     fn a_commit_of_who_may_not_is_objected_to() {
         let mut groups = Groups::default();
         let (a, b) = (member("a"), member("b"));
-        assert!(groups.objection(0, 7, &a).is_none(), "another protocol's");
+        assert!(groups.objection(0, 7, &a).is_none(), "the group uses another protocol");
         found(|report| groups.joined(0, 2, &a, report));
         assert!(groups.objection(0, 2, &a).is_none() && groups.objection(0, -1, &a).is_none());
         assert!(groups.objection(0, 2, &b).is_some() && groups.objection(0, 1, &a).is_some());
-        assert!(groups.objection(1, 2, &a).is_none(), "the next coordinator has it from the log");
+        assert!(
+            groups.objection(1, 2, &a).is_none(),
+            "the next coordinator loads the generation from the log"
+        );
         found(|report| groups.joined(0, 3, &b, report));
         assert!(groups.objection(0, 2, &a).is_some(), "the generation is 3");
         found(|report| groups.assigned(0, 3, &b, [], report));
@@ -261,7 +271,7 @@ mod tests {
         assert!(downgraded.objection(1, 6, &b).is_none() && downgraded.objection(1, 7, &b).is_some());
         groups.forget();
         found(|report| groups.joined(2, 4, &a, report));
-        assert!(groups.objection(2, 4, &b).is_none(), "who joined before is not known any more");
+        assert!(groups.objection(2, 4, &b).is_none(), "earlier joins are unknown after the reset");
         found(|report| groups.joined(2, 5, &a, report));
         assert!(groups.objection(2, 5, &b).is_some());
     }

@@ -1,5 +1,5 @@
-//! G4, G5 and G7, and what G1 to G3 say of the consumer protocol. They look at a group as its
-//! coordinator has it.
+//! G4, G5 and G7, and G1 to G3 for the consumer protocol. These rules inspect a group's state at
+//! its coordinator.
 
 use klamm_broker::{GroupInspection, GroupMemberInspection};
 use klamm_node::TopicPartition;
@@ -12,47 +12,48 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const G4: Invariant = Invariant {
     id: "G4",
     name: "MemberEpochs",
-    statement: "in a consumer group, a member's epoch is at most that of the target and that at most the group's, and it does not go back \
-                but to 0, -1 or -2",
+    statement: "in a consumer group, member epoch <= target assignment epoch <= group epoch, and a member's \
+         epoch never decreases except to 0, -1 or -2",
     when: When::Event,
 };
 
 pub(crate) const G5: Invariant = Invariant {
     id: "G5",
     name: "AssignmentBySubscription",
-    statement: "in a consumer group, a member is to have only partitions of topics that it subscribes to, each of those that the group's epoch \
-                accounts for is to be somebody's, and a stable group's members all have what they are to have, in the group's epoch",
+    statement: "in a consumer group, a member's target assignment contains only partitions of topics that it \
+         subscribes to; every such partition known in the group's epoch is in some member's target; \
+         and in a stable group, every member is in the group's epoch and owns exactly its target",
     when: When::Event,
 };
 
 pub(crate) const G7: Invariant = Invariant {
     id: "G7",
     name: "OneInstance",
-    statement: "a group has at most one member of a group instance id",
+    statement: "a group has at most one member per group.instance.id",
     when: When::Event,
 };
 
-/// What was seen of a consumer group, one coordinator after the other. Each coordinator is known
-/// by the leader epoch of its partition of `__consumer_offsets`.
+/// The epochs observed in a consumer group across coordinators. A coordinator is identified by the
+/// leader epoch of its `__consumer_offsets` partition.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Epochs {
-    /// The coordinator that was last looked at, the group's epoch there, and its members'.
+    /// The last inspected coordinator, with the group epoch and the member epochs there.
     seen: Option<(i32, i32, SortedMap<StrBytes, i32>)>,
-    /// The largest epoch that a member was told, and the coordinator that told it. That epoch is
+    /// The coordinator that returned the highest epoch to a member, and that epoch. It is persisted
     /// in the log.
     told: Option<(i32, i32)>,
 }
 
 impl Epochs {
-    /// A coordinator answered a member that it is in an epoch.
+    /// Records the epoch that a coordinator returned to a member.
     pub(crate) fn told(&mut self, coordinator: i32, epoch: i32) {
         if self.told.is_none_or(|(_, last)| last <= epoch) {
             self.told = Some((coordinator, epoch));
         }
     }
 
-    /// Looks at a group as a coordinator has it. `topic_name` finds a topic's name by its id, and
-    /// `partitions` the partitions of a topic that were there below a metadata offset.
+    /// Checks a group's state at a coordinator. `topic_name` resolves a topic id, and `partitions`
+    /// returns the partitions of a topic that existed below a metadata offset.
     pub(crate) fn check(
         &mut self,
         name: &StrBytes,
@@ -75,7 +76,8 @@ impl Epochs {
         for member in &group.members {
             if member.epoch > group.target_epoch || group.target_epoch > group.epoch {
                 let what = format!(
-                    "{} is in epoch {}, the target is of epoch {}, the group in epoch {}",
+                    "{} has member epoch {}, the target assignment epoch is {}, and the group epoch \
+                     is {}",
                     member.id, member.epoch, group.target_epoch, group.epoch
                 );
                 report.violation(G4, name, what);
@@ -85,17 +87,25 @@ impl Epochs {
             && *by == coordinator
         {
             if group.epoch < *before {
-                report.violation(G2, name, format!("epoch {} follows epoch {before}", group.epoch));
+                report.violation(
+                    G2,
+                    name,
+                    format!("the group epoch decreased from {before} to {}", group.epoch),
+                );
             }
             for member in group.members.iter().filter(|member| member.epoch > 0) {
                 if let Some(before) = members.get(&member.id).filter(|before| member.epoch < **before) {
-                    let what = format!("{} went from epoch {before} to {}", member.id, member.epoch);
+                    let what =
+                        format!("the epoch of {} decreased from {before} to {}", member.id, member.epoch);
                     report.violation(G4, name, what);
                 }
             }
         }
         if let Some((by, told)) = self.told.filter(|(by, told)| *by < coordinator && group.epoch < *told) {
-            let what = format!("epoch {} follows epoch {told}, which coordinator {by} told", group.epoch);
+            let what = format!(
+                "the group epoch is {}, but the coordinator of leader epoch {by} returned epoch {told}",
+                group.epoch
+            );
             report.violation(G2, name, what);
         }
         let members = group.members.iter().map(|member| (member.id.clone(), member.epoch)).collect();
@@ -107,7 +117,7 @@ fn one_instance(name: &StrBytes, group: &GroupInspection, report: &mut Report) {
     let mut instances = SortedSet::new();
     for instance in group.members.iter().filter_map(|member| member.instance.as_ref()) {
         if !instances.insert(instance) {
-            report.violation(G7, name, format!("two members are instance {instance}"));
+            report.violation(G7, name, format!("two members have group.instance.id {instance}"));
         }
     }
 }
@@ -139,7 +149,7 @@ fn assignments(
             .find(|(topic, _)| topic_name(*topic).is_some_and(|name| !member.topics.contains(&name)));
         if let Some((topic, partition)) = foreign.filter(|_| is_current) {
             let what = format!(
-                "{} is to have {topic}-{partition}, and subscribes to {:?}",
+                "the target assignment of {} contains {topic}-{partition}, but it subscribes to {:?}",
                 member.id, member.topics
             );
             report.violation(G5, name, what);
@@ -150,7 +160,8 @@ fn assignments(
         let has: SortedSet<_> = member.assigned.keys().copied().collect();
         if !is_current || !member.is_reconciled || member.epoch != group.epoch || has != member.target {
             let what = format!(
-                "it is stable in epoch {}, and {} in epoch {} has {has:?} of {:?}",
+                "the group is stable in epoch {}, but {} is in epoch {} and owns {has:?} with target \
+                 {:?}",
                 group.epoch, member.id, member.epoch, member.target
             );
             report.violation(G5, name, what);
@@ -158,8 +169,10 @@ fn assignments(
     }
 }
 
-/// A member that joins, leaves or subscribes to something else raises the group's epoch. So do
-/// topics that change, once the coordinator has read of them. So one epoch has one target.
+/// Checks that every subscribed partition is in some member's target assignment.
+///
+/// The group epoch increases when a member joins, leaves or changes its subscription, and when the
+/// coordinator sees a topic change. Each epoch therefore has exactly one target.
 fn forgotten(
     name: &StrBytes,
     group: &GroupInspection,
@@ -171,13 +184,14 @@ fn forgotten(
     let mut due = topics.into_iter().flat_map(|topic| partitions(topic, known));
     let is_nobodys = |key: &(Uuid, i32)| !group.members.iter().any(|member| member.target.contains(key));
     if let Some((topic, partition)) = due.find(is_nobodys) {
-        let what = format!("nobody is to have {topic}-{partition} in epoch {}", group.epoch);
+        let what =
+            format!("{topic}-{partition} is in no member's target assignment in epoch {}", group.epoch);
         report.violation(G5, name, what);
     }
 }
 
-/// What would be wrong if a consumer group's coordinator accepted a commit; `None` when all is
-/// well.
+/// Returns the violation to report if a consumer group's coordinator accepts a commit, or `None` if
+/// the commit is valid.
 pub(crate) fn objection(
     group: &GroupInspection,
     (member, epoch): (&StrBytes, i32),
@@ -188,17 +202,17 @@ pub(crate) fn objection(
         return None;
     }
     let Some(known) = group.member(member) else {
-        return Some(format!("{member} committed in epoch {epoch}, and is no member"));
+        return Some(format!("{member} committed in epoch {epoch}, but is not a member"));
     };
     if epoch == known.epoch {
         return None;
     }
-    let wrong = Some(format!("{member} committed in epoch {epoch}, and is in epoch {}", known.epoch));
+    let wrong = Some(format!("{member} committed in epoch {epoch}, but its member epoch is {}", known.epoch));
     if epoch > known.epoch || release < KafkaVersion::V4_3 {
         return wrong;
     }
-    // A member may commit for partitions that it has had since then, before it hears of the newer
-    // epoch (KIP-1251).
+    // Before it learns the newer epoch, a member may commit for partitions that it has owned since
+    // the older one (KIP-1251).
     let has_had = |(name, id): &(TopicPartition, Option<Uuid>)| {
         let key = id.map(|id| (id, name.partition));
         let since = key.and_then(|key| known.assigned.get(&key).or_else(|| known.revoking.get(&key)));
@@ -244,7 +258,7 @@ mod tests {
 
     fn look(epochs: &mut Epochs, coordinator: i32, group: &GroupInspection) -> Vec<&'static str> {
         let topic = |_| Some(name("t"));
-        // The third partition came with the record at offset 29.
+        // The record at offset 29 added the third partition.
         let partitions = |topic: &StrBytes, known| {
             let count = if *topic != name("t") { 0 } else { 2 + i32::from(known >= 30) };
             (0..count).map(|partition| (TOPIC, partition)).collect()
@@ -286,7 +300,7 @@ mod tests {
         forgotten.members.pop();
         assert_eq!(look(&forgotten), ["G5"]);
         let raised = GroupInspection { epoch: 5, state: "Assigning", ..forgotten.clone() };
-        assert!(look(&raised).is_empty(), "the target is of an older epoch");
+        assert!(look(&raised).is_empty(), "the target assignment is from an older epoch");
         let unknown = GroupInspection { topics_known: None, ..forgotten };
         assert!(look(&unknown).is_empty(), "a new coordinator has not compared the topics yet");
         let mut grown = stable();
@@ -298,7 +312,7 @@ mod tests {
         (revoking.state, revoking.members[0].is_reconciled) = ("Reconciling", false);
         revoking.members[1].assigned.clear();
         revoking.members[0].revoking = [((TOPIC, 1), 3)].into();
-        assert!(look(&revoking).is_empty(), "it will be the other's");
+        assert!(look(&revoking).is_empty(), "the partition is moving to the other member");
     }
 
     #[test]
@@ -310,12 +324,12 @@ mod tests {
         back.members[0].epoch = 3;
         assert_eq!(look(&mut epochs.clone(), 1, &back), ["G4"]);
         back.members[0].epoch = -2;
-        assert!(look(&mut epochs.clone(), 1, &back).is_empty(), "a static member that will be back");
+        assert!(look(&mut epochs.clone(), 1, &back).is_empty(), "a static member that left temporarily");
         let mut old = stable();
         (old.epoch, old.target_epoch) = (3, 3);
         old.members.iter_mut().for_each(|member| member.epoch = 3);
         assert_eq!(look(&mut epochs.clone(), 1, &old), ["G2", "G4"]);
-        assert!(look(&mut epochs.clone(), 2, &old).is_empty(), "epoch 4 was never written down");
+        assert!(look(&mut epochs.clone(), 2, &old).is_empty(), "epoch 4 was never persisted");
         epochs.told(1, 4);
         assert_eq!(look(&mut epochs, 2, &old), ["G2"]);
     }
@@ -331,7 +345,10 @@ mod tests {
         assert!(!says("a", 4, old, 0) && !says("a", 4, new, 1));
         assert!(says("c", 4, new, 0) && says("a", 5, new, 0) && says("c", -1, new, 0));
         assert!(!says("a", 3, new, 0) && says("a", 3, old, 0), "since KIP-1251");
-        assert!(says("a", 2, new, 0) && says("a", 3, new, 1), "it has not had it so long");
+        assert!(
+            says("a", 2, new, 0) && says("a", 3, new, 1),
+            "the member did not own the partition in that epoch"
+        );
         let empty = GroupInspection { kind: "consumer", ..GroupInspection::default() };
         assert!(objection(&empty, (&name(""), -1), new, &of(0)).is_none());
     }

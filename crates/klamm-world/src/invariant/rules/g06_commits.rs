@@ -1,4 +1,4 @@
-//! G6: what a group was told that it committed stays.
+//! G6: acknowledged offset commits are durable.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
@@ -9,14 +9,14 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const G6: Invariant = Invariant {
     id: "G6",
     name: "CommitSurvives",
-    statement: "an offset whose commit was acknowledged is the group's, over failovers of the coordinator, until another commit replaces it",
+    statement: "an acknowledged offset commit survives coordinator failovers until another commit replaces it",
     when: When::Event,
 };
 
-/// A commit's place among all: the leader epoch of its coordinator, and its turn there.
+/// A commit's position in the total order: its coordinator's leader epoch and a sequence number.
 type Order = (i32, u64);
 
-/// Commits that were asked for, and those that were acknowledged.
+/// The requested and the acknowledged offset commits.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Commits {
     groups: SortedMap<StrBytes, SortedMap<TopicPartition, Known>>,
@@ -25,21 +25,22 @@ pub(crate) struct Commits {
 
 #[derive(Debug, Clone, Default)]
 struct Known {
-    /// Whether transactions commit offsets here, which take effect later than they are asked for.
+    /// Whether transactions commit offsets for this partition. Those take effect some time after
+    /// the request.
     transactional: bool,
-    /// The last that was acknowledged.
+    /// The last acknowledged commit.
     acked: Option<(Order, i64)>,
-    /// Those after it, of which that is not known: any may have replaced it.
+    /// Later commits with an unknown outcome. Any of them may have replaced it.
     open: Vec<(Order, i64)>,
 }
 
 impl Commits {
-    /// Offsets were lost, and nobody promised to keep them.
+    /// Resets the model after an expected loss of offsets.
     pub(crate) fn forget(&mut self) {
         self.groups.clear();
     }
 
-    /// A commit reaches a coordinator; its turn.
+    /// Records a commit that reached a coordinator, and returns its sequence number.
     pub(crate) fn asked(
         &mut self,
         coordinator: i32,
@@ -54,7 +55,7 @@ impl Commits {
         self.turns
     }
 
-    /// Offsets are committed with a transaction.
+    /// Records that offsets are committed as part of a transaction.
     pub(crate) fn transactional(
         &mut self,
         group: &StrBytes,
@@ -66,8 +67,8 @@ impl Commits {
         }
     }
 
-    /// Notes a commit's answer, and the offsets that it acknowledges. An offset that is refused
-    /// may be in the log all the same.
+    /// Records the offsets that a commit's response acknowledged. A rejected offset may still be in
+    /// the log.
     pub(crate) fn answered(
         &mut self,
         order: Order,
@@ -84,7 +85,7 @@ impl Commits {
         }
     }
 
-    /// What a coordinator has, against what was acknowledged before its time.
+    /// Compares a coordinator's offsets with those acknowledged in its own or an earlier epoch.
     pub(crate) fn check(
         &self,
         group: &StrBytes,
@@ -101,7 +102,8 @@ impl Commits {
                 || now.is_some_and(|now| *now == acked || known.open.iter().any(|(_, offset)| offset == now));
             if !is_known {
                 let what = format!(
-                    "coordinator {coordinator} has {now:?} for {name}, and {acked} was acknowledged by coordinator {}",
+                    "the coordinator of leader epoch {coordinator} has offset {now:?} for {name}, but \
+                     offset {acked} was acknowledged in leader epoch {}",
                     order.0
                 );
                 report.violation(G6, group, what);
@@ -142,7 +144,10 @@ mod tests {
         assert!(says(&last, 0, None).is_empty(), "a stale coordinator");
         let mut transactional = last.clone();
         transactional.transactional(&group, [name.clone()]);
-        assert!(says(&transactional, 2, Some(9)).is_empty(), "nobody knows when it takes effect");
+        assert!(
+            says(&transactional, 2, Some(9)).is_empty(),
+            "a transactional commit can take effect at any time"
+        );
         let mut forgotten = last;
         forgotten.forget();
         assert!(says(&forgotten, 2, None).is_empty());

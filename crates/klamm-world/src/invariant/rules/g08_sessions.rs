@@ -1,4 +1,4 @@
-//! G8: who is silent is not a member for long.
+//! G8: members whose session expires are removed.
 
 use std::time::Duration;
 
@@ -12,31 +12,31 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const G8: Invariant = Invariant {
     id: "G8",
     name: "SilentMembersGo",
-    statement: "a member that the coordinator has not heard of for its session timeout is a member no more",
+    statement: "a member is removed once the coordinator has received nothing from it for its session timeout",
     when: When::Checkpoint,
 };
 
-/// How often in a row a member has to be found overdue: what a node did not get to while it stood
-/// still, it does next.
+/// The number of consecutive checks in which a member must be overdue. This gives a coordinator
+/// that was paused time to catch up.
 const STRIKES: u32 = 3;
 
-/// When members were last heard of.
+/// The time of each member's last activity.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sessions {
     heard: SortedMap<(StrBytes, StrBytes), Timestamp>,
-    /// The coordinator that was last looked at, and since when.
+    /// For each group, the last inspected coordinator and the time at which it was first seen.
     coordinators: SortedMap<StrBytes, (i32, Timestamp)>,
     overdue: SortedMap<(StrBytes, StrBytes), u32>,
 }
 
 impl Sessions {
-    /// A coordinator hears of a member.
+    /// Records that a coordinator received a request from a member.
     pub(crate) fn heard(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
         self.heard.insert((group.clone(), member.clone()), at);
     }
 
-    /// Looks at a group as its coordinator has it. `excused` says that the coordinator cannot do
-    /// what it should.
+    /// Checks a group's state at its coordinator. `exempt` is set if the coordinator is currently
+    /// unable to expire members.
     pub(crate) fn check(
         &mut self,
         name: &StrBytes,
@@ -61,8 +61,11 @@ impl Sessions {
             }
             let strikes = self.overdue.get(&key).copied().unwrap_or(0) + 1;
             if strikes >= STRIKES {
-                let what =
-                    format!("{} was last heard of at {heard}, and has a session of {session:?}", member.id);
+                let what = format!(
+                    "{} is still a member, but its last request was at {heard} and its session \
+                         timeout is {session:?}",
+                    member.id
+                );
                 report.violation(G8, name, what);
             }
             overdue.insert(key, strikes);
@@ -99,9 +102,9 @@ mod tests {
         for at in [1, 6, 11, 12, 17, 22, 27, 32] {
             assert!(look(at, 0, false).is_empty(), "{at}");
         }
-        assert!(look(37, 0, true).is_empty(), "it cannot");
+        assert!(look(37, 0, true).is_empty(), "the coordinator is blocked");
         assert!(look(42, 0, false).is_empty() && look(47, 0, false).is_empty());
         assert_eq!(look(52, 0, false), ["G8"]);
-        assert!(look(57, 1, false).is_empty(), "the next coordinator waits for a session");
+        assert!(look(57, 1, false).is_empty(), "the next coordinator restarts the session timeout");
     }
 }

@@ -1,4 +1,4 @@
-//! G9: a group that commits after it has read misses nothing.
+//! G9: a group that commits after consuming skips no records.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
@@ -10,19 +10,20 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const G9: Invariant = Invariant {
     id: "G9",
     name: "AtLeastOnce",
-    statement: "every record below an offset that a group committed was handed to a member of it, unless it was deleted before",
+    statement: "every record below a group's committed offset was delivered to one of its members, unless it \
+         was deleted first",
     when: When::Event,
 };
 
-/// What members of groups were handed, by group and partition.
+/// The offsets delivered to group members, by group and partition.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Deliveries(SortedMap<(StrBytes, TopicPartition), Delivered>);
 
 #[derive(Debug, Clone, Default)]
 struct Delivered {
-    /// Offsets, as ranges by their beginning.
+    /// The delivered offsets, as a map from range start to range end.
     ranges: SortedMap<i64, i64>,
-    /// Below this, nothing is asked.
+    /// Offsets below this are not checked.
     floor: i64,
 }
 
@@ -41,13 +42,13 @@ impl Delivered {
 }
 
 impl Deliveries {
-    /// A member of a group was handed a record.
+    /// Records that a record was delivered to a group member.
     pub(crate) fn read(&mut self, group: &StrBytes, partition: &TopicPartition, offset: i64) {
         self.0.entry((group.clone(), partition.clone())).or_default().add(offset);
     }
 
-    /// Forgets a partition whose records were lost, which nobody promised to keep: others may be
-    /// at the offsets that were read.
+    /// Stops checking a partition after an expected loss, because the consumed offsets may now hold
+    /// different records.
     pub(crate) fn forget(&mut self, partition: &TopicPartition) {
         for (_, delivered) in self.0.iter_mut().filter(|((_, of), _)| of == partition) {
             delivered.floor = i64::MAX;
@@ -55,7 +56,7 @@ impl Deliveries {
         }
     }
 
-    /// A member of a group committed.
+    /// Checks a group member's offset commit.
     pub(crate) fn committed(
         &mut self,
         group: &StrBytes,
@@ -73,15 +74,17 @@ impl Deliveries {
         let batches = partition.committed.range(from, offset).iter().filter(|entry| !entry.control);
         let mut offsets = batches.flat_map(|entry| entry.base.max(from)..(entry.last + 1).min(offset));
         if let Some(missed) = offsets.find(|offset| !delivered.has(*offset)) {
-            let what =
-                format!("{} of {} was handed to nobody, and {offset} is committed", missed, partition.name);
+            let what = format!(
+                "offset {} of {} was never delivered, but offset {offset} was committed",
+                missed, partition.name
+            );
             report.violation(G9, group, what);
         }
         delivered.floor = delivered.floor.max(offset.min(partition.committed.end()));
     }
 
-    /// The first record below `end` that no member was handed, and that was neither deleted nor
-    /// committed before.
+    /// Returns the first offset below `end` that was not delivered to any member, ignoring offsets
+    /// that were deleted or committed earlier.
     pub(crate) fn unseen(&self, group: &StrBytes, partition: &Partition, end: i64) -> Option<i64> {
         let delivered = self.0.get(&(group.clone(), partition.name.clone()))?;
         if delivered.floor == i64::MAX || partition.is_compacted() {
@@ -119,7 +122,7 @@ mod tests {
         };
         assert_eq!(commit(&deliveries, &partition), ["G9"]);
         of(&mut partition, FOLLOWER).epochs.log_start = 7;
-        assert!(commit(&deliveries, &partition).is_empty(), "it was deleted");
+        assert!(commit(&deliveries, &partition).is_empty(), "the record was deleted");
         of(&mut partition, FOLLOWER).epochs.log_start = 0;
         deliveries.forget(&name);
         assert!(commit(&deliveries, &partition).is_empty());

@@ -1,5 +1,5 @@
-//! K1 to K8, and K12: the metadata quorum. Kafka's `RaftEventSimulationTest` checks the same of
-//! its own quorum.
+//! K1 to K8, and K12: the metadata quorum. Kafka's `RaftEventSimulationTest` checks the same
+//! properties of its own quorum.
 
 use klamm_controller::QuorumView;
 use klamm_node::NodeId;
@@ -13,16 +13,13 @@ const fn invariant(id: &'static str, name: &'static str, statement: &'static str
 }
 
 pub(crate) const K1: Invariant =
-    invariant("K1", "ElectionSafety", "at most one controller ever leads the metadata quorum in an epoch");
-pub(crate) const K2: Invariant = invariant(
-    "K2",
-    "MonotonicEpoch",
-    "the epoch that a controller knows does not go back, over restarts too",
-);
+    invariant("K1", "ElectionSafety", "at most one controller leads the metadata quorum in each epoch");
+pub(crate) const K2: Invariant =
+    invariant("K2", "MonotonicEpoch", "a controller's epoch never decreases, even across restarts");
 pub(crate) const K3: Invariant = invariant(
     "K3",
     "MonotonicHighWatermark",
-    "the high watermark of the quorum's leader does not go back in its epoch",
+    "the quorum leader's high watermark never decreases within its epoch",
 );
 pub(crate) const K4: Invariant = invariant(
     "K4",
@@ -31,15 +28,18 @@ pub(crate) const K4: Invariant = invariant(
 );
 pub(crate) const K5: Invariant = Invariant {
     when: When::Checkpoint,
-    ..invariant("K5", "ConsistentCommittedData", "a committed metadata record is the same at every node")
+    ..invariant("K5", "ConsistentCommittedData", "a committed metadata record is identical on every node")
 };
 pub(crate) const K6: Invariant = invariant(
     "K6",
     "SnapshotAtLogStart",
-    "a metadata log that does not begin at 0 begins where the oldest snapshot ends",
+    "a metadata log that does not start at offset 0 starts where its oldest snapshot ends",
 );
-pub(crate) const K7: Invariant =
-    invariant("K7", "LeaderNeverLoadsSnapshot", "a leader's metadata log never begins beyond what it held");
+pub(crate) const K7: Invariant = invariant(
+    "K7",
+    "LeaderNeverLoadsSnapshot",
+    "a leader's metadata log start offset never moves past its previous log end offset",
+);
 pub(crate) const K8: Invariant = invariant(
     "K8",
     "EpochStartCommitted",
@@ -48,32 +48,33 @@ pub(crate) const K8: Invariant = invariant(
 pub(crate) const K12: Invariant = invariant(
     "K12",
     "CommittedMetadataDurable",
-    "a new leader has every committed metadata record while fewer than a majority of the voters lost their disks",
+    "a new leader has every committed metadata record, as long as fewer than a majority of the voters \
+     lost their disks",
 );
 
-/// What the checker remembers of the quorum.
+/// The checker's model of the metadata quorum.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Quorum {
     leaders: SortedMap<i32, NodeId>,
     epochs: SortedMap<NodeId, i32>,
     votes: SortedMap<(NodeId, i32), NodeId>,
-    /// How far each leader's log reached in its epoch.
+    /// Each leader's log end offset in its epoch.
     ends: SortedMap<(NodeId, i32), i64>,
     high_watermark: Option<(NodeId, i32, i64)>,
-    /// What is committed.
+    /// The committed metadata log.
     pub(crate) committed: Mirror,
-    /// Voters that lost power and may have lost their log.
+    /// The voters that lost power and may have lost their log.
     pub(crate) lossy: klamm_sorted::SortedSet<NodeId>,
 }
 
 impl Quorum {
-    /// Looks at `of` after its step. `log_ends` say how far the log of each voter that it knows
-    /// reached when that was last seen.
+    /// Checks controller `node` after its step. `log_ends` are the last observed log end offsets of
+    /// the voters that it knows.
     pub(crate) fn check(&mut self, of: NodeId, view: QuorumView, log_ends: &[i64], report: &mut Report) {
         let subject = format_args!("controller {of}");
         let known = self.epochs.entry(of).or_insert(view.epoch);
         if view.epoch < *known && !self.lossy.contains(&of) {
-            report.violation(K2, &subject, format!("epoch {} follows {known}", view.epoch));
+            report.violation(K2, &subject, format!("its epoch decreased from {known} to {}", view.epoch));
         }
         *known = view.epoch;
         if let Some(vote) = view.voted_for {
@@ -82,13 +83,13 @@ impl Quorum {
                 report.violation(
                     K2,
                     &subject,
-                    format!("voted for {first} and {vote} in epoch {}", view.epoch),
+                    format!("voted for both {first} and {vote} in epoch {}", view.epoch),
                 );
             }
         }
         if view.log_start > 0 && view.earliest_snapshot.map(|(end, _)| end) != Some(view.log_start) {
             let what = format!(
-                "its log begins at {}, its oldest snapshot is {:?}",
+                "its log starts at offset {}, but its oldest snapshot is {:?}",
                 view.log_start, view.earliest_snapshot
             );
             report.violation(K6, &subject, what);
@@ -103,7 +104,7 @@ impl Quorum {
             report.violation(
                 K7,
                 &subject,
-                format!("its log ended at {end} and begins at {}", view.log_start),
+                format!("its log ended at offset {end} and now starts at offset {}", view.log_start),
             );
         }
         let first = *self.leaders.entry(view.epoch).or_insert(of);
@@ -111,7 +112,7 @@ impl Quorum {
             report.violation(
                 K1,
                 &"the metadata quorum",
-                format!("{first} and {of} led in epoch {}", view.epoch),
+                format!("controllers {first} and {of} were both leader in epoch {}", view.epoch),
             );
         }
         if let Some((leader, epoch, high_watermark)) = self.high_watermark
@@ -119,7 +120,11 @@ impl Quorum {
             && view.high_watermark < high_watermark
             && !self.lossy.contains(&of)
         {
-            report.violation(K3, &subject, format!("{high_watermark} -> {}", view.high_watermark));
+            report.violation(
+                K3,
+                &subject,
+                format!("its high watermark decreased from {high_watermark} to {}", view.high_watermark),
+            );
         }
         let advanced =
             self.high_watermark.is_none_or(|before| before != (of, view.epoch, view.high_watermark));
@@ -128,7 +133,7 @@ impl Quorum {
             let reached = log_ends.iter().filter(|end| **end >= view.high_watermark).count();
             if reached * 2 <= log_ends.len() {
                 let what = format!(
-                    "high watermark {}, and {reached} of {} voters have it",
+                    "the high watermark is {}, but only {reached} of {} voters have reached it",
                     view.high_watermark,
                     log_ends.len()
                 );
@@ -137,13 +142,13 @@ impl Quorum {
         }
     }
 
-    /// Whether a controller led in a later epoch.
+    /// Returns `true` if any controller has led in a later epoch.
     pub(crate) fn has_later(&self, epoch: i32) -> bool {
         self.leaders.last_key_value().is_some_and(|(last, _)| *last > epoch)
     }
 
-    /// `of` leads and shows these batches below its high watermark, from the end of what was known
-    /// to be committed.
+    /// Appends the batches below a leader's high watermark to the committed log. `entries` start at
+    /// its current end.
     pub(crate) fn commit(&mut self, of: NodeId, epoch: i32, entries: &[Entry], report: &mut Report) {
         let before = self.committed.end();
         for entry in entries {
@@ -156,27 +161,34 @@ impl Quorum {
             report.violation(
                 K8,
                 &format!("controller {of}"),
-                format!("committed {before} without a record of epoch {epoch}"),
+                format!("committed offset {before} without a record of epoch {epoch}"),
             );
         }
     }
 
-    /// A node's copy of the log, of which it holds `below` to be committed.
+    /// Compares a node's copy of the log with the committed log. The node considers offsets below
+    /// `below` committed.
     pub(crate) fn copy(&self, of: NodeId, log: &Mirror, log_start: i64, below: i64, report: &mut Report) {
         let to = below.min(self.committed.end());
         if let Some(offset) = log.first_difference(&self.committed, log_start, to, false) {
             report.violation(
                 K5,
                 &format!("node {of}"),
-                format!("its metadata log differs at {offset} below {below}"),
+                format!(
+                    "its metadata log differs from the committed log at offset {offset}, below its \
+                     high watermark {below}"
+                ),
             );
         }
     }
 
-    /// `of` leads with this log end.
+    /// Checks the log end offset of a new leader.
     pub(crate) fn leads(&self, of: NodeId, log_end: i64, voters: usize, report: &mut Report) {
         if log_end < self.committed.end() && self.lossy.len() * 2 < voters {
-            let what = format!("leads with log end {log_end}, and {} is committed", self.committed.end());
+            let what = format!(
+                "became leader with log end offset {log_end}, but the log is committed up to {}",
+                self.committed.end()
+            );
             report.violation(K12, &format!("controller {of}"), what);
         }
     }
@@ -242,7 +254,7 @@ mod tests {
         assert_eq!(found(|report| quorum.copy(NodeId(1), &other, 0, 10, report)), ["K5"]);
         assert!(
             found(|report| quorum.copy(NodeId(1), &other, 0, 5, report)).is_empty(),
-            "it does not hold it to be committed"
+            "the node does not consider the batch committed"
         );
         assert_eq!(found(|report| quorum.leads(NodeId(101), 9, 3, report)), ["K12"]);
         assert_eq!(found(|report| quorum.commit(NodeId(101), 3, &[entry(10, 10, 2)], report)), ["K8"]);

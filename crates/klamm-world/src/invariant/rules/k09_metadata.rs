@@ -1,4 +1,4 @@
-//! K9, K10, K13 and K14: what brokers and the controller tell each other.
+//! K9, K10, K13 and K14: the interaction between brokers and the controller.
 
 use klamm_metadata::MetadataImage;
 use klamm_node::{NodeId, ReplyTo};
@@ -13,47 +13,50 @@ const fn invariant(id: &'static str, name: &'static str, statement: &'static str
 pub(crate) const K9: Invariant = invariant(
     "K9",
     "MetadataPrefix",
-    "what a broker has applied of the metadata log is committed, and a prefix of the log",
+    "the metadata that a broker has applied is a committed prefix of the metadata log",
 );
 pub(crate) const K10: Invariant = invariant(
     "K10",
     "AnsweredWhenCommitted",
-    "a controller answers a request only once the records that it wrote for it are committed",
+    "a controller responds to a request only after the records that it wrote for it are committed",
 );
 pub(crate) const K13: Invariant = invariant(
     "K13",
     "UnfencedWhenCaughtUp",
-    "a broker is unfenced only when it has read the metadata log up to its own registration",
+    "a broker is unfenced only after it has read the metadata log up to its own registration",
 );
 pub(crate) const K14: Invariant = invariant(
     "K14",
     "ShutdownGranted",
-    "a controlled shutdown is granted only to a broker that leads nothing",
+    "a controlled shutdown is granted only to a broker that leads no partitions",
 );
 
-/// A broker has applied the metadata log below `applied`.
+/// Checks a broker that has applied the metadata log below `applied`.
 pub(crate) fn applied(node: NodeId, applied: i64, committed: i64, report: &mut Report) {
     if applied > committed {
         report.violation(
             K9,
             &format!("broker {node}"),
-            format!("it applied up to {applied}, and {committed} is committed"),
+            format!(
+                "it applied metadata up to offset {applied}, but the log is committed only up to \
+                 {committed}"
+            ),
         );
     }
 }
 
-/// Requests that made a controller write, and the offset up to which it must commit before it
-/// answers.
+/// The requests that made a controller write, each with the offset that must be committed before it
+/// responds.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Writes(SortedMap<(NodeId, ReplyTo), i64>);
 
 impl Writes {
-    /// Handling a request moved the end of the controller's log.
+    /// Records that handling a request advanced the controller's log end offset.
     pub(crate) fn wrote(&mut self, node: NodeId, peer: ReplyTo, log_end: i64) {
         self.0.insert((node, peer), log_end);
     }
 
-    /// The controller answers.
+    /// Checks a controller's response.
     pub(crate) fn answered(
         &mut self,
         node: NodeId,
@@ -67,34 +70,36 @@ impl Writes {
             && high_watermark < needed
         {
             let what = format!(
-                "answered {peer:?}, whose records end at {needed}, at high watermark {high_watermark}"
+                "responded to {peer:?} at high watermark {high_watermark}, but the request's records \
+                 end at offset {needed}"
             );
             report.violation(K10, &format!("controller {node}"), what);
         }
     }
 
-    /// A node's process ended.
+    /// Discards the requests of a node whose process has exited.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.0.retain(|(of, _), _| *of != node);
     }
 }
 
-/// A broker was unfenced that had applied the metadata log below `applied`.
+/// Checks a broker that was unfenced. `heartbeat_offset` is the metadata offset in its last
+/// heartbeat.
 pub(crate) fn unfenced(node: NodeId, told: i64, registered_at: i64, report: &mut Report) {
     if told < registered_at {
-        let what = format!("unfenced at metadata offset {told}, and it registered at {registered_at}");
+        let what = format!("unfenced at metadata offset {told}, but it registered at offset {registered_at}");
         report.violation(K13, &format!("broker {node}"), what);
     }
 }
 
-/// A broker was told that it may stop.
+/// Checks a broker whose controlled shutdown was granted.
 pub(crate) fn let_go(node: NodeId, image: &MetadataImage, report: &mut Report) {
     let led = image.topics.iter().flat_map(|topic| topic.iter().map(move |(index, r)| (topic, index, r)));
     if let Some((topic, index, _)) = led.into_iter().find(|(_, _, r)| r.leader == node) {
         report.violation(
             K14,
             &format!("broker {node}"),
-            format!("let go while it leads {}-{index}", topic.name),
+            format!("controlled shutdown was granted while it still leads {}-{index}", topic.name),
         );
     }
 }

@@ -1,4 +1,4 @@
-//! K11: a controller that a majority can talk to stays in office.
+//! K11: a controller that can reach a majority of the voters remains the leader.
 
 use std::time::Duration;
 
@@ -10,24 +10,24 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const K11: Invariant = Invariant {
     id: "K11",
     name: "StableLeadership",
-    statement: "while the metadata quorum's leader and a majority of the voters with it run and reach each other, it stays the leader of its \
-                epoch; and one that no majority reaches does not stay",
+    statement: "the metadata quorum's leader keeps its epoch while it and a majority of the voters are \
+         running and connected; a leader that cannot reach a majority steps down",
     when: When::Event,
 };
 
-/// How long after a disturbance a controller may still act on it: the longest fetch timeout and
-/// election, several times over.
+/// The time for which a controller may still react to a disturbance: several times the longest
+/// fetch timeout plus an election.
 const AFTERMATH: Duration = Duration::from_secs(15);
-/// How long a leader without a majority may stay: check-quorum, which is 1.5 fetch timeouts,
-/// several times over.
+/// The time for which a leader may remain without a majority: several times the check-quorum
+/// timeout, which is 1.5 fetch timeouts.
 const WITHOUT_MAJORITY: Duration = Duration::from_secs(12);
 
-/// What is known of each controller's troubles.
+/// The disturbances that affect each controller.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stability {
     troubles: SortedMap<NodeId, Trouble>,
     leader: Option<(NodeId, i32)>,
-    /// Controllers that nobody reaches, and since when.
+    /// The isolated controllers, each with the time at which its isolation started.
     alone: SortedMap<NodeId, Timestamp>,
 }
 
@@ -38,14 +38,14 @@ struct Trouble {
 }
 
 impl Stability {
-    /// Something begins (`true`) or ends that keeps a controller from talking to others in time.
+    /// Records the start (`true`) or end of a fault that delays a controller's communication.
     pub(crate) fn disturbed(&mut self, controller: NodeId, begins: bool, at: Timestamp) {
         let trouble = self.troubles.entry(controller).or_default();
         trouble.open = if begins { trouble.open + 1 } else { trouble.open.saturating_sub(1) };
         trouble.last = at;
     }
 
-    /// Nothing gets through between a controller and any other node, from now on or no more.
+    /// Records the start or end of a controller's isolation from all other nodes.
     pub(crate) fn cut_off(&mut self, controller: NodeId, begins: bool, at: Timestamp) {
         self.disturbed(controller, begins, at);
         if begins {
@@ -55,7 +55,7 @@ impl Stability {
         }
     }
 
-    /// Every fault is healed.
+    /// Records that all faults are healed.
     pub(crate) fn healed(&mut self, at: Timestamp) {
         self.alone.clear();
         for trouble in self.troubles.values_mut() {
@@ -69,7 +69,7 @@ impl Stability {
             .is_none_or(|trouble| trouble.open == 0 && trouble.last + AFTERMATH <= at)
     }
 
-    /// A controller is seen to lead in an epoch.
+    /// Checks a controller that is observed as leader in an epoch.
     pub(crate) fn leads(
         &mut self,
         node: NodeId,
@@ -86,7 +86,7 @@ impl Stability {
             report.violation(
                 K11,
                 &"the metadata quorum",
-                format!("{node} still leads, and is cut off since {since}"),
+                format!("controller {node} is still leader, but has been isolated since {since}"),
             );
         }
         let Some((before, last)) = self.leader.filter(|(_, last)| *last != epoch) else {
@@ -101,7 +101,8 @@ impl Stability {
         // A leader that was removed from the voters resigns.
         if voters.contains(&before) && self.is_calm(before, at) && calm * 2 > voters.len() {
             let what = format!(
-                "{node} took over in epoch {epoch} from {before} in epoch {last}, which {calm} of {} calm voters could reach",
+                "controller {node} (epoch {epoch}) replaced controller {before} (epoch {last}), \
+                 although {calm} of {} voters were healthy and could reach it",
                 voters.len()
             );
             report.violation(K11, &"the metadata quorum", what);
@@ -129,9 +130,9 @@ mod tests {
         assert!(look(&mut stability, 100, 1, 20).is_empty());
         stability.disturbed(NodeId(102), true, at(21));
         stability.disturbed(NodeId(102), false, at(30));
-        assert_eq!(look(&mut stability, 102, 2, 31), ["K11"], "nobody kept 100 and 101 apart");
+        assert_eq!(look(&mut stability, 102, 2, 31), ["K11"], "100 and 101 could reach each other");
         stability.disturbed(NodeId(102), true, at(40));
-        assert!(look(&mut stability, 101, 3, 43).is_empty(), "the leader was in trouble");
+        assert!(look(&mut stability, 101, 3, 43).is_empty(), "the leader was disturbed");
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! L1 to L5, L7, and L9 to L12: after the faults have healed, all becomes well within a bounded
-//! time.
+//! L1 to L5, L7, and L9 to L12: the cluster recovers within a bounded time after the faults have
+//! healed.
 
 use klamm_metadata::NO_LEADER;
 use klamm_node::NodeId;
@@ -13,35 +13,38 @@ const fn invariant(id: &'static str, name: &'static str, statement: &'static str
 
 pub(crate) const L1: Invariant =
     invariant("L1", "LeaderElected", "every partition with a live candidate gets a leader");
-pub(crate) const L2: Invariant = invariant("L2", "IsrComplete", "every live replica gets into the ISR");
+pub(crate) const L2: Invariant = invariant("L2", "IsrComplete", "every live replica joins the ISR");
 pub(crate) const L3: Invariant =
-    invariant("L3", "LogsConverge", "all replicas get the same log end and the same high watermark");
+    invariant("L3", "LogsConverge", "all replicas converge to the same log end offset and high watermark");
 pub(crate) const L4: Invariant =
-    invariant("L4", "MetadataConverges", "every broker starts, and gets the controller's metadata");
+    invariant("L4", "MetadataConverges", "every broker starts and catches up with the controller's metadata");
 pub(crate) const L5: Invariant = invariant(
     "L5",
     "ProducesDecided",
-    "every record that a producer sends is acknowledged or refused within its delivery timeout",
+    "every record that a producer sends is acknowledged or fails within the delivery timeout",
 );
 pub(crate) const L7: Invariant = invariant(
     "L7",
     "OffsetsMeet",
-    "a quiet leader's last stable offset gets to its high watermark: no transaction stays open",
+    "an idle leader's last stable offset reaches its high watermark, so no transaction stays open",
 );
 pub(crate) const L9: Invariant =
     invariant("L9", "ReassignmentsComplete", "a reassignment to live brokers completes");
 pub(crate) const L10: Invariant =
-    invariant("L10", "HighWatermarkCovers", "the high watermark gets to the leader's log end");
+    invariant("L10", "HighWatermarkCovers", "the high watermark reaches the leader's log end offset");
 pub(crate) const L11: Invariant = invariant(
     "L11",
     "NoStarvation",
-    "the world goes on: no nodes answer each other without end, and something always waits",
+    "the cluster makes progress: nodes do not livelock, and there is always a pending event",
 );
-pub(crate) const L12: Invariant =
-    invariant("L12", "QuorumLed", "the metadata quorum gets a leader while a majority of it is connected");
+pub(crate) const L12: Invariant = invariant(
+    "L12",
+    "QuorumLed",
+    "the metadata quorum elects a leader while a majority of its voters is connected",
+);
 
-/// `lost_transactions`: whether a record was lost, and nobody promised to keep it, that may have
-/// ended a transaction of this partition.
+/// Checks a partition's liveness. `lost_transactions` is set if an expected loss may have included
+/// the end of one of its transactions.
 pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut Report) {
     let Some(registration) = &partition.registration else { return };
     let live = |id| partition.replicas.get(id).is_some_and(|replica| replica.running);
@@ -67,37 +70,42 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         report.violation(
             L2,
             &partition.name,
-            format!("{out} lives and is not in the ISR {:?}", registration.isr),
+            format!("broker {out} is running but is not in the ISR {:?}", registration.isr),
         );
     }
-    // When one reassignment adds a replica and the next removes it, Kafka's controller never ends
-    // either (`PartitionReassignmentReplicas.maybeCompleteReassignment`). The user has to cancel.
+    // If one reassignment adds a replica and the next removes it, Kafka's controller never
+    // completes the reassignment either
+    // (`PartitionReassignmentReplicas.maybeCompleteReassignment`). The user has to cancel it.
     if registration.adding_replicas.iter().any(|id| registration.removing_replicas.contains(id)) {
         return;
     }
     let unfinished = !registration.adding_replicas.is_empty() || !registration.removing_replicas.is_empty();
     if unfinished && stuck.is_empty() {
         let what = format!(
-            "adding {:?}, removing {:?}",
+            "the reassignment is still adding {:?} and removing {:?}",
             registration.adding_replicas, registration.removing_replicas
         );
         report.violation(L9, &partition.name, what);
     }
     let Some((leader_id, leader)) = partition.true_leader() else {
-        report.violation(L1, &partition.name, format!("{} does not act as its leader", registration.leader));
+        report.violation(
+            L1,
+            &partition.name,
+            format!("broker {} was elected but is not acting as leader", registration.leader),
+        );
         return;
     };
     let view = &leader.view;
     if view.high_watermark != view.log_end {
         let what = format!(
-            "leader {leader_id} ends at {}, its high watermark is {}",
+            "leader {leader_id} has log end offset {} but high watermark {}",
             view.log_end, view.high_watermark
         );
         report.violation(L10, &partition.name, what);
     }
     if view.last_stable != view.high_watermark && !lost_transactions {
         let what = format!(
-            "leader {leader_id} is stable up to {} only, its high watermark is {}",
+            "leader {leader_id} has last stable offset {} but high watermark {}",
             view.last_stable, view.high_watermark
         );
         report.violation(L7, &partition.name, what);
@@ -110,7 +118,8 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         let there = (replica.view.log_end, replica.view.high_watermark);
         if there != (view.log_end, view.high_watermark) {
             let what = format!(
-                "{id} ends at {} with high watermark {}, leader {leader_id} at {} with {}",
+                "broker {id} has log end offset {} and high watermark {}, but leader {leader_id} has \
+                 {} and {}",
                 there.0, there.1, view.log_end, view.high_watermark
             );
             report.violation(L3, &partition.name, what);
@@ -118,14 +127,13 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
     }
 }
 
-/// Whether a follower is stuck within a batch of its leader's. It asks for an offset inside the
-/// batch, and is given the whole batch again and again, which does not fit behind its log
+/// Returns `true` if a follower is stuck inside one of its leader's batches. It fetches an offset
+/// inside the batch and keeps receiving the whole batch, which it cannot append
 /// (`UnexpectedAppendOffsetException`).
 ///
-/// That happens when the follower was truncated in the middle of a batch, to where records had
-/// been deleted or an epoch had been noted (`LocalLog.truncateTo`). Kafka helps a follower whose
-/// log is empty, and leaves any other as it is
-/// (`Partition.appendRecordsToFollowerOrFutureReplica`).
+/// This happens when the follower was truncated to the middle of a batch, at an offset where
+/// records had been deleted or an epoch had started (`LocalLog.truncateTo`). Kafka recovers only a
+/// follower whose log is empty (`Partition.appendRecordsToFollowerOrFutureReplica`).
 fn ends_inside_a_batch(partition: &Partition, node: NodeId) -> bool {
     let Some((_, leader)) = partition.true_leader() else { return false };
     let Some(view) = partition.replicas.get(&node).map(|replica| &replica.view) else { return false };
@@ -133,18 +141,18 @@ fn ends_inside_a_batch(partition: &Partition, node: NodeId) -> bool {
     view.log_end > view.log_start && batch.is_some_and(|batch| batch.base < view.log_end)
 }
 
-/// A broker has applied the metadata below `applied`.
+/// Checks that a broker has applied all committed metadata.
 pub(crate) fn metadata(node: NodeId, applied: i64, committed: i64, report: &mut Report) {
     if applied < committed {
         report.violation(
             L4,
             &format!("broker {node}"),
-            format!("it has applied up to {applied} of {committed}"),
+            format!("it applied metadata up to offset {applied}, but the log is committed up to {committed}"),
         );
     }
 }
 
-/// A broker is not up, though every node was started.
+/// Reports a broker that is down although all nodes were started.
 pub(crate) fn down(node: NodeId, report: &mut Report) {
     report.violation(L4, &format!("broker {node}"), "it did not start".to_owned());
 }
@@ -175,16 +183,26 @@ mod tests {
                 ids
             };
             assert_eq!(look(false), expected);
-            assert_eq!(look(true), if expected == ["L7"] { &[] } else { expected }, "the decision is lost");
+            assert_eq!(
+                look(true),
+                if expected == ["L7"] { &[] } else { expected },
+                "the transaction's outcome was lost"
+            );
         }
         let mut stuck = healthy();
         of(&mut stuck, OTHER).view.log_end = 7;
         registration(&mut stuck).isr.retain(|id| *id != OTHER);
-        assert!(found(|report| check(&stuck, false, report)).is_empty(), "Kafka leaves it there");
+        assert!(
+            found(|report| check(&stuck, false, report)).is_empty(),
+            "Kafka does not recover this follower either"
+        );
         let mut dead = healthy();
         of(&mut dead, OTHER).running = false;
         registration(&mut dead).isr.retain(|id| *id != OTHER);
-        assert!(found(|report| check(&dead, false, report)).is_empty(), "nobody can ask that of the dead");
+        assert!(
+            found(|report| check(&dead, false, report)).is_empty(),
+            "a stopped replica need not be in the ISR"
+        );
         assert_eq!(found(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
         assert_eq!(found(|report| down(LEADER, report)), ["L4"]);
     }

@@ -1,4 +1,4 @@
-//! L6: after healing, no transaction stays open for longer than it may.
+//! L6: after the faults have healed, no transaction stays open beyond its timeout.
 
 use klamm_broker::TransactionView;
 use klamm_wire::StrBytes;
@@ -8,21 +8,22 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const L6: Invariant = Invariant {
     id: "L6",
     name: "TransactionsDecided",
-    statement: "a transaction that is open for longer than its timeout is aborted by its coordinator, and one that is decided is completed",
+    statement: "the coordinator aborts a transaction that is open for longer than its timeout, and completes \
+         every prepared commit or abort",
     when: When::Healed,
 };
 
-/// How much longer than its timeout it may take: the coordinator looks every ten seconds, and its
-/// markers are on their way.
+/// The time allowed beyond the transaction timeout. The coordinator checks for timeouts every ten
+/// seconds, and markers take time to be written.
 const SLACK_MS: i64 = 20_000;
 
-/// A transactional id as its coordinator has it, whose wall clock is at `wall_ms`.
+/// Checks a transactional id's state at its coordinator, whose wall clock reads `wall_ms`.
 pub(crate) fn check(name: &StrBytes, view: &TransactionView, wall_ms: i64, report: &mut Report) {
     let is_open = matches!(view.state, "Ongoing" | "PrepareCommit" | "PrepareAbort" | "PrepareEpochFence");
     let due = view.start_ms.saturating_add(i64::from(view.timeout_ms)).saturating_add(SLACK_MS);
     if is_open && view.start_ms >= 0 && wall_ms > due {
         let what = format!(
-            "producer {} epoch {} is {} since {} ms, and may be for {} ms",
+            "the transaction of producer {} (epoch {}) is still {} after {} ms; its timeout is {} ms",
             view.producer_id,
             view.producer_epoch,
             view.state,

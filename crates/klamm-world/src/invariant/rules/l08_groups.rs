@@ -1,4 +1,4 @@
-//! L8: after healing, groups come to rest and read everything.
+//! L8: after the faults have healed, groups become stable and consume all records.
 
 use klamm_broker::GroupInspection;
 use klamm_client::scripted::{MemberState, MemberStatus};
@@ -10,11 +10,13 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const L8: Invariant = Invariant {
     id: "L8",
     name: "GroupsSettle",
-    statement: "a group gets stable with everybody who wants to be in it as a member, is handed every record, and commits up to the end",
+    statement: "a group becomes stable with all running consumers as members, receives every record, and \
+         commits up to the end of each partition",
     when: When::Healed,
 };
 
-/// A group against those who want to be in it, and the topics that each subscribes to.
+/// Compares a group's membership with the running consumers. `members` has each consumer's status
+/// and subscribed topics.
 pub(crate) fn members(
     name: &StrBytes,
     group: &GroupInspection,
@@ -25,13 +27,13 @@ pub(crate) fn members(
         return;
     }
     if group.state != "Stable" {
-        report.violation(L8, name, format!("it is {} in epoch {}", group.state, group.epoch));
+        report.violation(L8, name, format!("the group is {} in epoch {}", group.state, group.epoch));
     }
     for (status, _) in members {
         let known = group.member(&status.member_id);
         if status.state != MemberState::Stable || known.is_none() {
             let what = format!(
-                "{} believes that it is {:?} in {}, its coordinator has {:?}",
+                "consumer {} is {:?} in generation {}, and its member epoch at the coordinator is {:?}",
                 status.member_id,
                 status.state,
                 status.generation,
@@ -43,12 +45,12 @@ pub(crate) fn members(
     if let Some(stranger) =
         group.members.iter().find(|member| !members.iter().any(|(status, _)| status.member_id == member.id))
     {
-        report.violation(L8, name, format!("{} is a member, and nobody is it", stranger.id));
+        report.violation(L8, name, format!("member {} does not belong to any running consumer", stranger.id));
     }
 }
 
-/// How far a group has got in a partition that members read. `unseen` is a record below an offset
-/// that was handed to nobody.
+/// Checks a group's progress in a partition that its members consume. `first_undelivered` returns
+/// the first offset below a limit that no member received.
 pub(crate) fn partition(
     name: &StrBytes,
     group: &GroupInspection,
@@ -60,10 +62,13 @@ pub(crate) fn partition(
     let end = leader.view.high_watermark;
     let committed = group.offsets.get(&partition.name).copied();
     if end > leader.view.log_start && committed.is_none_or(|committed| committed < end) {
-        let what = format!("it has committed {committed:?} of {}, which ends at {end}", partition.name);
+        let what = format!(
+            "the committed offset is {committed:?} for {}, but the high watermark is {end}",
+            partition.name
+        );
         report.violation(L8, name, what);
     } else if let Some(offset) = unseen(end) {
-        report.violation(L8, name, format!("nobody was handed {offset} of {}", partition.name));
+        report.violation(L8, name, format!("offset {offset} of {} was never delivered", partition.name));
     }
 }
 

@@ -1,8 +1,8 @@
-//! The invariants, one a file; tight families share one. Each has a test that breaks it on
-//! purpose.
+//! The invariants, one per file, except that closely related ones share a file. Each has a test
+//! that violates it deliberately.
 //!
-//! A rule looks at what the checker remembers (`ghost`), and adds what does not hold to the
-//! report. It does not know the world.
+//! A rule reads the checker's `model` and adds violations to the report. It does not depend on the
+//! world.
 
 pub(super) mod g01_groups;
 pub(super) mod g04_consumer_groups;
@@ -48,7 +48,7 @@ pub(super) mod t09_offsets;
 
 use super::report::Invariant;
 
-/// Every invariant that a [`Checker`](super::Checker) looks after.
+/// All invariants that a [`Checker`](super::Checker) verifies.
 pub const INVARIANTS: &[Invariant] = &[
     s01_log_matching::S1,
     s02_leader_completeness::S2,

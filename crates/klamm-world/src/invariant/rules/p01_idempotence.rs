@@ -1,4 +1,4 @@
-//! P1 to P3: each batch of an idempotent producer is committed once, in order, without a hole.
+//! P1 to P3: each batch of an idempotent producer is committed once, in order and without gaps.
 
 use crate::invariant::ghost::Entry;
 use crate::invariant::ghost::Partition;
@@ -14,67 +14,67 @@ pub(crate) const P1: Invariant = Invariant {
 pub(crate) const P2: Invariant = Invariant {
     id: "P2",
     name: "NoHole",
-    statement: "the committed sequences of a producer id and epoch are consecutive in a partition, from 0 unless its log knew nothing of the \
-                producer",
+    statement: "the committed sequence numbers of a producer id and epoch are consecutive in a partition, \
+         and start at 0 unless the log had no state for the producer",
     when: When::Event,
 };
 
 pub(crate) const P3: Invariant = Invariant {
     id: "P3",
     name: "ProducerEpochMonotone",
-    statement: "the producer epoch of a producer id does not go back along a log",
+    statement: "a producer id's epoch never decreases along a log",
     when: When::Event,
 };
 
-/// Sequences wrap from `i32::MAX` to 0.
+/// Returns `sequence + steps`, wrapping from `i32::MAX` to 0.
 const fn after(sequence: i32, steps: i64) -> i32 {
     ((sequence as i64 + steps) % (i32::MAX as i64 + 1)) as i32
 }
 
-/// Whether the leader's log may have known a batch's producer when it took the batch. A log that
-/// does not know a producer takes any sequence and any epoch (`ProducerAppendInfo.checkSequence`,
-/// `ProducerAppendInfo.checkProducerEpoch`).
+/// Returns `true` if the leader's log may have had state for a batch's producer when it appended
+/// the batch. A log without producer state accepts any sequence number and epoch
+/// (`ProducerAppendInfo.checkSequence`, `ProducerAppendInfo.checkProducerEpoch`).
 ///
-/// Compaction keeps the last batch that the log has of each producer, committed or not
-/// (`Cleaner.cleanInto`). When the log is then truncated below that batch, and reads producers'
-/// state again, nothing may be left of the producer.
+/// Compaction keeps each producer's last batch in the log, whether or not it is committed
+/// (`Cleaner.cleanInto`). If the log is then truncated below that batch and reloads its producer
+/// state, the producer may be missing from it.
 fn may_know(partition: &Partition, entry: &Entry) -> bool {
     let leader = partition.true_leader().filter(|_| partition.is_compacted());
     leader.is_none_or(|(_, leader)| leader.knew_producer(entry))
 }
 
-/// Batches were committed.
+/// Checks newly committed batches.
 pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &mut Report) {
     let begins = partition.true_leader().map_or(0, |(_, leader)| leader.view.log_start);
-    // Coordinators write transactional offsets without a sequence.
+    // Coordinators write transactional offset commits without a sequence number.
     let sent = |entry: &&Entry| entry.producer_id >= 0 && entry.sequence >= 0 && !entry.control;
     for entry in entries.iter().filter(sent) {
         let last = after(entry.sequence, entry.last - entry.base);
         let before = partition.producers.insert(entry.producer_id, (entry.producer_epoch, last, entry.last));
-        // A leader that started after everything of a producer was deleted does not know the
-        // producer: a snapshot at the log's start is not read
+        // A leader that started after all of a producer's batches were deleted does not know the
+        // producer, because a snapshot at the log start offset is not loaded
         // (`ProducerStateManager.truncateAndReload`).
         let may_know = before.is_some_and(|(.., offset)| offset >= begins) && may_know(partition, entry);
         let (expected, broken) = match before {
-            // Epochs go back where a coordinator's log lost records.
+            // Epochs can decrease if a coordinator's log lost records.
             Some((epoch, ..)) if epoch > entry.producer_epoch => (0, may_know.then_some(P3)),
             Some((epoch, before, offset)) if epoch == entry.producer_epoch => {
                 let expected = after(before, 1);
                 let behind = entry.sequence <= before && before - entry.sequence < i32::MAX / 2;
                 let known = entry.sequence != expected && may_know;
-                // Compaction may take a batch before any leader has shown it as committed. That
-                // leaves a hole in the log too.
+                // Compaction may remove a batch before any leader has reported it as committed,
+                // which also leaves a gap in the offsets.
                 let broken = known && (behind || !partition.is_thinned(offset + 1, entry.base));
                 (expected, broken.then_some(if behind { P1 } else { P2 }))
             }
             Some(_) => (0, (entry.sequence != 0).then_some(P2)),
-            // A log without state of a producer takes any sequence
+            // A log without state for a producer accepts any sequence number
             // (`ProducerAppendInfo.checkSequence`).
             None => {
                 if entry.sequence != 0 {
                     let what =
-                        format!("producer {} begins with sequence {}", entry.producer_id, entry.sequence);
-                    let excuse = "a log that knows nothing of a producer takes any sequence".to_owned();
+                        format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
+                    let excuse = "a log without state for a producer accepts any sequence number".to_owned();
                     report.loss(&partition.name, what, excuse);
                 }
                 continue;
@@ -82,7 +82,8 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
         };
         if let Some(invariant) = broken {
             let what = format!(
-                "producer {} epoch {} has sequence {} at offset {}, {expected} was next after {:?}",
+                "producer {} (epoch {}) has sequence {} at offset {}; expected {expected} after \
+                 (epoch, sequence) {:?}",
                 entry.producer_id,
                 entry.producer_epoch,
                 entry.sequence,
@@ -162,8 +163,8 @@ mod tests {
     #[test]
     fn a_log_that_was_compacted_and_then_cut_below_a_producers_last_batch_knows_nothing() {
         let hole = Entry { base: 15, last: 19, ..batch(0, 12) };
-        // Whether the log is compacted, has a batch of the producer from before it was read, had
-        // one since, and its state names the producer.
+        // The flags: the log is compacted; it has a batch of the producer from before the state was
+        // reloaded; it has had one since; its producer state includes the producer.
         for (state, expected) in [
             ([false, false, false, false], vec!["P2"]),
             ([true, false, false, false], vec![]),
@@ -176,7 +177,7 @@ mod tests {
             let leader = of(&mut partition, LEADER);
             (leader.view.compacted, leader.reloaded) = (compacted, Some(10));
             let at = |base: i64| Entry { base, last: base + 4, ..batch(0, 0) };
-            // What compaction took in place is still in the checker's copy.
+            // The checker's copy still contains the batches removed by in-place compaction.
             leader.log = Mirror::default();
             before.then(|| leader.log.push(at(5)));
             since.then(|| leader.log.push(at(10)));

@@ -1,4 +1,4 @@
-//! P5: an error that says "no" means no.
+//! P5: records rejected with a definite error are not in the log.
 
 use klamm_wire::ErrorCode;
 use rustc_hash::FxHashMap;
@@ -10,11 +10,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const P5: Invariant = Invariant {
     id: "P5",
     name: "DefiniteError",
-    statement: "records whose every send was answered with an error that leaves nothing open are not in the log in the end",
+    statement: "if every attempt to send a batch failed with a definite error, the batch does not end up in \
+         the log",
     when: When::Checkpoint,
 };
 
-/// Whether an error leaves open if the records were appended.
+/// Returns `true` if the records may have been appended despite this error code.
 const fn is_open(error: ErrorCode) -> bool {
     matches!(
         error,
@@ -28,8 +29,8 @@ const fn is_open(error: ErrorCode) -> bool {
     )
 }
 
-/// What is known of each batch that was sent: producer id, epoch and sequence, or the CRC of one
-/// without a producer. It grows with the run, and is never walked through.
+/// The send attempts of each batch, keyed by producer id, epoch and sequence, or by CRC if it has
+/// no producer id. A hash map, because it grows with the run and is never iterated.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sends(FxHashMap<(usize, i64, i16, i64), Fate>);
 
@@ -46,12 +47,12 @@ fn key(partition: usize, entry: &Entry) -> (usize, i64, i16, i64) {
 }
 
 impl Sends {
-    /// A batch reached a broker.
+    /// Records that a batch reached a broker.
     pub(crate) fn sent(&mut self, partition: usize, entry: &Entry) {
         self.0.entry(key(partition, entry)).or_default().sent += 1;
     }
 
-    /// It was answered.
+    /// Records the response to a batch.
     pub(crate) fn answered(&mut self, partition: usize, entry: &Entry, error: ErrorCode) {
         let fate = self.0.entry(key(partition, entry)).or_default();
         if !is_open(error) {
@@ -60,7 +61,7 @@ impl Sends {
         }
     }
 
-    /// The leader's log against what was refused.
+    /// Checks that the leader's log contains no batch that was rejected on every attempt.
     pub(crate) fn scan(&self, index: usize, partition: &Partition, report: &mut Report) {
         let Some((id, leader)) = partition.true_leader() else { return };
         for entry in leader.log.entries() {
@@ -69,7 +70,8 @@ impl Sends {
                 && fate.refused == fate.sent
             {
                 let what = format!(
-                    "leader {id} holds at {} what was refused each time with {:?}",
+                    "leader {id} has a batch at offset {} that was rejected on every attempt, last \
+                     with {:?}",
                     entry.base, fate.error
                 );
                 report.violation(P5, &partition.name, what);
@@ -93,7 +95,10 @@ mod tests {
         assert_eq!(found(|report| sends.scan(0, &partition, report)), ["P5"]);
         sends.sent(0, &sent);
         sends.answered(0, &sent, ErrorCode::RequestTimedOut);
-        assert!(found(|report| sends.scan(0, &partition, report)).is_empty(), "the second send is open");
+        assert!(
+            found(|report| sends.scan(0, &partition, report)).is_empty(),
+            "the outcome of the second attempt is unknown"
+        );
     }
 
     #[test]

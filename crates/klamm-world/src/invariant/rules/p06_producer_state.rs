@@ -1,4 +1,4 @@
-//! P6: what a replica knows of producers is what its log says.
+//! P6: a replica's producer state matches its log.
 
 use klamm_log::producer_state::ActiveProducer;
 use klamm_node::NodeId;
@@ -10,7 +10,7 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const P6: Invariant = Invariant {
     id: "P6",
     name: "ProducerState",
-    statement: "a replica's producer state is the one that its log gives, after a failover too",
+    statement: "a replica's producer state matches the state rebuilt from its log, also after a failover",
     when: When::Checkpoint,
 };
 
@@ -28,11 +28,12 @@ pub(crate) fn scan(partition: &Partition, node: NodeId, known: &[ActiveProducer]
         let here = (producer.producer_epoch, producer.last_sequence);
         match rebuilt.get(&producer.producer_id) {
             Some(log) if *log == here || producer.last_sequence < 0 => {}
-            // A marker says nothing of sequences, and may be all that there is of a producer.
+            // A marker has no sequence number, and may be the producer's only batch.
             None if producer.last_sequence < 0 => {}
             log => {
                 let what = format!(
-                    "{node} knows producer {} at {here:?}, its log says {log:?}",
+                    "broker {node} has producer {} at (epoch, sequence) {here:?}, but its log has \
+                     {log:?}",
                     producer.producer_id
                 );
                 report.violation(P6, &partition.name, what);

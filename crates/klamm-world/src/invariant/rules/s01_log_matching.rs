@@ -1,5 +1,5 @@
-//! S1: replicas agree below their high watermarks, and wherever they hold the same epoch at the
-//! same offset.
+//! S1: replicas agree below their high watermarks, and up to any offset at which they have the same
+//! leader epoch.
 
 use klamm_node::NodeId;
 
@@ -9,12 +9,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S1: Invariant = Invariant {
     id: "S1",
     name: "LogMatching",
-    statement: "two running replicas hold the same records below both high watermarks; and where both hold a record of the same \
-                offset and leader epoch, everything before it is the same too",
+    statement: "two running replicas have the same records below both high watermarks; if both have a record \
+         with the same offset and leader epoch, all earlier records are the same too",
     when: When::Event,
 };
 
-/// Compares what `node` shows below its high watermark with every other running replica.
+/// Compares the log of `node` with every other running replica, below their high watermarks.
 pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
     for (other_id, other) in partition.replicas.iter().filter(|(id, other)| **id != node && other.running) {
@@ -31,7 +31,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     }
 }
 
-/// The epoch form, over whole logs.
+/// Checks the leader epoch clause of the invariant over entire logs.
 pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     if partition.is_compacted() {
         return;
@@ -49,7 +49,8 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
             });
             if let Some(entry) = same {
                 let what = format!(
-                    "replicas {a_id} and {b_id} both hold epoch {} at offset {} and differ before it, at {differs}",
+                    "replicas {a_id} and {b_id} both have epoch {} at offset {}, but differ at the \
+                     earlier offset {differs}",
                     entry.epoch, entry.base
                 );
                 report.violation_unless(partition.excuse(), S1, &partition.name, what);
@@ -71,7 +72,10 @@ mod tests {
         of(&mut partition, FOLLOWER).matches_to = 5;
         assert_eq!(found(|report| check(&partition, FOLLOWER, report)), ["S1"]);
         of(&mut partition, FOLLOWER).view.high_watermark = 5;
-        assert!(found(|report| check(&partition, LEADER, report)).is_empty(), "it is not shown yet");
+        assert!(
+            found(|report| check(&partition, LEADER, report)).is_empty(),
+            "the record is above the high watermark"
+        );
     }
 
     #[test]
@@ -88,7 +92,11 @@ mod tests {
         };
         assert!(look(&partition).is_empty());
         partition.compare();
-        assert_eq!(of(&mut partition, FOLLOWER).matches_to, 10, "but for that it is the same");
+        assert_eq!(
+            of(&mut partition, FOLLOWER).matches_to,
+            10,
+            "the log matches apart from the early writes"
+        );
         of(&mut partition, FOLLOWER).early_writes.clear();
         of(&mut partition, FOLLOWER).matches_to = 0;
         assert_eq!(look(&partition), ["S1", "S1"]);
@@ -97,7 +105,7 @@ mod tests {
     #[test]
     fn what_an_unclean_election_lost_may_be_shown_until_the_last_replica_of_old_is_gone() {
         let mut partition = healthy();
-        partition.unclean = Some("an unclean election");
+        partition.unclean = Some("an unclean leader election");
         registration(&mut partition).replicas.retain(|id| *id != OTHER);
         of(&mut partition, OTHER).log = log(&[(0, 9, 7)]);
         of(&mut partition, OTHER).matches_to = 0;

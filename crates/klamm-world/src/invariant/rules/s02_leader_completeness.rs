@@ -1,4 +1,4 @@
-//! S2 and S3: whoever leads, or may lead next, holds everything that is committed.
+//! S2 and S3: the leader and every leader candidate have all committed records.
 
 use crate::invariant::ghost::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
@@ -7,33 +7,33 @@ use klamm_node::NodeId;
 pub(crate) const S2: Invariant = Invariant {
     id: "S2",
     name: "LeaderCompleteness",
-    statement: "the leader holds every committed record and every record that was acknowledged to acks=all, until retention or \
-                deletion takes it",
+    statement: "the leader has every committed record and every record acknowledged with acks=all, until \
+         retention or DeleteRecords removes it",
     when: When::Event,
 };
 
 pub(crate) const S3: Invariant = Invariant {
     id: "S3",
     name: "LeaderCandidateCompleteness",
-    statement: "every running member of the ISR and of the ELR holds every committed record",
+    statement: "every running member of the ISR and the ELR has every committed record",
     when: When::Event,
 };
 
-/// What is missing of what is committed.
+/// Describes the committed records that a replica lacks, if any.
 fn missing(partition: &Partition, replica: &Replica) -> Option<String> {
-    // Records that a crash brings back, below where the log once began, count for nothing.
+    // Ignore records below an earlier log start offset that a crash brought back.
     let from = replica.matches_to.max(replica.begins());
     let end = replica.log.end();
     (from < partition.true_hw).then(|| {
         if end < partition.true_hw {
-            format!("ends at {end}, and {} is committed", partition.true_hw)
+            format!("ends at offset {end}, but records are committed up to offset {}", partition.true_hw)
         } else {
-            format!("holds another record at {from} than was committed up to {}", partition.true_hw)
+            format!("differs at offset {from} from the records committed up to offset {}", partition.true_hw)
         }
     })
 }
 
-/// The leader, and every candidate.
+/// Checks the leader and every candidate.
 pub(crate) fn check(partition: &Partition, report: &mut Report) {
     if let Some((id, leader)) = partition.true_leader()
         && let Some(what) = missing(partition, leader)
@@ -43,18 +43,18 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     }
     for (id, replica) in partition.candidates() {
         if let Some(what) = missing(partition, replica) {
-            let what = format!("the log of candidate {id} {what}");
+            let what = format!("the log of leader candidate {id} {what}");
             report.violation_unless(partition.excuse(), S3, &partition.name, what);
         }
     }
 }
 
-/// Every acknowledged batch, in the leader's log.
+/// Checks that every acknowledged batch is in the leader's log.
 pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     let Some((id, leader)) = partition.true_leader() else { return };
     for ack in partition.acked.iter().filter(|ack| ack.level == -1) {
         if let Some(what) = lost(id, leader, ack.entry) {
-            let what = format!("{what} (acknowledged by {})", ack.by);
+            let what = format!("{what} (acknowledged by broker {})", ack.by);
             report.violation_unless(partition.excuse(), S2, &partition.name, what);
         }
     }
@@ -66,8 +66,10 @@ fn lost(id: NodeId, leader: &Replica, sent: crate::invariant::ghost::Entry) -> O
     }
     match leader.log.at(sent.base) {
         Some(entry) if entry.is_same_send(&sent) => None,
-        Some(_) => Some(format!("leader {id} holds another record at the acknowledged offset {}", sent.base)),
-        None => Some(format!("leader {id} does not hold the acknowledged offset {}", sent.base)),
+        Some(_) => {
+            Some(format!("leader {id} has a different record at the acknowledged offset {}", sent.base))
+        }
+        None => Some(format!("leader {id} has no record at the acknowledged offset {}", sent.base)),
     }
 }
 
@@ -137,7 +139,7 @@ mod tests {
         assert_eq!(
             found(|report| check(&diverges, report)),
             ["S3"],
-            "a leader that knows better has it truncated"
+            "a leader with an accurate epoch cache makes the follower truncate"
         );
         for _ in 0..2 {
             partition.keep_in_hole(FOLLOWER, 7);
@@ -150,11 +152,11 @@ mod tests {
         let leading = of(&mut partition, LEADER).view.leading.clone();
         of(&mut partition, FOLLOWER).view.leading = leading;
         partition.follow_excused();
-        assert!(partition.unclean.is_some_and(|why| why.contains("hole")), "{:?}", partition.unclean);
+        assert!(partition.unclean.is_some_and(|why| why.contains("gap")), "{:?}", partition.unclean);
     }
 
-    /// Two brokers that wrote the same in the same place, one of them before it was registered:
-    /// once that is cut off, the place counts again.
+    /// Two brokers wrote the same batch at the same offset, one of them before it was registered.
+    /// Once that batch is truncated, the offset is checked again.
     #[test]
     fn what_was_excused_and_is_cut_off_is_excused_no_more() {
         let mut partition = healthy();
@@ -214,11 +216,15 @@ mod tests {
             Replica::look(Some(old), running, false, old.view.clone(), log(batches), SortedSet::new())
         };
         let first = look(of(&mut partition, LEADER), false, &[(0, 4, 0), (5, 9, 0)]);
-        assert!(first.early_writes.is_empty(), "that was there before");
+        assert!(first.early_writes.is_empty(), "these batches were already in the log");
         let wrote = look(&first, false, &[(0, 4, 0), (5, 9, 0), (10, 10, 0)]);
         assert_eq!(wrote.early_writes, [entry(10, 10, 0)]);
         let mut registered = look(&wrote, true, &[(0, 4, 0), (5, 9, 0), (10, 10, 0), (11, 11, 0)]);
-        assert_eq!(registered.early_writes, [entry(10, 10, 0)], "what it writes then is a leader's");
+        assert_eq!(
+            registered.early_writes,
+            [entry(10, 10, 0)],
+            "writes after registration are regular leader writes"
+        );
         registered.reloaded = None;
         assert_eq!(
             look(&registered, false, &[(0, 4, 0), (5, 9, 0), (10, 10, 0)]).early_writes,
@@ -232,7 +238,11 @@ mod tests {
         let mut partition = healthy();
         partition.cut(LEADER, 7);
         partition.lossy = [LEADER].into();
-        assert_eq!(found(|report| check(&partition, report)), ["S2", "S3"], "one of two is still promised");
+        assert_eq!(
+            found(|report| check(&partition, report)),
+            ["S2", "S3"],
+            "losing one of two copies is still covered by the guarantee"
+        );
         partition.lossy = [LEADER, OTHER].into();
         let mut report = Report::default();
         check(&partition, &mut report);

@@ -1,4 +1,4 @@
-//! S4: a leader counts on no fewer replicas than the controller may choose from.
+//! S4: a leader waits for every replica that the controller could elect.
 
 use klamm_node::NodeId;
 
@@ -8,8 +8,9 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S4: Invariant = Invariant {
     id: "S4",
     name: "ReplicationQuorumSuperset",
-    statement: "the leader's maximal ISR is its committed ISR while no AlterPartition is in flight, and contains the controller's ISR, \
-                and its ELR while the committed ISR is not below min.insync.replicas",
+    statement: "the leader's maximal ISR equals its committed ISR while no AlterPartition is in flight; it \
+         contains the controller's ISR, and also the ELR while the committed ISR is not below \
+         min.insync.replicas",
     when: When::Event,
 };
 
@@ -18,23 +19,24 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     let (Some(leading), Some(registration)) = (&leader.view.leading, &partition.registration) else { return };
     if !leading.in_flight && leading.maximal_isr != leader.view.isr {
         let what = format!(
-            "leader {id} counts {:?} and has {:?}, with nothing in flight",
+            "leader {id} has maximal ISR {:?} but committed ISR {:?}, with no AlterPartition in flight",
             leading.maximal_isr, leader.view.isr
         );
         report.violation(S4, &partition.name, what);
     }
-    // A leader commits nothing while its committed ISR is below min.insync.replicas, whoever it
-    // counts. The controller keeps replicas that leave the ISR as eligible leaders by its own
-    // min.insync.replicas (`ReplicationControlManager.getTopicEffectiveMinIsr`,
-    // `PartitionChangeBuilder.maybePopulateTargetElr`). When that becomes larger, the leader hears
-    // of it later.
+    // A leader commits nothing while its committed ISR is below `min.insync.replicas`, regardless
+    // of its maximal ISR. The controller uses its own value of `min.insync.replicas` to decide
+    // which replicas that leave the ISR stay eligible leaders
+    // (`ReplicationControlManager.getTopicEffectiveMinIsr`, `PartitionChangeBuilder.maybePopulateTargetElr`).
+    // If that value increases, the leader learns of it later.
     let elr_counts = leader.view.isr.len() >= leader.view.effective_min_isr.max(partition.min_isr);
     let elr = registration.elr.iter().filter(|_| elr_counts);
     let counts = |id: &NodeId| leading.maximal_isr.contains(id) || leader.forgotten_members.contains(id);
     let uncounted = registration.isr.iter().chain(elr).find(|candidate| !counts(candidate));
     if let Some(candidate) = uncounted {
         let what = format!(
-            "{candidate} may be elected (ISR {:?}, ELR {:?}), and leader {id} does not wait for it: it counts {:?}",
+            "broker {candidate} can be elected (ISR {:?}, ELR {:?}), but leader {id} does not wait \
+             for it: its maximal ISR is {:?}",
             registration.isr, registration.elr, leading.maximal_isr
         );
         report.violation_unless(partition.excuse(), S4, &partition.name, what);
@@ -60,7 +62,10 @@ mod tests {
         assert_eq!(found(|report| check(&partition, report)), ["S4"]);
         let registered = registration(&mut partition);
         (registered.isr, registered.elr) = (vec![LEADER, FOLLOWER], vec![OTHER]);
-        assert!(found(|report| check(&partition, report)).is_empty(), "it has not heard of that yet");
+        assert!(
+            found(|report| check(&partition, report)).is_empty(),
+            "the leader does not know the new min.insync.replicas yet"
+        );
         partition.min_isr = 2;
         assert_eq!(found(|report| check(&partition, report)), ["S4"]);
     }
@@ -79,7 +84,11 @@ mod tests {
             let leader = of(&mut partition, LEADER);
             let later = ReplicaView { partition_epoch: 1, ..leader.view.clone() };
             leader.see(later, true);
-            assert_eq!(found(|report| check(&partition, report)), ["S4"], "it has heard of it");
+            assert_eq!(
+                found(|report| check(&partition, report)),
+                ["S4"],
+                "the leader has received the next partition epoch"
+            );
         }
     }
 

@@ -1,4 +1,4 @@
-//! S5: what was acknowledged to acks=all is somewhere.
+//! S5: every record acknowledged with `acks=all` is on at least one replica.
 
 use crate::invariant::ghost::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -6,8 +6,8 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S5: Invariant = Invariant {
     id: "S5",
     name: "NoCommittedRecordLostGlobally",
-    statement: "every record acknowledged to acks=all is in some replica's log while fewer brokers than min.insync.replicas lost power \
-                and no unclean election happened",
+    statement: "every record acknowledged with acks=all is in some replica's log, as long as fewer than \
+         min.insync.replicas brokers lost power and there was no unclean leader election",
     when: When::Checkpoint,
 };
 
@@ -21,7 +21,8 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
                 || replica.log.at(ack.entry.base).is_some_and(|entry| entry.is_same_send(&ack.entry))
         });
         if !held {
-            let what = format!("no replica holds offset {}, which {} acknowledged", ack.entry.base, ack.by);
+            let what =
+                format!("no replica has offset {}, which broker {} acknowledged", ack.entry.base, ack.by);
             report.violation_unless(partition.excuse(), S5, &partition.name, what);
         }
     }
@@ -39,7 +40,10 @@ mod tests {
         partition.acked.push(Ack { entry: entry(5, 9, 0), level: -1, by: LEADER });
         for node in [LEADER, FOLLOWER] {
             partition.cut(node, 5);
-            assert!(found(|report| scan(&partition, report)).is_empty(), "{OTHER} holds it");
+            assert!(
+                found(|report| scan(&partition, report)).is_empty(),
+                "broker {OTHER} still has the record"
+            );
         }
         partition.cut(OTHER, 5);
         assert_eq!(found(|report| scan(&partition, report)), ["S5"]);

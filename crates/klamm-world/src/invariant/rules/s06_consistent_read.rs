@@ -1,4 +1,4 @@
-//! S6: what a client was shown stays what it is.
+//! S6: a record that was returned to a consumer never changes.
 
 use klamm_node::NodeId;
 
@@ -9,12 +9,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S6: Invariant = Invariant {
     id: "S6",
     name: "ConsistentRead",
-    statement: "a record that a client was shown lay below the high watermark, is shown the same to everybody, and stays in the leader's \
-                log until compaction, retention or deletion takes it",
+    statement: "a record returned to a consumer was below the high watermark, is the same for all consumers, \
+         and stays in the leader's log until compaction, retention or DeleteRecords removes it",
     when: When::Event,
 };
 
-/// A broker shows a client a batch, with this high watermark.
+/// Checks a batch that a broker returned to a consumer along with `high_watermark`.
 pub(crate) fn shown(
     partition: &mut Partition,
     by: NodeId,
@@ -23,7 +23,10 @@ pub(crate) fn shown(
     report: &mut Report,
 ) {
     if entry.base >= high_watermark {
-        let what = format!("{by} showed offset {} at high watermark {high_watermark}", entry.base);
+        let what = format!(
+            "broker {by} returned offset {} to a consumer at high watermark {high_watermark}",
+            entry.base
+        );
         report.violation(S6, &partition.name, what);
     }
     if partition.is_compacted() {
@@ -31,12 +34,15 @@ pub(crate) fn shown(
     }
     let before = partition.consumed.entry(entry.base).or_insert(entry);
     if *before != entry {
-        let what = format!("{by} showed another record at offset {} than was shown before", entry.base);
+        let what = format!(
+            "broker {by} returned a different record at offset {} than an earlier fetch did",
+            entry.base
+        );
         report.violation_unless(partition.excuse(), S6, &partition.name, what);
     }
 }
 
-/// Everything that was shown, in the leader's log.
+/// Checks that every consumed batch is in the leader's log.
 pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     let Some((id, leader)) = partition.true_leader() else { return };
     if partition.is_compacted() {
@@ -44,7 +50,7 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     }
     for (base, shown) in partition.consumed.range(leader.view.log_start..) {
         if leader.log.at(*base) != Some(shown) {
-            let what = format!("leader {id} does not hold what a client was shown at offset {base}");
+            let what = format!("leader {id} does not have the record that was consumed at offset {base}");
             report.violation_unless(partition.excuse(), S6, &partition.name, what);
             return;
         }

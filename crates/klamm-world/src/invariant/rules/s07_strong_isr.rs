@@ -1,4 +1,4 @@
-//! S7: what any leader believes to be committed is with the whole ISR.
+//! S7: every ISR member has the records that any leader considers committed.
 
 use crate::invariant::ghost::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -6,8 +6,8 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S7: Invariant = Invariant {
     id: "S7",
     name: "StrongIsr",
-    statement: "every record below the high watermark of a replica that believes that it leads, even a stale one, is with every running \
-                member of the controller's ISR",
+    statement: "every running member of the controller's ISR has all records below the high watermark of any \
+         replica that acts as leader, even a stale one",
     when: When::Event,
 };
 
@@ -30,7 +30,8 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
             let sparse = leader.view.compacted;
             if let Some(offset) = leader.differs_from(member, from, high_watermark, sparse) {
                 let what = format!(
-                    "{id} leads in epoch {} with high watermark {high_watermark}, and {member_id} in the ISR differs at {offset}",
+                    "broker {id} leads in epoch {} with high watermark {high_watermark}, but ISR \
+                     member {member_id} differs at offset {offset}",
                     leader.view.leader_epoch
                 );
                 report.violation_unless(partition.excuse(), S7, &partition.name, what);

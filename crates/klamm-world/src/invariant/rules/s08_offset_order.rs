@@ -8,8 +8,9 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S8: Invariant = Invariant {
     id: "S8",
     name: "OffsetOrder",
-    statement: "0 <= log start <= high watermark <= log end; the leader's last stable offset lies between log start and high watermark; no \
-                member of the ISR is known to have more than its leader",
+    statement: "0 <= log start offset <= high watermark <= log end offset; the leader's last stable offset \
+         is between its log start offset and high watermark; no ISR member is known to be ahead of its \
+         leader",
     when: When::Event,
 };
 
@@ -19,7 +20,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     if !(0 <= view.log_start && view.log_start <= view.high_watermark && view.high_watermark <= view.log_end)
     {
         let what = format!(
-            "{node} has log start {}, high watermark {}, log end {}",
+            "broker {node} has log start offset {}, high watermark {} and log end offset {}",
             view.log_start, view.high_watermark, view.log_end
         );
         report.violation(S8, &partition.name, what);
@@ -27,7 +28,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     let Some(leading) = &view.leading else { return };
     if view.last_stable < view.log_start || view.last_stable > view.high_watermark {
         let what = format!(
-            "{node} has last stable offset {} at high watermark {}",
+            "broker {node} has last stable offset {} at high watermark {}",
             view.last_stable, view.high_watermark
         );
         report.violation(S8, &partition.name, what);
@@ -35,7 +36,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     let ahead = leading.followers.iter().find(|f| view.isr.contains(&f.id) && f.log_end > view.log_end);
     if let Some(follower) = ahead {
         let what = format!(
-            "{} in the ISR is at {}, leader {node} ends at {}",
+            "ISR member {} has log end offset {}, but leader {node} has only {}",
             follower.id, follower.log_end, view.log_end
         );
         report.violation_unless(partition.excuse(), S8, &partition.name, what);

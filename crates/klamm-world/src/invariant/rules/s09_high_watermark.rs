@@ -1,4 +1,5 @@
-//! S9 and S10: a leader's high watermark never goes back, and moves only when it may.
+//! S9 and S10: a leader's high watermark never decreases, and advances only when replication allows
+//! it.
 
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
@@ -9,16 +10,16 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S9: Invariant = Invariant {
     id: "S9",
     name: "HighWatermarkMonotone",
-    statement: "a leader's high watermark does not go back within its epoch, and the log end that clients are told (ListOffsets) does not go \
-                back from one leader epoch to the next",
+    statement: "a leader's high watermark never decreases within its epoch, and the latest offset returned \
+         by ListOffsets never decreases from one leader epoch to the next",
     when: When::Event,
 };
 
 pub(crate) const S10: Invariant = Invariant {
     id: "S10",
     name: "HighWatermarkJustified",
-    statement: "a leader raises its high watermark only to what every member of the maximal ISR has fetched up to, and only while the \
-                committed ISR has min.insync.replicas members",
+    statement: "a leader advances its high watermark only to an offset that every member of the maximal ISR \
+         has fetched, and only while the committed ISR has at least min.insync.replicas members",
     when: When::Event,
 };
 
@@ -36,16 +37,20 @@ pub(crate) fn check(partition: &Partition, node: NodeId, before: Option<&Replica
         report.violation(
             S9,
             &partition.name,
-            format!("leader {node} moved it from {from} to {to} in epoch {}", view.leader_epoch),
+            format!(
+                "leader {node} moved the high watermark back from {from} to {to} in epoch {}",
+                view.leader_epoch
+            ),
         );
     }
-    // The log start takes the high watermark along when records are deleted.
+    // Deleting records can raise the high watermark to the new log start offset.
     if to <= from || to == view.log_start {
         return;
     }
     if view.isr.len() < view.effective_min_isr && before.isr.len() < before.effective_min_isr {
         let what = format!(
-            "leader {node} moved it from {from} to {to} with ISR {:?} and min.insync.replicas {}",
+            "leader {node} advanced the high watermark from {from} to {to} with ISR {:?} and \
+             min.insync.replicas={}",
             view.isr, view.effective_min_isr
         );
         report.violation(S10, &partition.name, what);
@@ -53,16 +58,17 @@ pub(crate) fn check(partition: &Partition, node: NodeId, before: Option<&Replica
     let behind = leading.followers.iter().find(|f| leading.maximal_isr.contains(&f.id) && f.log_end < to);
     if let Some(follower) = behind {
         let what = format!(
-            "leader {node} moved it from {from} to {to}, and {} is at {}",
+            "leader {node} advanced the high watermark from {from} to {to}, but follower {} has log \
+             end offset {}",
             follower.id, follower.log_end
         );
         report.violation(S10, &partition.name, what);
     }
 }
 
-/// A broker told a client where the log ends, in a leader epoch. No broker may have told a larger
-/// end in this epoch or an earlier one (KIP-207). A stale leader may tell less than its successors
-/// did.
+/// Checks the latest offset that a broker returned to a client in a leader epoch. No broker may
+/// have returned a larger one in this or an earlier epoch (KIP-207). A stale leader may return a
+/// smaller offset than its successors did.
 pub(crate) fn told(partition: &mut Partition, node: NodeId, epoch: i32, end: i64, report: &mut Report) {
     if epoch < partition.told_since {
         return;
@@ -70,11 +76,12 @@ pub(crate) fn told(partition: &mut Partition, node: NodeId, epoch: i32, end: i64
     let before = partition.told.range(..=epoch).max_by_key(|(_, told)| **told);
     if let Some((earlier, told)) = before.filter(|(_, told)| **told > end) {
         let what = format!(
-            "{node} told a client that the log ends at {end} in epoch {epoch}, and {told} was told in epoch {earlier}"
+            "broker {node} returned latest offset {end} in leader epoch {epoch}, but {told} was \
+             returned in epoch {earlier}"
         );
         report.violation_unless(partition.excuse(), S9, &partition.name, what);
     }
-    // What only a deposed leader has is lost if that leader loses power.
+    // Records that only a deposed leader has are lost if that leader loses power.
     let held = end.min(partition.true_hw);
     let known = partition.told.entry(epoch).or_insert(held);
     *known = held.max(*known);
@@ -99,21 +106,24 @@ mod tests {
         partition.true_hw = 12;
         let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
         assert!(tell(0, 8).is_empty() && tell(0, 10).is_empty() && tell(2, 10).is_empty());
-        assert!(tell(1, 10).is_empty() && tell(2, 12).is_empty(), "epoch 1 is a stale leader's");
-        assert!(tell(1, 11).is_empty(), "who was told of epoch 2 before knows that this is older");
+        assert!(tell(1, 10).is_empty() && tell(2, 12).is_empty(), "epoch 1 belongs to a stale leader");
+        assert!(tell(1, 11).is_empty(), "a client that has seen epoch 2 knows that this result is older");
         assert_eq!(tell(0, 9), ["S9"]);
         assert_eq!(tell(3, 11), ["S9"]);
         partition.told_since = 4;
         partition.told.clear();
         let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
-        assert!(tell(3, 12).is_empty() && tell(4, 6).is_empty(), "a stale leader tells what was lost");
+        assert!(
+            tell(3, 12).is_empty() && tell(4, 6).is_empty(),
+            "a stale leader may report offsets that were lost"
+        );
     }
 
     #[test]
     fn what_only_a_deposed_leader_had_binds_nobody() {
         let mut partition = healthy();
         let mut tell = |epoch, end| found(|report| told(&mut partition, LEADER, epoch, end, report));
-        assert!(tell(1, 15).is_empty(), "the controller has it that 10 is committed");
+        assert!(tell(1, 15).is_empty(), "only offsets below 10 are committed");
         assert!(tell(3, 10).is_empty());
         assert_eq!(tell(4, 9), ["S9"]);
     }

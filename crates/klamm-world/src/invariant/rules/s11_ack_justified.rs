@@ -1,4 +1,4 @@
-//! S11 and P4: an acknowledgement says what is.
+//! S11 and P4: produce acknowledgements are accurate.
 
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
@@ -11,29 +11,30 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S11: Invariant = Invariant {
     id: "S11",
     name: "AckJustified",
-    statement: "when acks=all is answered NONE the high watermark has passed the records and the maximal ISR has min.insync.replicas \
-                members; when acks=1 is, the leader's log holds them; NOT_ENOUGH_REPLICAS means that nothing was appended",
+    statement: "when an acks=all write succeeds, the high watermark has passed its records and the maximal \
+         ISR has at least min.insync.replicas members; when an acks=1 write succeeds, the leader's log \
+         has its records; NOT_ENOUGH_REPLICAS means that nothing was appended",
     when: When::Event,
 };
 
 pub(crate) const P4: Invariant = Invariant {
     id: "P4",
     name: "AckedOffset",
-    statement: "the offset that a producer is answered is where its records are, and an idempotent producer's later records are answered \
-                larger offsets",
+    statement: "the offset in a Produce response is the offset of the records, and an idempotent producer's \
+         later records get larger offsets",
     when: When::Event,
 };
 
-/// One partition's part of a produce request and its answer.
+/// One partition's part of a Produce request and its response.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Answered {
     pub(crate) by: NodeId,
     pub(crate) level: i16,
     pub(crate) error: ErrorCode,
     pub(crate) base_offset: i64,
-    /// The batch as it was sent: its offsets count from 0.
+    /// The batch as sent, with offsets starting at 0.
     pub(crate) sent: Entry,
-    /// Whether it was answered in the event in which it came.
+    /// Whether the response was sent in the same event in which the request arrived.
     pub(crate) at_once: bool,
 }
 
@@ -52,7 +53,8 @@ pub(crate) fn check(
             let counted = view.leading.as_ref().map_or(0, |leading| leading.maximal_isr.len());
             if level == -1 && (view.high_watermark <= last || counted < view.effective_min_isr) {
                 let what = format!(
-                    "{by} acknowledged offset {last} at high watermark {}, with {counted} of {} replicas that count",
+                    "broker {by} acknowledged offset {last} at high watermark {}, with {counted} \
+                     replicas in the maximal ISR and min.insync.replicas={}",
                     view.high_watermark, view.effective_min_isr
                 );
                 report.violation(S11, &partition.name, what);
@@ -60,15 +62,17 @@ pub(crate) fn check(
             match replica.log.at(base_offset) {
                 Some(entry) if entry.is_same_send(&sent) => {}
                 Some(_) => {
-                    let what =
-                        format!("{by} answered offset {base_offset}, where another producer's records are");
+                    let what = format!(
+                        "broker {by} returned offset {base_offset}, but the log has other records \
+                             at that offset"
+                    );
                     report.violation(P4, &partition.name, what);
                 }
                 None => {
                     report.violation(
                         S11,
                         &partition.name,
-                        format!("{by} acknowledged offset {base_offset}, which its log does not hold"),
+                        format!("broker {by} acknowledged offset {base_offset}, which is not in its log"),
                     );
                 }
             }
@@ -82,7 +86,8 @@ pub(crate) fn check(
             });
             if let Some(ack) = disorder {
                 let what = format!(
-                    "{by} answered offset {base_offset} for sequence {}, after {} for sequence {}",
+                    "broker {by} returned offset {base_offset} for sequence {}, after offset {} for \
+                     sequence {}",
                     sent.sequence, ack.entry.base, ack.entry.sequence
                 );
                 report.violation_unless(partition.excuse(), P4, &partition.name, what);
@@ -94,7 +99,8 @@ pub(crate) fn check(
                 && view.leading.is_some()
             {
                 let what = format!(
-                    "{by} answered NOT_ENOUGH_REPLICAS and appended {} to {}",
+                    "broker {by} returned NOT_ENOUGH_REPLICAS, but its log end offset grew from {} to \
+                     {}",
                     before.log_end, view.log_end
                 );
                 report.violation(S11, &partition.name, what);

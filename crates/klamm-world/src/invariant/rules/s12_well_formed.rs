@@ -1,4 +1,4 @@
-//! S12: a log is well formed, and its epoch cache says what its batches say.
+//! S12: a log is well formed, and its leader epoch cache matches its batches.
 
 use klamm_log::EpochEntry;
 use klamm_node::NodeId;
@@ -10,29 +10,29 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S12: Invariant = Invariant {
     id: "S12",
     name: "LogWellFormed",
-    statement: "offsets of a log are contiguous but for compaction, leader epochs do not decrease along it, and its epoch cache is the one \
-                that its batches give, but for an epoch of the leader that has no record yet",
+    statement: "a log's offsets are contiguous except for compaction, its leader epochs never decrease, and \
+         its leader epoch cache matches its batches, except for a leader's epoch that has no records \
+         yet",
     when: When::Event,
 };
 
-/// The batches from `from` on, and the order of the epoch cache.
+/// Checks the batches from offset `from` on, and the order of the leader epoch cache.
 pub(crate) fn check(partition: &Partition, node: NodeId, from: i64, report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
     let mut problem = None;
     for pair in replica.log.range((from - 1).max(0), i64::MAX).windows(2) {
         let (a, b) = (pair[0], pair[1]);
-        // A truncation into a batch takes the whole batch, and the log goes on from the offset
-        // that was asked for (`LocalLog.truncateTo`). That happens where records were deleted up
-        // to there.
+        // Truncating into a batch removes the whole batch, but the log continues at the requested
+        // offset (`LocalLog.truncateTo`). This happens when records were deleted up to that offset.
         let is_hole = b.base > a.last + 1 && !replica.view.compacted && b.base > replica.begins();
         if b.base <= a.last || is_hole {
-            problem = Some(format!("offset {} follows {}", b.base, a.last));
+            problem = Some(format!("offset {} follows offset {}", b.base, a.last));
         }
-        // A follower that crashed is truncated to where its cache begins, and no further: below
-        // that lie records that may have been deleted. A broker that writes before it is
-        // registered may do so in a newer epoch than that of the records which it fetches next.
+        // A follower that crashed is truncated only to the start of its epoch cache, and the
+        // records below that may have been deleted. A broker that writes before it is registered
+        // may use a newer epoch than the records that it fetches next.
         if b.epoch < a.epoch && a.last >= replica.begins() && !replica.early_writes.contains(&a) {
-            problem = Some(format!("epoch {} at {} follows epoch {}", b.epoch, b.base, a.epoch));
+            problem = Some(format!("epoch {} at offset {} follows epoch {}", b.epoch, b.base, a.epoch));
         }
     }
     let epochs = &replica.view.epochs;
@@ -41,19 +41,20 @@ pub(crate) fn check(partition: &Partition, node: NodeId, from: i64, report: &mut
         .any(|pair| pair[0].epoch >= pair[1].epoch || pair[0].start_offset >= pair[1].start_offset)
         || epochs.last().is_some_and(|last| last.start_offset > replica.view.log_end)
     {
-        problem = Some(format!("its epoch cache is {epochs:?} at log end {}", replica.view.log_end));
+        problem =
+            Some(format!("the leader epoch cache is {epochs:?} at log end offset {}", replica.view.log_end));
     }
     if let Some(problem) = problem {
-        report.violation(S12, &partition.name, format!("in the log of {node}, {problem}"));
+        report.violation(S12, &partition.name, format!("in the log of broker {node}, {problem}"));
     }
 }
 
-/// The epoch cache against the batches.
+/// Compares the leader epoch cache with the batches.
 pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     for (node, replica) in partition.replicas.iter().filter(|(_, r)| r.running && !r.view.compacted) {
         let view = &replica.view;
-        // The cache is written down at once when deleted records leave it, and the log's start
-        // only once a minute. So a crash may bring the records back, but not their epochs
+        // The cache is checkpointed immediately when records are deleted, but the log start offset
+        // only once a minute. A crash may therefore bring back the records without their epochs
         // (`LeaderEpochFileCache.truncateFromStartAsyncFlush`).
         let from = replica.begins();
         let cached = view.epochs.iter().map(|entry| (entry.epoch, entry.start_offset));
@@ -62,14 +63,14 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
         let is_early = |entry: &&Entry| replica.early_writes.contains(entry);
         let batches = batches.iter().filter(|entry| !is_early(entry));
         let rebuilt = from_offset(from, batches.map(|entry| (entry.epoch, entry.base)));
-        // An epoch in which nothing was written leaves an entry at the end.
+        // An epoch without records leaves an entry at the end.
         while cached.last().is_some_and(|(_, start)| *start >= view.log_end) {
             cached.pop();
         }
-        // A broker that is back before its session ends learns from old metadata that it leads. It
-        // notes that epoch at its log's end, which lies within earlier epochs. The first batch
-        // that it fetches there replaces that entry, and with it the entry of the batch's own
-        // epoch (`maybeTruncateNonMonotonicEntries`).
+        // A broker that restarts before its session expires concludes from stale metadata that it
+        // is the leader. It adds that epoch at its log end offset, which lies within earlier
+        // epochs. The first batch that it fetches there replaces that entry, and also the entry of
+        // the batch's own epoch (`maybeTruncateNonMonotonicEntries`).
         for (epoch, start) in &mut cached {
             let led_from = |led: &EpochEntry| led.epoch > *epoch && led.start_offset == *start;
             let behind_early = |early: &Entry| early.epoch > *epoch && early.last + 1 == *start;
@@ -82,14 +83,16 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
             }
         }
         if cached != rebuilt {
-            let what = format!("the epoch cache of {node} is {cached:?}, its batches say {rebuilt:?}");
+            let what = format!(
+                "the leader epoch cache of broker {node} is {cached:?}, but its batches give {rebuilt:?}"
+            );
             report.violation(S12, &partition.name, what);
         }
     }
 }
 
-/// The epochs of a log that begins at `from`, with their first offsets. Batches that end before
-/// `from` are left out, and one that contains `from` begins there.
+/// Returns the epochs of a log that starts at `from`, with their start offsets. Batches that end
+/// before `from` are skipped, and a batch that contains `from` starts there.
 fn from_offset(from: i64, entries: impl Iterator<Item = (i32, i64)>) -> Vec<(i32, i64)> {
     let mut epochs: Vec<(i32, i64)> = Vec::new();
     for (epoch, start) in entries {
@@ -109,8 +112,8 @@ mod tests {
     use super::*;
     use crate::invariant::fixture::{FOLLOWER, entry, found, healthy, log, of};
 
-    /// A broker that lost power and is back before its session ends leads by old metadata. Its
-    /// coordinator writes where its log ends now.
+    /// A broker that lost power and restarts before its session expires leads according to stale
+    /// metadata. Its coordinator writes at its new log end offset.
     #[test]
     fn what_a_broker_wrote_before_it_was_registered_may_be_of_a_newer_epoch() {
         let mut partition = healthy();
@@ -126,7 +129,7 @@ mod tests {
         of(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 1)];
         assert!(look(&partition).is_empty());
         of(&mut partition, FOLLOWER).early_writes = vec![entry(5, 5, 2)];
-        assert_eq!(look(&partition), ["S12", "S12"], "another batch");
+        assert_eq!(look(&partition), ["S12", "S12"], "a different batch");
     }
 
     #[test]
@@ -167,7 +170,7 @@ mod tests {
         of(&mut partition, FOLLOWER).epochs.log_start = 10;
         assert!(found(|report| scan(&partition, report)).is_empty());
         of(&mut partition, FOLLOWER).epochs.log_start = 7;
-        assert_eq!(found(|report| scan(&partition, report)), ["S12"], "7 was never deleted");
+        assert_eq!(found(|report| scan(&partition, report)), ["S12"], "offset 7 was never deleted");
         entries(&mut partition, FOLLOWER, &[(1, 7)]);
         assert!(found(|report| scan(&partition, report)).is_empty());
     }

@@ -1,4 +1,4 @@
-//! S13: one broker writes in a leader epoch.
+//! S13: each leader epoch has a single writer.
 
 use klamm_node::NodeId;
 
@@ -9,17 +9,18 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S13: Invariant = Invariant {
     id: "S13",
     name: "SingleWriterPerEpoch",
-    statement: "at most one broker ever appends a client's records to a partition in one leader epoch",
+    statement: "at most one broker appends client records to a partition in each leader epoch",
     when: When::Event,
 };
 
-/// A leader appended.
+/// Checks the batches that a leader appended.
 pub(crate) fn wrote(partition: &mut Partition, node: NodeId, entries: &[Entry], report: &mut Report) {
     for entry in entries {
         let first = *partition.writers.entry(entry.epoch).or_insert(node);
         if first != node {
             let what = format!(
-                "{node} appended offset {} in epoch {}, in which {first} had written",
+                "broker {node} appended offset {} in epoch {}, in which broker {first} had already \
+                 written",
                 entry.base, entry.epoch
             );
             report.violation(S13, &partition.name, what);

@@ -1,4 +1,4 @@
-//! S14: epochs only grow, and no broker is ahead of the controller.
+//! S14: epochs only increase, and no broker is ahead of the controller.
 
 use klamm_metadata::PartitionRegistration;
 use klamm_node::NodeId;
@@ -9,12 +9,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S14: Invariant = Invariant {
     id: "S14",
     name: "EpochMonotonicity",
-    statement: "a partition's leader epoch and partition epoch never go back, each change adds exactly one to the partition epoch, and no \
-                replica knows a later epoch than the controller",
+    statement: "a partition's leader epoch and partition epoch never decrease, each change increments the \
+         partition epoch by exactly one, and no replica has a later epoch than the controller",
     when: When::Event,
 };
 
-/// The controller committed one change.
+/// Checks one change that the controller committed.
 pub(crate) fn changed(
     partition: &Partition,
     before: &PartitionRegistration,
@@ -31,7 +31,7 @@ pub(crate) fn changed(
     }
 }
 
-/// A replica's epochs against the controller's.
+/// Compares a replica's epochs with the controller's.
 pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
     let (Some(replica), Some(registration)) = (partition.replicas.get(&node), &partition.registration) else {
         return;
@@ -42,7 +42,7 @@ pub(crate) fn check(partition: &Partition, node: NodeId, report: &mut Report) {
             || view.partition_epoch > registration.partition_epoch)
     {
         let what = format!(
-            "{node} knows leader epoch {} and partition epoch {}, the controller {} and {}",
+            "broker {node} has leader epoch {} and partition epoch {}, but the controller has {} and {}",
             view.leader_epoch, view.partition_epoch, registration.leader_epoch, registration.partition_epoch
         );
         report.violation(S14, &partition.name, what);

@@ -1,4 +1,4 @@
-//! S15: what the controller commits of a partition is legal.
+//! S15: the partition registrations that the controller commits are valid.
 
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, NO_LEADER};
 
@@ -8,10 +8,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S15: Invariant = Invariant {
     id: "S15",
     name: "RegistrationLegality",
-    statement: "the ISR is a subset of the replicas, the ELR is disjoint from it, and neither holds a duplicate; the leader is in the ISR, or there is none; the ELR is \
-                empty while the ISR has min.insync.replicas members; no fenced broker or one that shuts down is in the ISR, but the last \
-                member of one without a leader while the ELR is off; the ISR is empty only with the ELR on; adding and removing replicas \
-                are replicas; a recovering leader is alone in the ISR",
+    statement: "the ISR is a subset of the replicas, the ELR is disjoint from the ISR, and neither has \
+         duplicates; the leader, if any, is in the ISR; the ELR is empty while the ISR has at least \
+         min.insync.replicas members; no fenced or shutting-down broker is in the ISR, except the last \
+         member of a leaderless partition while ELR is disabled; the ISR is empty only if ELR is \
+         enabled; adding and removing replicas are in the replica set; a recovering leader is the only \
+         ISR member",
     when: When::Event,
 };
 
@@ -28,32 +30,32 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
             problems.push(problem.to_owned());
         }
     };
-    must(subset(&r.replicas), "the replicas hold a duplicate");
-    must(subset(&r.isr), "the ISR is no set of replicas");
-    // Kafka's `PartitionChangeBuilder` may leave a replica in the ELR that the end of a
-    // reassignment took away. Nobody elects it.
+    must(subset(&r.replicas), "the replica set has a duplicate");
+    must(subset(&r.isr), "the ISR has a duplicate or a broker that is not a replica");
+    // Kafka's `PartitionChangeBuilder` may leave a replica in the ELR after a completed
+    // reassignment removed it. Such a replica is never elected.
     let twice = r.elr.iter().enumerate().any(|(i, id)| r.elr[..i].contains(id));
-    must(!twice, "the ELR holds a duplicate");
+    must(!twice, "the ELR has a duplicate");
     must(r.leader == NO_LEADER || r.isr.contains(&r.leader), "the leader is not in the ISR");
-    must(!r.elr.iter().any(|id| r.isr.contains(id)), "ISR and ELR overlap");
+    must(!r.elr.iter().any(|id| r.isr.contains(id)), "the ISR and the ELR overlap");
     must(
         r.isr.len() < partition.min_isr || r.elr.is_empty(),
-        "there is an ELR though the ISR is large enough",
+        "the ELR is not empty although the ISR has min.insync.replicas members",
     );
-    must(!r.isr.is_empty() || partition.elr_enabled, "the ISR is empty without the ELR");
+    must(!r.isr.is_empty() || partition.elr_enabled, "the ISR is empty although ELR is disabled");
     must(
         subset(&r.adding_replicas) && subset(&r.removing_replicas),
-        "adding or removing replicas are no replicas",
+        "the adding or removing replicas have a duplicate or a broker that is not a replica",
     );
     must(
         r.leader_recovery_state == LeaderRecoveryState::Recovered || r.isr.len() <= 1,
-        "a recovering leader is not alone in the ISR",
+        "a recovering leader is not the only ISR member",
     );
     let inactive = r.isr.iter().find(|id| !cluster.is_active(**id));
-    must(inactive.is_none() || last_without_leader, "a broker in the ISR is fenced or shuts down");
+    must(inactive.is_none() || last_without_leader, "an ISR member is fenced or shutting down");
     for problem in problems {
         let what = format!(
-            "{problem}: leader {} ISR {:?} ELR {:?} replicas {:?}, min.insync.replicas {}",
+            "{problem}: leader {}, ISR {:?}, ELR {:?}, replicas {:?}, min.insync.replicas={}",
             r.leader, r.isr, r.elr, r.replicas, partition.min_isr
         );
         report.violation(S15, &partition.name, what);

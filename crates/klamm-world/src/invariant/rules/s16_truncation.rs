@@ -1,4 +1,4 @@
-//! S16: nobody who may lead truncates what is committed.
+//! S16: a leader candidate never truncates committed records.
 
 use klamm_node::NodeId;
 
@@ -8,17 +8,18 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S16: Invariant = Invariant {
     id: "S16",
     name: "TruncationBound",
-    statement: "a running member of the ISR or the ELR never truncates its log below what is committed",
+    statement: "a running member of the ISR or the ELR never truncates committed records",
     when: When::Event,
 };
 
-/// `node` truncated its log to `to`.
+/// Checks a truncation of the log of `node` from offset `from` to `to`.
 pub(crate) fn truncated(partition: &Partition, node: NodeId, from: i64, to: i64, report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node) else { return };
     let matched = replica.matches_to.min(partition.true_hw);
     if to < matched && partition.candidates().any(|(id, _)| id == node) {
         let what = format!(
-            "{node}, which may be elected, truncated {from} -> {to}, and {} is committed",
+            "committed records were truncated: leader candidate {node} truncated its log from offset \
+             {from} to {to}, but records are committed up to offset {}",
             partition.true_hw
         );
         report.violation_unless(partition.excuse(), S16, &partition.name, what);
@@ -38,7 +39,7 @@ mod tests {
         registration(&mut partition).isr.retain(|id| *id != FOLLOWER);
         assert!(
             found(|report| truncated(&partition, FOLLOWER, 12, 9, report)).is_empty(),
-            "it cannot be elected"
+            "the broker is not a leader candidate"
         );
     }
 }

@@ -1,5 +1,5 @@
-//! S17: a replica that lost data stays out of elections until it has caught up, and elections stay
-//! clean unless they may be unclean.
+//! S17: a replica that lost data is not a leader candidate until it has caught up, and elections
+//! are clean unless unclean ones are allowed.
 
 use klamm_metadata::{NO_LEADER, PartitionRegistration};
 
@@ -9,19 +9,21 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S17: Invariant = Invariant {
     id: "S17",
     name: "UncleanExclusion",
-    statement: "a broker that lost what it had written is not in the ISR or the ELR before it has caught up with the leader's high watermark \
-                in its new life; and a leader comes from ISR or ELR unless unclean elections are allowed or it is the last known leader",
+    statement: "a broker that lost written data is not in the ISR or the ELR until its new incarnation has \
+         caught up with the leader's high watermark; a leader is elected from the ISR or the ELR, \
+         unless unclean leader election is enabled or it is the last known leader",
     when: When::Event,
 };
 
-/// Members that lost data and have not caught up.
+/// Checks for candidates that lost data and have not caught up.
 pub(crate) fn check(partition: &Partition, report: &mut Report) {
     let Some((_, leader)) = partition.true_leader() else { return };
     let high_watermark = leader.view.high_watermark;
     for (id, replica) in partition.candidates() {
         if replica.after_loss && replica.ends() < high_watermark {
             let what = format!(
-                "{id} came back without what it had written: it ends at {}, the leader's high watermark is {high_watermark}",
+                "leader candidate {id} lost data when it restarted: its log end offset is {}, but the \
+                 leader's high watermark is {high_watermark}",
                 replica.ends()
             );
             report.violation_unless(partition.excuse(), S17, &partition.name, what);
@@ -29,7 +31,8 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     }
 }
 
-/// Whether a change of leader that the controller committed was an unclean election.
+/// Checks a leader change that the controller committed. Returns `true` if it was an unclean
+/// election.
 pub(crate) fn elected(
     partition: &Partition,
     before: &PartitionRegistration,
@@ -40,8 +43,8 @@ pub(crate) fn elected(
     if leader == NO_LEADER || before.isr.contains(&leader) || before.elr.contains(&leader) {
         return false;
     }
-    // The record that ends a reassignment may bring a replica into the ISR and make it the leader
-    // at once.
+    // The record that completes a reassignment may both add a replica to the ISR and make it the
+    // leader.
     let is_moving =
         |r: &PartitionRegistration| !r.adding_replicas.is_empty() || !r.removing_replicas.is_empty();
     let may_join = before.replicas.contains(&leader) && after.isr.contains(&leader);
@@ -50,8 +53,10 @@ pub(crate) fn elected(
     }
     let last_known = before.last_known_elr.contains(&leader);
     if !partition.unclean_allowed && !last_known {
-        let what =
-            format!("{leader} was elected, and ISR {:?} and ELR {:?} do not hold it", before.isr, before.elr);
+        let what = format!(
+            "broker {leader} was elected, but is in neither the ISR {:?} nor the ELR {:?}",
+            before.isr, before.elr
+        );
         report.violation(S17, &partition.name, what);
     }
     true
@@ -70,17 +75,17 @@ mod tests {
     fn a_member_that_lost_data_is_found() {
         let mut partition = healthy();
         of(&mut partition, FOLLOWER).after_loss = true;
-        assert!(found(|report| check(&partition, report)).is_empty(), "it has caught up");
+        assert!(found(|report| check(&partition, report)).is_empty(), "the replica has caught up");
         partition.cut(FOLLOWER, 5);
         assert_eq!(found(|report| check(&partition, report)), ["S17"]);
         partition.cut(FOLLOWER, 0);
         assert_eq!(found(|report| check(&partition, report)), ["S17"]);
         of(&mut partition, FOLLOWER).view.log_start = 10;
-        assert!(found(|report| check(&partition, report)).is_empty(), "everything was deleted");
+        assert!(found(|report| check(&partition, report)).is_empty(), "all records were deleted");
     }
 
-    /// A broker is looked at again and again before it is registered, and may stop once more
-    /// before it has caught up.
+    /// A broker is observed repeatedly before it registers, and may restart again before it has
+    /// caught up.
     #[test]
     fn who_lost_data_has_not_caught_up_by_being_seen_twice() {
         let mut partition = healthy();
@@ -94,10 +99,14 @@ mod tests {
         assert_eq!(found(|report| check(&partition, report)), ["S17"]);
         last.reloaded = None;
         *of(&mut partition, FOLLOWER) = seen(&last, true, false);
-        assert_eq!(found(|report| check(&partition, report)), ["S17"], "and stopped cleanly after that");
+        assert_eq!(
+            found(|report| check(&partition, report)),
+            ["S17"],
+            "a later clean shutdown does not clear the loss"
+        );
         of(&mut partition, FOLLOWER).log.push(entry(5, 9, 0));
         partition.compare();
-        assert!(!of(&mut partition, FOLLOWER).after_loss, "it has caught up");
+        assert!(!of(&mut partition, FOLLOWER).after_loss, "the replica has caught up");
         let mut whole = of(&mut partition, OTHER).clone();
         whole.reloaded = None;
         assert!(seen(&whole, true, true).after_loss && !seen(&whole, true, false).after_loss);
@@ -114,12 +123,16 @@ mod tests {
             PartitionRegistration { leader: FOLLOWER, removing_replicas: vec![FOLLOWER], ..before.clone() };
         assert!(found(|report| assert!(!elected(&partition, &moving, &after, report))).is_empty());
         let still = PartitionRegistration { removing_replicas: vec![FOLLOWER], ..after.clone() };
-        assert_eq!(found(|report| _ = elected(&partition, &moving, &still, report)), ["S17"], "it goes on");
+        assert_eq!(
+            found(|report| _ = elected(&partition, &moving, &still, report)),
+            ["S17"],
+            "the reassignment is still in progress"
+        );
         let leaderless = PartitionRegistration { leader: NO_LEADER, ..moving };
         assert_eq!(
             found(|report| _ = elected(&partition, &leaderless, &after, report)),
             ["S17"],
-            "nobody proposed it"
+            "there was no leader to propose the ISR change"
         );
         partition.unclean_allowed = true;
         assert!(found(|report| assert!(elected(&partition, &before, &after, report))).is_empty());

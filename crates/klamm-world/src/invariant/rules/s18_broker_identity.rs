@@ -1,4 +1,4 @@
-//! S18: each life of a broker has an epoch of its own.
+//! S18: each incarnation of a broker has its own broker epoch.
 
 use klamm_node::NodeId;
 use klamm_sorted::SortedMap;
@@ -9,35 +9,42 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S18: Invariant = Invariant {
     id: "S18",
     name: "BrokerIdentity",
-    statement: "a broker's epoch grows with each registration, and nothing that an earlier life sends is accepted under its old epoch",
+    statement: "a broker's epoch increases with each registration, and requests from an earlier incarnation \
+         are not accepted under their old epoch",
     when: When::Event,
 };
 
-/// The epochs that brokers were given, and the incarnations that they were given to.
+/// Each broker's current epoch and the incarnation id that it was issued to.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct BrokerEpochs(SortedMap<NodeId, (i64, Uuid)>);
 
 impl BrokerEpochs {
-    /// The controller committed a registration. One life that registers again keeps its epoch.
+    /// Checks a registration that the controller committed. An incarnation that registers again
+    /// keeps its epoch.
     pub(crate) fn registered(&mut self, broker: NodeId, epoch: i64, incarnation: Uuid, report: &mut Report) {
         if let Some((before, of)) = self.0.insert(broker, (epoch, incarnation))
             && (before > epoch || (before == epoch && of != incarnation))
         {
-            report.violation(S18, &format!("broker {broker}"), format!("epoch {epoch} follows {before}"));
+            report.violation(
+                S18,
+                &format!("broker {broker}"),
+                format!("registered with broker epoch {epoch} after epoch {before}"),
+            );
         }
     }
 
-    /// The epoch of a later life than that of `epoch`, if there is one.
+    /// Returns the broker's current epoch if it is later than `epoch`.
     pub(crate) fn newer(&self, broker: NodeId, epoch: i64) -> Option<i64> {
         self.0.get(&broker).map(|(current, _)| *current).filter(|current| epoch < *current)
     }
 }
 
-/// The controller accepted what a broker sent in `epoch`. `newer` is the epoch of a later life of
-/// the broker, if there was one when the request came.
+/// Checks a request with broker epoch `epoch` that the controller accepted. `newer` is the epoch of
+/// a later incarnation of the broker, if one existed when the request arrived.
 pub(crate) fn accepted(broker: NodeId, newer: Option<i64>, epoch: i64, what: &str, report: &mut Report) {
     if let Some(newer) = newer {
-        let what = format!("{what} of epoch {epoch} was accepted, and its epoch was {newer}");
+        let what =
+            format!("{what} with stale broker epoch {epoch} was accepted; the current epoch was {newer}");
         report.violation(S18, &format!("broker {broker}"), what);
     }
 }
@@ -54,7 +61,7 @@ mod tests {
         assert!(found(|report| epochs.registered(LEADER, 5, first, report)).is_empty());
         assert!(
             found(|report| epochs.registered(LEADER, 5, first, report)).is_empty(),
-            "the same life once more"
+            "the same incarnation registers again"
         );
         assert_eq!((epochs.newer(LEADER, 5), epochs.newer(LEADER, 4)), (None, Some(5)));
         assert!(found(|report| accepted(LEADER, None, 5, "a heartbeat", report)).is_empty());

@@ -1,4 +1,4 @@
-//! S19: a fetch of another epoch counts for nothing.
+//! S19: a fenced or diverging fetch has no effect.
 
 use klamm_broker::ReplicaView;
 use klamm_node::NodeId;
@@ -9,12 +9,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S19: Invariant = Invariant {
     id: "S19",
     name: "Fencing",
-    statement: "a follower's fetch that names another leader epoch than the leader's, or diverges from its log, changes nothing that the leader \
-                knows of the follower",
+    statement: "a follower fetch that has a different leader epoch or diverges from the leader's log does \
+         not change the leader's state for that follower",
     when: When::Event,
 };
 
-/// What a follower asked of one partition.
+/// One partition's part of a follower's Fetch request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FollowerFetch {
     pub(crate) follower: NodeId,
@@ -23,18 +23,18 @@ pub(crate) struct FollowerFetch {
     pub(crate) last_fetched_epoch: i32,
 }
 
-/// Whether a follower's log parts from the leader's before the offset that the follower asks for,
-/// as `Partition.readRecords` finds out.
+/// Returns `true` if a follower's log diverges from the leader's before the fetch offset, as
+/// determined by `Partition.readRecords`.
 fn diverges(leader: &ReplicaView, fetch: FollowerFetch) -> bool {
     let epoch = fetch.last_fetched_epoch;
     let above = leader.epochs.iter().position(|entry| entry.epoch > epoch);
     let known = leader.epochs.iter().rfind(|entry| entry.epoch <= epoch);
     let end = above.map_or(leader.log_end, |at| leader.epochs[at].start_offset);
-    // A leader whose log begins with a later epoch cannot know where an earlier one ended.
+    // A leader whose log starts with a later epoch cannot know where an earlier one ended.
     known.is_some_and(|known| known.epoch < epoch) || end < fetch.offset
 }
 
-/// `node` handled a follower's fetch in this event.
+/// Checks a follower fetch that `node` handled in this event.
 pub(crate) fn check(
     partition: &Partition,
     node: NodeId,
@@ -54,7 +54,8 @@ pub(crate) fn check(
     let diverges = fetch.last_fetched_epoch >= 0 && diverges(before, fetch);
     if fenced || diverges {
         let what = format!(
-            "{} fetched at {} in leader epoch {} after epoch {}, and {node} took note of it in epoch {}",
+            "follower {} fetched offset {} with leader epoch {} and last fetched epoch {}, and leader \
+             {node} updated its state in epoch {}",
             fetch.follower, fetch.offset, fetch.leader_epoch, fetch.last_fetched_epoch, before.leader_epoch
         );
         report.violation_unless(partition.excuse(), S19, &partition.name, what);
@@ -76,7 +77,7 @@ mod tests {
         for (asked, counted) in [(fetch, 0), (old, 1), (other, 1)] {
             assert!(
                 found(|report| check(&partition, LEADER, asked, Some(&before), report)).is_empty(),
-                "it changed nothing"
+                "the leader's state is unchanged"
             );
             let mut changed = partition.clone();
             of(&mut changed, LEADER).view.leading.as_mut().unwrap().followers[0].log_end = 9;

@@ -1,4 +1,5 @@
-//! S20: a request that waits is answered once, in time, and as soon as its condition holds.
+//! S20: a request in a purgatory gets exactly one response, within its timeout and as soon as its
+//! condition is met.
 
 use std::time::Duration;
 
@@ -10,31 +11,32 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S20: Invariant = Invariant {
     id: "S20",
     name: "Purgatory",
-    statement: "every produce, fetch and DeleteRecords is answered exactly once, no later than its timeout and a timer's tick; an acks=all produce \
-                in the event in which its records are committed",
+    statement: "every Produce, Fetch and DeleteRecords request gets exactly one response, no later than its \
+         timeout plus one timer tick; an acks=all Produce is acknowledged in the event that commits \
+         its records",
     when: When::Event,
 };
 
-/// A timer's tick, and the steps that lie before it at the same moment.
+/// The allowance for one timer tick and the steps that precede it at the same instant.
 const SLACK: Duration = Duration::from_millis(250);
 
-/// Requests that wait at brokers, until when.
+/// The requests pending at brokers, with their response deadlines.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Waiting {
     until: SortedMap<(NodeId, ReplyTo), Timestamp>,
-    /// Nodes that breakpoints may hold, and how many: what they are asked may be answered late.
+    /// The number of breakpoints that may hold each node. Requests to these nodes have no deadline.
     held: SortedMap<NodeId, u32>,
 }
 
 impl Waiting {
-    /// A request came that must be answered within `timeout`.
+    /// Records a request that needs a response within `timeout`.
     pub(crate) fn came(&mut self, node: NodeId, peer: ReplyTo, at: Timestamp, timeout: Duration) {
         if !self.held.contains_key(&node) {
             self.until.insert((node, peer), at + timeout + SLACK);
         }
     }
 
-    /// It was answered, one way or the other. Whether it had to be in time.
+    /// Checks a response, whether successful or not. Returns `true` if the request had a deadline.
     pub(crate) fn answered(
         &mut self,
         node: NodeId,
@@ -47,13 +49,13 @@ impl Waiting {
             report.violation(
                 S20,
                 &format!("node {node}"),
-                format!("answered {peer:?} at {at}, which waited until {until} at most"),
+                format!("responded to {peer:?} at {at}, after its deadline of {until}"),
             );
         }
         true
     }
 
-    /// A breakpoint may hold a node from now on (`true`), or does not any more.
+    /// Records that a breakpoint starts (`true`) or stops holding a node.
     pub(crate) fn held(&mut self, node: NodeId, begins: bool) {
         self.forget(node);
         let count = self.held.entry(node).or_default();
@@ -63,44 +65,45 @@ impl Waiting {
         }
     }
 
-    /// Whether a breakpoint may hold a node.
+    /// Returns `true` if a breakpoint may hold the node.
     pub(crate) fn is_held(&self, node: NodeId) -> bool {
         self.held.contains_key(&node)
     }
 
-    /// Nobody is held any more.
+    /// Records that no node is held any longer.
     pub(crate) fn calm(&mut self) {
         for node in std::mem::take(&mut self.held).into_keys() {
             self.forget(node);
         }
     }
 
-    /// A node's process ended, or stood still, and what it owed with it.
+    /// Discards the deadlines of a node whose process exited or was paused.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.until.retain(|(of, _), _| *of != node);
     }
 
-    /// A connection ended: nobody is there to be answered.
+    /// Discards the deadlines of a closed connection.
     pub(crate) fn forget_connection(&mut self, id: klamm_node::ConnectionId) {
         self.until
             .retain(|(_, peer), _| !matches!(peer, ReplyTo::Client { connection, .. } if *connection == id));
     }
 
-    /// Whoever waits for too long.
+    /// Reports the requests that are past their deadline.
     pub(crate) fn scan(&self, at: Timestamp, report: &mut Report) {
         for ((node, peer), until) in &self.until {
             if at > *until {
                 report.violation(
                     S20,
                     &format!("node {node}"),
-                    format!("{peer:?} waits since before {until}"),
+                    format!("{peer:?} has no response after its deadline of {until}"),
                 );
             }
         }
     }
 }
 
-/// An acks=all produce was answered NONE: it must not have been committed before this event.
+/// Checks that the records of a successful `acks=all` Produce were not already committed before
+/// this event.
 pub(crate) fn prompt(
     partition: &crate::invariant::ghost::Partition,
     node: NodeId,
@@ -114,7 +117,8 @@ pub(crate) fn prompt(
         && before.high_watermark > last
     {
         let what = format!(
-            "{node} acknowledged {last} late: its high watermark was {} before",
+            "broker {node} acknowledged offset {last} late: its high watermark was already {} before \
+             this event",
             before.high_watermark
         );
         report.violation(S20, &partition.name, what);
@@ -144,11 +148,14 @@ mod tests {
         }
         waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
         waiting.forget(LEADER);
-        assert!(found(|report| waiting.scan(late, report)).is_empty(), "its process ended");
+        assert!(found(|report| waiting.scan(late, report)).is_empty(), "the process exited");
         waiting.held(LEADER, true);
         waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
         waiting.held(LEADER, false);
-        assert!(found(|report| waiting.scan(late, report)).is_empty(), "a breakpoint may have held it");
+        assert!(
+            found(|report| waiting.scan(late, report)).is_empty(),
+            "a breakpoint may have held the request"
+        );
         waiting.came(LEADER, peer, Timestamp::ZERO, Duration::ZERO);
         assert_eq!(found(|report| waiting.scan(late, report)), ["S20"]);
     }

@@ -1,4 +1,4 @@
-//! S21: retention takes what is old or too much, and nothing else.
+//! S21: retention deletes only records that exceed the time or size limit.
 
 use klamm_node::NodeId;
 
@@ -8,13 +8,14 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S21: Invariant = Invariant {
     id: "S21",
     name: "RetentionJustified",
-    statement: "a log begins later only because records were deleted on request, are all older than retention.ms, or leave retention.bytes \
-                behind them, or because another replica's log did before",
+    statement: "a log's start offset advances only because of DeleteRecords, because the deleted records are \
+         all older than retention.ms, because at least retention.bytes remain, or because another \
+         replica's log start offset advanced first",
     when: When::Event,
 };
 
-/// A replica's log begins at `to` now, and began at `from` before. Its node's wall clock is at
-/// `wall_ms`.
+/// Checks that a replica's log start offset was allowed to advance from `from` to `to`. `wall_ms`
+/// is its node's wall clock time.
 pub(crate) fn advanced(
     partition: &Partition,
     node: NodeId,
@@ -30,14 +31,15 @@ pub(crate) fn advanced(
     }
     let Retention { deletes, ms, bytes } = partition.retention;
     let mut taken = replica.log.range(from, to).iter().filter(|entry| entry.last < to);
-    // A compacted segment is as old as the records that compaction left in it, and those are gone
-    // by now.
+    // A compacted segment's age depends on the records that compaction left in it, and those have
+    // been deleted by now.
     let is_old =
         ms >= 0 && (replica.view.compacted || taken.all(|entry| wall_ms.saturating_sub(entry.time) > ms));
     let left: i64 = replica.log.range(to, i64::MAX).iter().map(|entry| i64::from(entry.size)).sum();
     if !deletes || !is_old && (bytes < 0 || left < bytes) {
         let what = format!(
-            "the log of {node} begins at {to} after {from}, with {left} bytes left, at retention.ms={ms} retention.bytes={bytes}"
+            "the log start offset of broker {node} advanced from {from} to {to}, leaving {left} \
+             bytes, with retention.ms={ms} and retention.bytes={bytes}"
         );
         report.violation(S21, &partition.name, what);
     }
@@ -51,7 +53,7 @@ mod tests {
     #[test]
     fn what_nobody_may_take_is_found() {
         let keeps = Retention { deletes: true, ms: 1_000, bytes: -1 };
-        // Batches of the fixture are of time 0 and 100 bytes each.
+        // The fixture's batches have timestamp 0 and 100 bytes each.
         let look = |retention, wall_ms, change: fn(&mut Partition)| {
             let mut partition = healthy();
             partition.retention = retention;
@@ -59,7 +61,7 @@ mod tests {
             found(|report| advanced(&partition, LEADER, (0, 5), wall_ms, report))
         };
         assert!(look(keeps, 1_001, |_| {}).is_empty());
-        assert_eq!(look(keeps, 1_000, |_| {}), ["S21"], "not yet");
+        assert_eq!(look(keeps, 1_000, |_| {}), ["S21"], "the records have not expired yet");
         assert_eq!(look(Retention { deletes: false, ..keeps }, 1_001, |_| {}), ["S21"]);
         assert!(look(keeps, 0, |partition| partition.delete_asked = 5).is_empty());
         assert!(look(keeps, 0, |partition| of(partition, FOLLOWER).epochs.log_start = 5).is_empty());

@@ -11,13 +11,13 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const S22: Invariant = Invariant {
     id: "S22",
     name: "NewestOfEachKey",
-    statement: "in a compacted partition, every running replica that holds what is committed holds the newest committed record of each \
-                key, unless it is a tombstone or was aborted",
+    statement: "in a compacted partition, every running replica that has the committed log has the newest \
+         committed record of each key, unless that record is a tombstone or was aborted",
     when: When::Checkpoint,
 };
 
-/// Compares a replica's records with the newest of each key. `known` says that it is known what
-/// became of transactions; where it is not, any transactional record may have been aborted.
+/// Checks that a replica has the newest record of each key. `known` is set if the outcomes of
+/// transactions are known. Otherwise any transactional record may have been aborted.
 pub(crate) fn scan(
     partition: &Partition,
     node: NodeId,
@@ -26,12 +26,13 @@ pub(crate) fn scan(
     report: &mut Report,
 ) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
-    // Without a leader nobody says what was committed since.
+    // Without a leader, the most recently committed records are unknown.
     if partition.newest.read < partition.true_hw {
         return;
     }
-    // The record that replaced it may have been committed only by a deposed leader, which goes on
-    // compacting (`LogCleanerManager.cleanableOffsets` asks the log itself what is stable).
+    // The record that replaced a missing one may have been committed only by a deposed leader,
+    // which keeps compacting (`LogCleanerManager.cleanableOffsets` takes the stable offset from the
+    // local log).
     let held: SortedSet<i64> = records.iter().map(|record| record.offset).collect();
     let stable = records.iter().filter(|record| record.offset < replica.view.high_watermark);
     let stable: SortedMap<&Bytes, i64> =
@@ -48,7 +49,7 @@ pub(crate) fn scan(
     };
     let gone = gone.filter(|(_, at)| !may_be_aborted(at));
     if let Some(offset) = gone.map(|(_, at)| at.offset).min() {
-        let what = format!("{node} does not hold offset {offset}, the newest record of its key");
+        let what = format!("broker {node} is missing offset {offset}, the newest record of its key");
         report.violation(S22, &partition.name, what);
     }
 }
@@ -78,7 +79,7 @@ mod tests {
         partition.newest.read(10, &[record(0, "a", Some("1"))]);
         let newer = [record(10, "a", Some("2"))];
         let look = |partition: &Partition| found(|report| scan(partition, FOLLOWER, &newer, true, report));
-        assert_eq!(look(&partition), ["S22"], "10 is not committed");
+        assert_eq!(look(&partition), ["S22"], "offset 10 is not committed");
         of(&mut partition, FOLLOWER).view.high_watermark = 11;
         assert!(look(&partition).is_empty());
         of(&mut partition, FOLLOWER).view.high_watermark = 10;
@@ -86,7 +87,7 @@ mod tests {
         partition.newest.read(11, &newer);
         assert!(
             look(&partition).is_empty(),
-            "it holds what is newest, and does not know yet that it is committed"
+            "the replica has the newest record but does not know yet that it is committed"
         );
     }
 
@@ -104,7 +105,7 @@ mod tests {
             found(|report| scan(partition, FOLLOWER, records, true, report))
         };
         assert!(look(&partition, &all).is_empty());
-        assert!(look(&partition, &all[1..3]).is_empty(), "an older one, and a tombstone");
+        assert!(look(&partition, &all[1..3]).is_empty(), "an older record and a tombstone may be removed");
         assert_eq!(look(&partition, &all[..2]), ["S22"]);
         let mut aborted = all.to_vec();
         aborted[2].producer_id = 7;
@@ -112,14 +113,14 @@ mod tests {
         partition.newest.read(10, &aborted);
         let done = |commit| Done { producer_id: 7, first: 2, marker: 4, commit };
         partition.txns.done = vec![done(false)];
-        assert!(look(&partition, &all[..2]).is_empty(), "it was aborted");
+        assert!(look(&partition, &all[..2]).is_empty(), "the record was aborted");
         partition.txns.done = vec![done(true)];
         assert_eq!(look(&partition, &all[..2]), ["S22"]);
         of(&mut partition, FOLLOWER).view.log_start = 3;
-        assert!(look(&partition, &[]).is_empty(), "retention took it");
+        assert!(look(&partition, &[]).is_empty(), "retention deleted the record");
         of(&mut partition, FOLLOWER).view.log_start = 0;
         partition.true_hw = 11;
-        assert!(look(&partition, &all[..2]).is_empty(), "a newer one may be committed");
+        assert!(look(&partition, &all[..2]).is_empty(), "a newer record may be committed");
         partition.true_hw = 10;
         partition.newest.forget_up_to(10);
         assert!(found(|report| scan(&partition, LEADER, &[], true, report)).is_empty());
@@ -148,7 +149,7 @@ mod tests {
         partition.newest.read(10, &all);
         let look =
             |records: &[StoredRecord]| found(|report| scan(&partition, FOLLOWER, records, true, report));
-        assert!(look(&all[1..]).is_empty(), "what replaced it may be lost");
+        assert!(look(&all[1..]).is_empty(), "the record that replaced it may be lost");
         assert_eq!(look(&all[..1]), ["S22"]);
     }
 }

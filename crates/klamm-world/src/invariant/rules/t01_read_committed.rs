@@ -1,4 +1,4 @@
-//! T1, T2 and T12: what a consumer that reads what is committed is shown.
+//! T1, T2 and T12: the records that a `read_committed` consumer receives.
 
 use klamm_client::Aborted;
 use klamm_node::NodeId;
@@ -13,25 +13,27 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T1: Invariant = Invariant {
     id: "T1",
     name: "NoAbortedRead",
-    statement: "a read_committed consumer is shown no record of an aborted transaction, and every one of a committed one",
+    statement: "a read_committed consumer receives no record of an aborted transaction and every record of a \
+         committed one",
     when: When::Event,
 };
 
 pub(crate) const T2: Invariant = Invariant {
     id: "T2",
     name: "OnlyStableRead",
-    statement: "a read_committed fetch returns only what lies below the last stable offset, and nothing of a transaction that is not decided",
+    statement: "a read_committed fetch returns only records below the last stable offset, and none from an \
+         open transaction",
     when: When::Event,
 };
 
 pub(crate) const T12: Invariant = Invariant {
     id: "T12",
     name: "AbortedTransactionsTold",
-    statement: "a read_committed fetch names every aborted transaction that has records among what it returns",
+    statement: "a read_committed fetch response lists every aborted transaction that has records in it",
     when: When::Event,
 };
 
-/// A broker answers a read_committed fetch.
+/// Checks a broker's response to a `read_committed` fetch.
 pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition, report: &mut Report) {
     let told = answer.aborted_transactions.clone().unwrap_or_default();
     let mut filter = Aborted::new(told.clone());
@@ -43,7 +45,7 @@ pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition
         to = header.next_offset();
         if header.next_offset() > answer.last_stable_offset {
             let what = format!(
-                "{node} shows offset {}, and says that {} is the last stable offset",
+                "broker {node} returned offset {} with last stable offset {}",
                 header.last_offset(),
                 answer.last_stable_offset
             );
@@ -57,12 +59,13 @@ pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition
         let what = |fate: &str| {
             let (pid, epoch) = (header.producer_id, header.producer_epoch);
             format!(
-                "{node} shows offset {} of {pid}:{epoch}, whose transaction is {fate} (last stable offset {}, high watermark {})",
+                "broker {node} returned offset {} of producer {pid}:{epoch}, whose transaction is \
+                 {fate} (last stable offset {}, high watermark {})",
                 header.base_offset, answer.last_stable_offset, answer.high_watermark
             )
         };
         match partition.txns.fate(header.producer_id, header.base_offset) {
-            // Its marker may be in this log, above the high watermark.
+            // The marker may be in this log, above the high watermark.
             Some(Fate::Open) => {
                 let replica = partition.replicas.get(&node);
                 if !replica.is_some_and(|it| it.forgot_undecided(header.producer_id, header.base_offset)) {
@@ -71,27 +74,29 @@ pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition
             }
             Some(Fate::Aborted) if !hidden => report.violation(T1, &partition.name, what("aborted")),
             Some(Fate::Committed) if hidden => {
-                report.violation(T1, &partition.name, what("committed, as part of an aborted one"));
+                report.violation(T1, &partition.name, what("committed but listed as aborted"));
             }
             _ => {}
         }
     }
     let Some(from) = from else { return };
     for done in partition.txns.aborted(from, to) {
-        // Compaction drops aborted records. With the last of them the transaction leaves the
-        // index.
+        // Compaction removes aborted records. Once the last one is gone, the transaction is dropped
+        // from the index.
         let of_it =
             |(id, base): &&(i64, i64)| *id == done.producer_id && (done.first..done.marker).contains(base);
         let Some(first_shown) = data.iter().filter(of_it).map(|(_, base)| *base).min() else { continue };
-        // A recovered segment builds its index from what compaction left (`LogSegment.recover`).
-        // The transaction then begins at the first of its records that must still be hidden.
+        // A recovered segment rebuilds its index from the records that compaction left
+        // (`LogSegment.recover`). The transaction then starts at its first record that must still
+        // be filtered out.
         let latest = if partition.is_compacted() { first_shown } else { done.first };
         let named = |told: &AbortedTransaction| {
             told.producer_id.0 == done.producer_id && (done.first..=latest).contains(&told.first_offset)
         };
         if !told.iter().any(named) {
             let what = format!(
-                "{node} shows offsets {from} to {to} and does not name the transaction of producer {} that was aborted at {}",
+                "broker {node} returned offsets {from} to {to} without listing the transaction of \
+                 producer {} that was aborted at offset {}",
                 done.producer_id, done.marker
             );
             report.violation(T12, &partition.name, what);
@@ -110,7 +115,7 @@ mod tests {
     use klamm_wire::record::builder::BatchBuilder;
     use klamm_wire::record::control::EndTxnMarker;
 
-    /// A record of producer 7 at 5, and its marker at 6.
+    /// Returns a response with a record of producer 7 at offset 5 and its marker at offset 6.
     fn answer(commit: bool, named: bool) -> FetchPartition {
         let mut builder = BatchBuilder::new().base_offset(5).producer(7, 0, 0).transactional();
         builder.push(0, None, Some(b"v"), &[]);
@@ -146,7 +151,7 @@ mod tests {
         assert!(shows(Some(true), &answer(true, false)).is_empty());
         assert!(shows(Some(false), &answer(false, true)).is_empty());
         assert_eq!(shows(Some(false), &answer(false, false)), ["T1", "T12"]);
-        assert_eq!(shows(Some(true), &answer(true, true)), ["T1"], "hidden, and committed");
+        assert_eq!(shows(Some(true), &answer(true, true)), ["T1"], "a committed record is listed as aborted");
     }
 
     #[test]
@@ -154,7 +159,11 @@ mod tests {
         let mut partition = healthy();
         partition.txns.done.push(Done { producer_id: 7, first: 3, marker: 6, commit: false });
         let told = answer(false, true);
-        assert_eq!(found(|report| shown(&partition, LEADER, &told, report)), ["T12"], "it begins at 3");
+        assert_eq!(
+            found(|report| shown(&partition, LEADER, &told, report)),
+            ["T12"],
+            "the transaction starts at offset 3"
+        );
         of(&mut partition, LEADER).view.compacted = true;
         assert!(found(|report| shown(&partition, LEADER, &told, report)).is_empty());
     }
@@ -178,6 +187,6 @@ mod tests {
             found(|report| shown(&partition, LEADER, &answer(true, false), report))
         };
         assert!(shows(11).is_empty());
-        assert_eq!(shows(10), ["T2"], "the marker came after it");
+        assert_eq!(shows(10), ["T2"], "the marker was written after the restart");
     }
 }

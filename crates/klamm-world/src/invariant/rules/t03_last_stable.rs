@@ -1,4 +1,4 @@
-//! T3: where the last stable offset is.
+//! T3: the position of the last stable offset.
 
 use klamm_broker::ReplicaView;
 
@@ -9,11 +9,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T3: Invariant = Invariant {
     id: "T3",
     name: "LastStableOffset",
-    statement: "a leader's last stable offset is the first offset of an open transaction, or its high watermark; in one leader epoch it does not go back",
+    statement: "a leader's last stable offset is the first offset of its earliest open transaction, or else \
+         its high watermark; it never decreases within a leader epoch",
     when: When::Event,
 };
 
-/// Looks at the true leader. `before` is what it was before this step.
+/// Checks the current leader. `before` is its state before this step.
 pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report: &mut Report) {
     let Some((id, leader)) = partition.true_leader() else { return };
     let view = &leader.view;
@@ -29,21 +30,24 @@ pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report:
     let forgetful = stable_up_to(open.filter_map(|(id, open)| first_left(leader, *id, open.first)).min());
     if view.last_stable != expected && view.last_stable != forgetful {
         let what = format!(
-            "leader {id} has last stable offset {}, and by its log it is {expected} (high watermark {})",
+            "leader {id} has last stable offset {}, but its log gives {expected} (high watermark {})",
             view.last_stable, view.high_watermark
         );
         report.violation(T3, &partition.name, what);
     }
     let same = before.filter(|before| before.leading.is_some() && before.leader_epoch == view.leader_epoch);
     if let Some(before) = same.filter(|before| before.last_stable > view.last_stable) {
-        let what = format!("leader {id} took it back from {} to {}", before.last_stable, view.last_stable);
+        let what = format!(
+            "leader {id} moved the last stable offset back from {} to {}",
+            before.last_stable, view.last_stable
+        );
         report.violation(T3, &partition.name, what);
     }
 }
 
-/// Where a transaction that begins at `first` begins for a leader that started after its first
-/// records had been deleted: no snapshot at or below the log's start is read
-/// (`ProducerStateManager.truncateAndReload`). `None` when nothing of the transaction is left.
+/// Returns the offset at which a transaction that started at `first` starts for a leader that
+/// booted after its first records were deleted, or `None` if none of its records remain. Snapshots
+/// at or below the log start offset are not loaded (`ProducerStateManager.truncateAndReload`).
 fn first_left(leader: &Replica, producer_id: i64, first: i64) -> Option<i64> {
     let (start, end) = (leader.view.log_start, leader.view.high_watermark);
     if first >= start || leader.reloaded.is_none() {
@@ -66,17 +70,28 @@ mod tests {
         assert!(found(|report| check(&partition, None, report)).is_empty());
         let open = Open { first: 5, epoch: 0, tag: None, records: 0, read: Vec::new() };
         partition.txns.open.insert(7, open);
-        assert_eq!(found(|report| check(&partition, None, report)), ["T3"], "past an open transaction");
+        assert_eq!(
+            found(|report| check(&partition, None, report)),
+            ["T3"],
+            "the last stable offset is past an open transaction"
+        );
         let marker = Entry { producer_id: 7, control: true, transactional: true, ..entry(10, 10, 0) };
         of(&mut partition, LEADER).log.push(marker);
-        assert_eq!(found(|report| check(&partition, None, report)), ["T3"], "its marker is not committed");
+        assert_eq!(found(|report| check(&partition, None, report)), ["T3"], "the marker is not committed");
         of(&mut partition, LEADER).reloaded = Some(11);
-        assert!(found(|report| check(&partition, None, report)).is_empty(), "it was there before a restart");
+        assert!(
+            found(|report| check(&partition, None, report)).is_empty(),
+            "the marker was written before a restart"
+        );
         of(&mut partition, LEADER).view.last_stable = 5;
         assert!(found(|report| check(&partition, None, report)).is_empty());
         let mut before = of(&mut partition, LEADER).view.clone();
         before.last_stable = 7;
-        assert_eq!(found(|report| check(&partition, Some(&before), report)), ["T3"], "it went back");
+        assert_eq!(
+            found(|report| check(&partition, Some(&before), report)),
+            ["T3"],
+            "the last stable offset decreased"
+        );
     }
 
     #[test]
@@ -90,21 +105,24 @@ mod tests {
         assert_eq!(
             found(|report| check(&partition, None, report)),
             ["T3"],
-            "it was there when that was deleted"
+            "the leader was running when the records were deleted"
         );
         of(&mut partition, LEADER).reloaded = Some(10);
         assert!(found(|report| check(&partition, None, report)).is_empty());
         of(&mut partition, LEADER).view.last_stable = 5;
         assert!(
             found(|report| check(&partition, None, report)).is_empty(),
-            "a snapshot above the start has it"
+            "a snapshot above the log start offset has the transaction"
         );
         let more = Entry { producer_id: 7, transactional: true, ..entry(8, 9, 0) };
         let leader = of(&mut partition, LEADER);
         leader.log = log(&[(5, 7, 0)]);
         leader.log.push(more);
         leader.view.last_stable = 8;
-        assert!(found(|report| check(&partition, None, report)).is_empty(), "it begins with what is left");
+        assert!(
+            found(|report| check(&partition, None, report)).is_empty(),
+            "the transaction starts at its first remaining record"
+        );
         of(&mut partition, LEADER).view.last_stable = 10;
         assert_eq!(found(|report| check(&partition, None, report)), ["T3"]);
     }

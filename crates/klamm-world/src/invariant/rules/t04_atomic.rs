@@ -1,5 +1,5 @@
-//! T4 and T10: a transaction ends in the same way in every partition, and holds exactly what its
-//! producer sent in it.
+//! T4 and T10: a transaction has the same outcome in every partition, and contains exactly the
+//! records that its producer sent in it.
 
 use klamm_client::{TransactionOutcome, TransactionalReport};
 use klamm_node::TopicPartition;
@@ -12,7 +12,8 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T4: Invariant = Invariant {
     id: "T4",
     name: "AtomicDecision",
-    statement: "all partitions of a transaction carry the same kind of marker, which is what its producer was told; no other partition carries one",
+    statement: "all partitions of a transaction have the same kind of marker, which matches the outcome \
+         reported to its producer; no other partition has a marker for it",
     when: When::Event,
 };
 
@@ -27,10 +28,10 @@ pub(crate) const T10: Invariant = Invariant {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tags {
     fates: SortedMap<Tag, Fate>,
-    /// Transactions of which records were deleted before they could be counted, or are open in the
-    /// end.
+    /// Transactions whose records were deleted before they could be counted, or that are still open
+    /// at the end.
     uncounted: SortedSet<Tag>,
-    /// Transactions that ended in both ways because one of their decisions was lost.
+    /// Transactions that were both committed and aborted because one of their outcomes was lost.
     torn: SortedSet<Tag>,
 }
 
@@ -41,13 +42,13 @@ struct Fate {
 }
 
 impl Tags {
-    /// Records of a transaction are gone, or are still undecided. How many of its records are
-    /// committed is not known.
+    /// Marks a transaction's record count as unknown, because its records were deleted or it is
+    /// still open.
     pub(crate) fn uncounted(&mut self, tag: Tag) {
         self.uncounted.insert(tag);
     }
 
-    /// A batch was committed into what is open of its producer.
+    /// Checks a batch that was committed as part of its producer's open transaction.
     pub(crate) fn written(
         &self,
         partition: &TopicPartition,
@@ -63,16 +64,23 @@ impl Tags {
             let of = open.tag.unwrap_or_default();
             report.violation(T10, partition, what(format!("is in transaction {} of client {}", of.1, of.0)));
         } else if open.epoch != entry.producer_epoch {
-            let how = format!("has epoch {}, its transaction {}", entry.producer_epoch, open.epoch);
+            let how = format!(
+                "has producer epoch {}, but its transaction has epoch {}",
+                entry.producer_epoch, open.epoch
+            );
             report.violation(T10, partition, what(how));
         } else if open.tag.is_none() && open.first != entry.base {
-            report.violation(T10, partition, what("is in a transaction of others".to_owned()));
+            report.violation(
+                T10,
+                partition,
+                what("is in a transaction started by another writer".to_owned()),
+            );
         }
         open.tag = Some(tag);
     }
 
-    /// A marker ended what was open. `in_doubt`: whether its coordinators may have decided it in
-    /// both ways.
+    /// Checks the marker that ended an open transaction. `in_doubt` is set if its coordinators may
+    /// have decided both to commit and to abort it.
     pub(crate) fn ended(
         &mut self,
         partition: &TopicPartition,
@@ -89,7 +97,7 @@ impl Tags {
         } else if fate.commit != commit {
             let how = |commit| if commit { "committed" } else { "aborted" };
             let what = format!(
-                "transaction {} of client {} is {} here and {} elsewhere",
+                "transaction {} of client {} is {} in this partition but {} in another",
                 tag.1,
                 tag.0,
                 how(commit),
@@ -99,7 +107,8 @@ impl Tags {
         }
     }
 
-    /// What a producer believes of its transactions, once all is decided.
+    /// Compares the outcomes that a producer observed with the logs, once all transactions are
+    /// complete.
     pub(crate) fn told(&self, client: u32, told: &TransactionalReport, report: &mut Report) {
         for (number, outcome) in &told.outcomes {
             let tag = (client, *number);
@@ -111,14 +120,16 @@ impl Tags {
             let commit = is.map(|fate| fate.commit);
             match (outcome, is) {
                 (TransactionOutcome::Aborted, Some(Fate { commit: true, .. })) => {
-                    let what = format!("transaction {number} is committed, and nobody asked for that");
+                    let what = format!(
+                        "transaction {number} is committed, but its producer never requested a commit"
+                    );
                     report.violation(T4, &subject, what);
                 }
                 (TransactionOutcome::Committed { .. }, None) if self.uncounted.contains(&tag) => {}
                 (TransactionOutcome::Committed { .. }, None | Some(Fate { commit: false, .. })) => {
-                    let is = if commit.is_some() { "aborted" } else { "nowhere" };
+                    let is = if commit.is_some() { "aborted" } else { "not in any log" };
                     let what = format!(
-                        "transaction {number} is {is}, and its producer was told that it is committed"
+                        "transaction {number} is {is}, but its commit was acknowledged to the producer"
                     );
                     report.violation(T4, &subject, what);
                 }
@@ -126,8 +137,10 @@ impl Tags {
                     TransactionOutcome::Committed { records } | TransactionOutcome::Unknown { records },
                     Some(Fate { commit: true, records: there }),
                 ) if records < there || records > there && !self.uncounted.contains(&tag) => {
-                    let what =
-                        format!("{there} of the {records} records of transaction {number} are committed");
+                    let what = format!(
+                        "transaction {number} has {there} committed records, but its producer \
+                             sent {records}"
+                    );
                     report.violation(T10, &subject, what);
                 }
                 _ => {}

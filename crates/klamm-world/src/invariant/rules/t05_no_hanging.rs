@@ -1,4 +1,4 @@
-//! T5: no transaction is open that nobody will end.
+//! T5: there are no hanging transactions.
 
 use super::t06_states::{ONGOING, PREPARE_ABORT, PREPARE_COMMIT, States, name};
 use crate::invariant::ghost::Partition;
@@ -7,11 +7,12 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T5: Invariant = Invariant {
     id: "T5",
     name: "NoHangingTransaction",
-    statement: "where a transaction is open in a partition, its coordinator has it open or decided, with that partition in it",
+    statement: "if a transaction is open in a partition, its coordinator has it as Ongoing, PrepareCommit or \
+         PrepareAbort, and includes that partition",
     when: When::Event,
 };
 
-/// A producer has an open transaction in a partition.
+/// Checks a producer's open transaction in a partition against its coordinator's state.
 pub(crate) fn check(states: &States, partition: &Partition, producer_id: i64, report: &mut Report) {
     let Some(open) = partition.txns.open.get(&producer_id) else { return };
     let state = states.of_producer(producer_id).next();
@@ -22,11 +23,19 @@ pub(crate) fn check(states: &States, partition: &Partition, producer_id: i64, re
     });
     if !known {
         let of = state.map_or_else(
-            || "knows nothing of it".to_owned(),
-            |state| format!("has {} of {}:{}", name(state.status), state.producer_id, state.producer_epoch),
+            || "has no state for it".to_owned(),
+            |state| {
+                format!(
+                    "has state {} for producer {}:{}",
+                    name(state.status),
+                    state.producer_id,
+                    state.producer_epoch
+                )
+            },
         );
         let what = format!(
-            "the transaction of {producer_id}:{} is open from {} on, and its coordinator {of}",
+            "the transaction of producer {producer_id}:{} has been open since offset {}, but its \
+             coordinator {of}",
             open.epoch, open.first
         );
         report.violation(T5, &partition.name, what);
@@ -56,6 +65,10 @@ mod tests {
         assert_eq!(check(&partition, &[EMPTY, ONGOING, PREPARE_ABORT, COMPLETE_ABORT]), ["T5"]);
         assert_eq!(check(&partition, &[]), ["T5"]);
         partition.name = TopicPartition::new("t", 1);
-        assert_eq!(check(&partition, &[EMPTY, ONGOING]), ["T5"], "the partition is not in it");
+        assert_eq!(
+            check(&partition, &[EMPTY, ONGOING]),
+            ["T5"],
+            "the partition is not part of the transaction"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! T6 and T7: how a transaction goes on, as `__transaction_state` has it.
+//! T6 and T7: the state transitions of transactions, as recorded in `__transaction_state`.
 
 use std::time::Duration;
 
@@ -12,15 +12,17 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T6: Invariant = Invariant {
     id: "T6",
     name: "ValidTransitions",
-    statement: "what is committed of a transactional id follows from what was, as TransactionState.VALID_PREVIOUS_STATES says",
+    statement: "each committed state of a transactional id is a valid successor of the previous one \
+         (TransactionState.VALID_PREVIOUS_STATES)",
     when: When::Event,
 };
 
 pub(crate) const T7: Invariant = Invariant {
     id: "T7",
     name: "DecisionIsFinal",
-    statement: "a committed decision never changes; a marker follows a decision in the coordinator's log and agrees with it; and EndTxn is answered NONE only when \
-                the decision that it asked for is committed",
+    statement: "a committed decision to commit or abort never changes; every marker follows a matching \
+         decision in the coordinator's log; EndTxn succeeds only after the requested decision is \
+         committed",
     when: When::Event,
 };
 
@@ -31,49 +33,52 @@ pub(crate) const PREPARE_ABORT: i8 = 3;
 pub(crate) const COMPLETE_COMMIT: i8 = 4;
 pub(crate) const COMPLETE_ABORT: i8 = 5;
 
-/// What `__transaction_state` says of an id.
+/// The state of a transactional id in `__transaction_state`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct State {
-    /// `TransactionState`'s number.
+    /// The id of Kafka's `TransactionState`.
     pub(crate) status: i8,
     pub(crate) producer_id: i64,
     pub(crate) producer_epoch: i16,
-    /// `transaction.timeout.ms`. The transaction's coordinator waits for so long until the state
-    /// is committed.
+    /// `transaction.timeout.ms`, which is also how long the coordinator waits for a state to be
+    /// committed.
     pub(crate) timeout: Duration,
     pub(crate) partitions: SortedSet<TopicPartition>,
 }
 
-/// A decision.
+/// A coordinator's decision to commit or abort a transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Decision {
     epoch: i16,
     commit: bool,
     partitions: SortedSet<TopicPartition>,
-    /// Whether it is known to be committed.
+    /// Whether the decision's record is known to be committed.
     committed: bool,
 }
 
-/// The transactional ids.
+/// The checker's model of all transactional ids.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct States {
     ids: SortedMap<StrBytes, State>,
-    /// The states before each of those that were not committed in time, one after the other. A
-    /// coordinator forgets that such a state was to come (the callback of
-    /// `TransactionStateManager.appendTransactionToLog` empties the pending state). Only the next
-    /// coordinator finds it in the log.
+    /// For each consecutive state that was not committed in time, the state before it.
+    ///
+    /// A coordinator discards such a pending state (the callback of
+    /// `TransactionStateManager.appendTransactionToLog` clears it). Only the next coordinator finds
+    /// it in the log.
     before_late: SortedMap<StrBytes, Vec<Option<State>>>,
-    /// The state that was last written, committed or not. A new coordinator goes by it, because it
-    /// reads up to the log's end (`TransactionStateManager.loadTransactionMetadata`).
+    /// The last written state, committed or not. A new coordinator uses it, because it loads up to
+    /// the log end offset (`TransactionStateManager.loadTransactionMetadata`).
     written: SortedMap<StrBytes, State>,
     of_producer: SortedMap<i64, StrBytes>,
-    /// The decisions on each producer's transactions.
+    /// The decisions for each producer's transactions.
     decisions: SortedMap<i64, Vec<Decision>>,
 }
 
-/// Whether one state may follow another. `PrepareEpochFence` is only ever pending
-/// (`TransactionMetadata.prepareFenceProducerEpoch`; the coordinator goes on to write
-/// `PrepareAbort`), and `Dead` is written as a tombstone.
+/// Returns `true` if state `next` may follow `before`.
+///
+/// `PrepareEpochFence` is only ever a pending state
+/// (`TransactionMetadata.prepareFenceProducerEpoch`; the coordinator then writes `PrepareAbort`),
+/// and `Dead` is written as a tombstone.
 const fn may_follow(next: i8, before: i8) -> bool {
     let at_rest = matches!(before, EMPTY | COMPLETE_COMMIT | COMPLETE_ABORT);
     match next {
@@ -95,13 +100,13 @@ const fn is_flip(next: i8, before: i8) -> bool {
 }
 
 impl States {
-    /// The transactional id of a producer.
+    /// Returns a producer's transactional id.
     pub(crate) fn id_of(&self, producer_id: i64) -> Option<&StrBytes> {
         self.of_producer.get(&producer_id)
     }
 
-    /// Every state in which the coordinator may have the id of a producer, the committed one
-    /// first.
+    /// Iterates over all states that the coordinator may have for a producer's transactional id,
+    /// starting with the committed one.
     pub(crate) fn of_producer(&self, producer_id: i64) -> impl Iterator<Item = &State> {
         let id = self.id_of(producer_id);
         let committed = id.and_then(|id| self.ids.get(id));
@@ -110,7 +115,7 @@ impl States {
         committed.into_iter().chain(late).chain(written)
     }
 
-    /// A coordinator wrote states into its log.
+    /// Records the states that a coordinator appended to its log.
     pub(crate) fn appended(&mut self, states: &[(StrBytes, Option<State>)]) {
         for (id, state) in states {
             let Some(state) = state else { continue };
@@ -127,10 +132,11 @@ impl States {
         }
     }
 
-    /// Whether a producer's transaction was decided in both ways, and not both decisions are
-    /// committed. A new coordinator sends the markers of a decision that it finds in its log,
-    /// committed or not. The coordinator after it may not know of that decision, and decide
-    /// otherwise.
+    /// Returns `true` if both a commit and an abort were decided for a producer's transaction, and
+    /// at most one of the decisions is committed.
+    ///
+    /// A new coordinator sends markers for any decision in its log, committed or not. Its successor
+    /// may not have that decision and may decide differently.
     pub(crate) fn decided_in_doubt(&self, producer_id: i64, epoch: i16) -> bool {
         let decisions = self.decisions.get(&producer_id).map(Vec::as_slice).unwrap_or_default();
         let of_epoch = || decisions.iter().filter(|decision| decision.epoch == epoch);
@@ -139,8 +145,8 @@ impl States {
         both && !(committed(true) && committed(false))
     }
 
-    /// Notes that an id's next state is committed, `waited` after it was written. Returns the
-    /// state's producer.
+    /// Checks a newly committed state of an id, and returns its producer id. `waited` is the time
+    /// since the state was written.
     pub(crate) fn became(
         &mut self,
         id: &StrBytes,
@@ -150,10 +156,10 @@ impl States {
     ) -> Option<i64> {
         let known = self.ids.get(id);
         let before = known.map(|before| before.status);
-        // A state that is not committed in time is written again, and then the log may hold both.
-        // The coordinator writes the end of a transaction again
-        // (`TransactionMarkerChannelManager.tryAppendToLog`), and a decision when its client asks
-        // again.
+        // A state that is not committed in time is written again, so the log may contain it twice.
+        // The coordinator retries the completion of a transaction
+        // (`TransactionMarkerChannelManager.tryAppendToLog`), and rewrites a decision when the
+        // client retries.
         let is_again = |state: &State| {
             known.is_some_and(|known| {
                 state.status >= PREPARE_COMMIT
@@ -163,7 +169,11 @@ impl States {
         };
         let Some(state) = state else {
             if let Some(before) = before.filter(|before| !may_follow(EMPTY, *before)) {
-                report.violation(T6, id, format!("it is forgotten in state {}", name(before)));
+                report.violation(
+                    T6,
+                    id,
+                    format!("the transactional id was deleted in state {}", name(before)),
+                );
             }
             return self.ids.remove(id).map(|state| state.producer_id);
         };
@@ -182,7 +192,12 @@ impl States {
             && !late.any(|state| fits(state.as_ref().map(|state| state.status)))
             && !is_again(state)
         {
-            let what = format!("{} follows {} of {pid}:{}", name(next), name(before), state.producer_epoch);
+            let what = format!(
+                "{} follows {} for producer {pid}:{}",
+                name(next),
+                name(before),
+                state.producer_epoch
+            );
             report.violation(if is_flip(next, before) { T7 } else { T6 }, id, what);
         }
         if waited >= state.timeout {
@@ -195,7 +210,7 @@ impl States {
         Some(pid)
     }
 
-    /// An EndTxn was answered NONE.
+    /// Checks a successful EndTxn response.
     pub(crate) fn ended(&self, id: &StrBytes, commit: bool, report: &mut Report) {
         let decided = match commit {
             true => [PREPARE_COMMIT, COMPLETE_COMMIT],
@@ -205,18 +220,14 @@ impl States {
         let late = self.before_late.get(id).into_iter().flatten().flatten().map(|state| state.status);
         if !now.into_iter().chain(late).any(|now| decided.contains(&now)) {
             let asked = if commit { "commit" } else { "abort" };
-            let now = now.map_or("not known", name);
-            report.violation(
-                T7,
-                id,
-                format!("EndTxn ({asked}) was answered NONE, and what is committed is {now}"),
-            );
+            let now = now.map_or("unknown", name);
+            report.violation(T7, id, format!("EndTxn ({asked}) succeeded, but the committed state is {now}"));
         }
     }
 }
 
-/// Checks a marker that is committed in a partition. The decision behind it need not be committed:
-/// a new coordinator acts on what it finds in its log
+/// Checks a marker that was committed in a partition. Its decision need not be committed, because a
+/// new coordinator acts on whatever is in its log
 /// (`TransactionStateManager.loadTransactionsForTxnTopicPartition`).
 pub(crate) fn marker(
     states: &States,
@@ -232,13 +243,20 @@ pub(crate) fn marker(
         .filter(|decision| decision.epoch == entry.producer_epoch && decision.commit == committed);
     let what = || {
         let kind = if committed { "commit" } else { "abort" };
-        format!("the {kind} marker of {}:{} at {}", entry.producer_id, entry.producer_epoch, entry.base)
+        format!(
+            "the {kind} marker of producer {}:{} at offset {}",
+            entry.producer_id, entry.producer_epoch, entry.base
+        )
     };
     let Some(first) = of_epoch.next() else {
-        return report.violation(T7, partition, format!("{} follows no such decision", what()));
+        return report.violation(
+            T7,
+            partition,
+            format!("{} has no matching decision in the coordinator's log", what()),
+        );
     };
     if !first.partitions.contains(partition) && !of_epoch.any(|d| d.partitions.contains(partition)) {
-        let what = format!("{} is where the transaction has nothing", what());
+        let what = format!("{} is in a partition that is not part of the transaction", what());
         report.violation(super::t04_atomic::T4, partition, what);
     }
 }
@@ -264,13 +282,13 @@ pub(crate) mod tests {
         StrBytes::from_static_str("id")
     }
 
-    /// A state of producer 7 in epoch 3, with one partition.
+    /// Returns a state of producer 7 in epoch 3, with one partition.
     pub(crate) fn state(status: i8) -> State {
         let partitions = [TopicPartition::new("t", 0)].into();
         State { status, producer_id: 7, producer_epoch: 3, timeout: Duration::from_secs(9), partitions }
     }
 
-    /// What came of these states of `id`.
+    /// Returns the model after `id` has gone through these states.
     pub(crate) fn states(of: &[i8]) -> States {
         let mut states = States::default();
         for status in of {
@@ -285,13 +303,13 @@ pub(crate) mod tests {
         let abort = state(PREPARE_ABORT);
         let mut lost = states(&[EMPTY, ONGOING]);
         lost.appended(&[(id(), Some(abort.clone()))]);
-        assert!(!lost.decided_in_doubt(7, 3), "there is one decision");
+        assert!(!lost.decided_in_doubt(7, 3), "there is only one decision");
         lost.appended(&[(id(), Some(state(PREPARE_COMMIT)))]);
         assert!(lost.decided_in_doubt(7, 3) && !lost.decided_in_doubt(7, 4));
         found(|report| _ = lost.became(&id(), Some(&state(PREPARE_COMMIT)), Duration::ZERO, report));
         assert!(lost.decided_in_doubt(7, 3));
         found(|report| _ = lost.became(&id(), Some(&abort), Duration::ZERO, report));
-        assert!(!lost.decided_in_doubt(7, 3), "both are committed: that is T7's");
+        assert!(!lost.decided_in_doubt(7, 3), "both decisions are committed, which T7 reports");
     }
 
     #[test]
@@ -311,7 +329,10 @@ pub(crate) mod tests {
         ] {
             assert!(then(&[before], next).is_empty(), "{} after {}", name(next), name(before));
         }
-        assert!(then(&[EMPTY, ONGOING, PREPARE_ABORT], PREPARE_ABORT).is_empty(), "written again");
+        assert!(
+            then(&[EMPTY, ONGOING, PREPARE_ABORT], PREPARE_ABORT).is_empty(),
+            "the state was written again"
+        );
         assert_eq!(then(&[EMPTY], PREPARE_COMMIT), ["T6"]);
         assert_eq!(then(&[EMPTY, ONGOING], EMPTY), ["T6"]);
         assert_eq!(then(&[EMPTY, ONGOING, PREPARE_COMMIT], PREPARE_ABORT), ["T7"]);
@@ -320,7 +341,7 @@ pub(crate) mod tests {
         let ids = found(|report| {
             open.became(&id(), None, Duration::ZERO, report);
         });
-        assert_eq!(ids, ["T6"], "it is open");
+        assert_eq!(ids, ["T6"], "the transaction is open");
     }
 
     #[test]
@@ -333,7 +354,7 @@ pub(crate) mod tests {
             })
         };
         assert!(then(ONGOING, 9).is_empty());
-        assert!(then(EMPTY, 0).is_empty(), "its coordinator still had it empty");
+        assert!(then(EMPTY, 0).is_empty(), "the coordinator still had state Empty");
         assert!(then(ONGOING, 8).is_empty());
         assert_eq!(then(EMPTY, 0), ["T6"]);
     }
@@ -349,7 +370,7 @@ pub(crate) mod tests {
         };
         assert!(then(COMPLETE_ABORT, 9).is_empty());
         assert!(then(ONGOING, 9).is_empty());
-        assert!(then(EMPTY, 0).is_empty(), "its coordinator had it at rest");
+        assert!(then(EMPTY, 0).is_empty(), "the coordinator had no transaction in progress");
         assert_eq!(then(COMPLETE_COMMIT, 0), ["T6"]);
     }
 

@@ -1,4 +1,4 @@
-//! T8 and T11: who was overtaken writes nothing more.
+//! T8 and T11: fenced producers and coordinators cannot write.
 
 use crate::invariant::ghost::Entry;
 use crate::invariant::ghost::Partition;
@@ -7,37 +7,39 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T8: Invariant = Invariant {
     id: "T8",
     name: "ZombieFencing",
-    statement: "what is written once InitProducerId has told an epoch, or behind a marker of it in a partition, is no transactional record of an earlier one",
+    statement: "once InitProducerId has returned an epoch, or a partition has a marker with that epoch, no \
+         transactional record with an earlier epoch is written",
     when: When::Event,
 };
 
 pub(crate) const T11: Invariant = Invariant {
     id: "T11",
     name: "CoordinatorEpochMonotone",
-    statement: "the epoch of the coordinator that writes a producer's markers does not go back along a log",
+    statement: "the coordinator epoch of a producer's markers never decreases along a log",
     when: When::Event,
 };
 
-/// Checks committed records of a transaction. `fence` is the newest epoch that their producer had
-/// been given when they were written. Records that a stale leader committed may show later.
+/// Checks committed records of a transaction. `fence` is the latest epoch that had been issued to
+/// the producer when they were written. Records committed by a stale leader may be observed later.
 pub(crate) fn written(partition: &Partition, entry: &Entry, fence: Option<i16>, report: &mut Report) {
     let marker = partition.txns.markers.get(&entry.producer_id).map(|(epoch, _)| *epoch);
     if let Some(newest) = fence.max(marker).filter(|newest| *newest > entry.producer_epoch) {
         let what = format!(
-            "offset {} is of {}:{}, which epoch {newest} has fenced",
+            "offset {} was written by producer {}:{}, which is fenced by epoch {newest}",
             entry.base, entry.producer_id, entry.producer_epoch
         );
         report.violation(T8, &partition.name, what);
     }
 }
 
-/// A marker was committed.
+/// Checks a committed marker.
 pub(crate) fn marker(partition: &mut Partition, entry: &Entry, coordinator_epoch: i32, report: &mut Report) {
     let now = (entry.producer_epoch, coordinator_epoch);
     let before = partition.txns.markers.insert(entry.producer_id, now);
     if let Some((_, before)) = before.filter(|(_, before)| *before > coordinator_epoch) {
         let what = format!(
-            "the marker of producer {} at {} is of coordinator epoch {coordinator_epoch}, the one before of {before}",
+            "the marker of producer {} at offset {} has coordinator epoch {coordinator_epoch}, but \
+             the previous one has {before}",
             entry.producer_id, entry.base
         );
         report.violation(T11, &partition.name, what);

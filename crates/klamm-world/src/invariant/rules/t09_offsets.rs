@@ -1,4 +1,4 @@
-//! T9: offsets that are part of a transaction.
+//! T9: offsets committed as part of a transaction.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
@@ -9,12 +9,13 @@ use crate::invariant::report::{Invariant, Report, When};
 pub(crate) const T9: Invariant = Invariant {
     id: "T9",
     name: "TransactionalOffsets",
-    statement: "a group's offsets that are part of a transaction are told once it is committed and never else, none while it is open where stable ones are \
-                asked for; and what a transactional producer reads is in its committed transactions at most once",
+    statement: "OffsetFetch returns transactional offsets only once their transaction has committed, and \
+         returns no offset while one is pending if stable offsets are required; a transactional \
+         producer commits the output of each input record at most once",
     when: When::Event,
 };
 
-/// An offset that is in the log; `None` for one that is deleted.
+/// An offset commit in the log. `offset` is `None` for a tombstone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Commit {
     pub(crate) group: StrBytes,
@@ -22,7 +23,7 @@ pub(crate) struct Commit {
     pub(crate) offset: Option<i64>,
 }
 
-/// What an OffsetFetch asked, and what was so then.
+/// An OffsetFetch request, with the group's offsets at the time it arrived.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Asked {
     pub(crate) group: StrBytes,
@@ -31,22 +32,23 @@ pub(crate) struct Asked {
     pending: SortedSet<TopicPartition>,
 }
 
-/// The offsets of groups.
+/// The checker's model of group offsets.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Offsets {
-    /// The offset, and where its record is. A later record counts, even one of a transaction that
-    /// ends earlier.
+    /// Each visible offset and the log offset of its record. The later record wins, even if its
+    /// transaction ends first.
     visible: SortedMap<(StrBytes, TopicPartition), (i64, i64)>,
-    /// Of open transactions, by partition and producer.
+    /// The commits of open transactions, by partition and producer.
     pending: SortedMap<(usize, i64), Vec<(i64, Commit)>>,
-    /// Groups with offsets that were part of a transaction; of others this says nothing.
+    /// The groups that have committed offsets in a transaction. Other groups are not checked.
     groups: SortedSet<StrBytes>,
-    /// What was read by committed transactions of each transactional id.
+    /// The input records processed by the committed transactions of each transactional id.
     processed: SortedSet<(StrBytes, i32, u64)>,
 }
 
 impl Offsets {
-    /// Offsets are committed in the log, as part of a producer's transaction or not.
+    /// Applies offset commits that were committed to the log. `producer` is set if they are part of
+    /// a transaction.
     pub(crate) fn written(&mut self, index: usize, producer: Option<i64>, at: i64, commits: &[Commit]) {
         for commit in commits {
             match producer {
@@ -72,7 +74,7 @@ impl Offsets {
         }
     }
 
-    /// A producer's transaction ended in a partition of `__consumer_offsets`.
+    /// Applies the end of a producer's transaction in a partition of `__consumer_offsets`.
     pub(crate) fn ended(&mut self, index: usize, producer: i64, commit: bool) {
         let pending = self.pending.remove(&(index, producer)).unwrap_or_default();
         if commit {
@@ -80,7 +82,8 @@ impl Offsets {
         }
     }
 
-    /// A committed transaction was made of what was read.
+    /// Records the input records of a committed transaction, and checks that none was processed
+    /// before.
     pub(crate) fn processed(
         &mut self,
         id: &StrBytes,
@@ -91,13 +94,13 @@ impl Offsets {
         for (from, offset) in read {
             if !self.processed.insert((id.clone(), *from, *offset)) {
                 let what =
-                    format!("what {id} read at offset {offset} of partition {from} is committed twice");
+                    format!("{id} committed the output for offset {offset} of input partition {from} twice");
                 report.violation(T9, partition, what);
             }
         }
     }
 
-    /// An OffsetFetch reached the coordinator.
+    /// Captures the group's offsets when an OffsetFetch request reaches the coordinator.
     pub(crate) fn asked(&self, group: &StrBytes, stable: bool) -> Asked {
         let of_group = |(key, (offset, _)): (&(StrBytes, TopicPartition), &(i64, i64))| {
             (key.0 == *group).then(|| (key.1.clone(), *offset))
@@ -108,7 +111,7 @@ impl Offsets {
         Asked { group: group.clone(), stable, visible, pending }
     }
 
-    /// It is answered: an offset, -1 for none.
+    /// Checks an offset in an OffsetFetch response. -1 means no offset.
     pub(crate) fn told(&self, asked: &Asked, partition: &TopicPartition, offset: i64, report: &mut Report) {
         if !self.groups.contains(&asked.group) {
             return;
@@ -116,11 +119,17 @@ impl Offsets {
         let now = self.asked(&asked.group, asked.stable);
         let visible = |asked: &Asked| asked.visible.get(partition).copied().unwrap_or(-1);
         if offset != visible(&now) && offset != visible(asked) {
-            let what = format!("{partition} is told as {offset}, and is {}", visible(&now));
+            let what = format!(
+                "OffsetFetch returned offset {offset} for {partition}, but the committed offset is {}",
+                visible(&now)
+            );
             report.violation(T9, &asked.group, what);
         }
         if asked.stable && asked.pending.contains(partition) && now.pending.contains(partition) {
-            let what = format!("{partition} is told as {offset} while a transaction that changes it is open");
+            let what = format!(
+                "OffsetFetch returned offset {offset} for {partition} as stable while an open \
+                 transaction changes it"
+            );
             report.violation(T9, &asked.group, what);
         }
     }
@@ -166,7 +175,7 @@ mod tests {
         offsets.written(0, Some(7), 2, &[commit(6)]);
         offsets.written(0, None, 3, &[commit(4)]);
         offsets.ended(0, 7, true);
-        assert!(told(&offsets, 4, true).is_empty(), "the later record counts");
+        assert!(told(&offsets, 4, true).is_empty(), "the later record wins");
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! Breakpoints. Most hold the message that would leave a point or arrive at it. Where there is no
-//! message, the node itself is held.
+//! Breakpoints. Most hold the message that leaves or reaches the named point. The others hold a
+//! continuation inside the broker.
 
 use klamm_node::pause::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
@@ -69,7 +69,7 @@ impl World {
         }
     }
 
-    /// A broker that starts must be told of the breakpoints within it.
+    /// Arms the in-broker breakpoints of a broker that is starting.
     pub(crate) fn arm_breakpoints_of(&mut self, slot: usize, out: &mut Vec<Output>) {
         let node = self.slots[slot].id;
         let armed: Vec<_> = self
@@ -95,19 +95,19 @@ impl World {
         }
     }
 
-    /// A node has come to a point where a breakpoint is armed within it.
+    /// Handles a broker reaching an in-broker breakpoint.
     pub(crate) fn reached(&mut self, node: NodeId, fault: u32, at: PausePoint, partition: &TopicPartition) {
         let id = FaultId(fault);
         self.fired(id, Some(node), || format!("{at} at {partition}"));
         if at == PausePoint::BetweenTruncateAndFetch && !self.faults.requests.iter().any(|rule| rule.id == id)
         {
-            // The step goes on, but its next fetch stays on the way.
+            // The step continues, but the next fetch is held in transit.
             let fetches = RequestMatch::api(ApiKey::Fetch).from_node(node);
             self.arm_request(id, fetches, Only::ReplicaFetches, RequestAction::Hold);
         }
     }
 
-    /// How many continuations brokers hold within themselves for a breakpoint.
+    /// Returns the number of continuations that brokers hold for a breakpoint.
     pub(crate) fn held_within(&self, id: FaultId) -> usize {
         let held = self.slots.iter().map(|slot| match &slot.node {
             Some(Node::Broker(broker)) => broker.held_by_breakpoint(id.0),

@@ -1,4 +1,4 @@
-//! Whether a fault can be.
+//! Fault validation.
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::{Api, StrBytes};
@@ -9,10 +9,11 @@ use crate::fault::{
 use crate::world::World;
 
 impl World {
-    /// Whether a fault could be injected now.
+    /// Checks whether a fault could be injected now.
     ///
     /// # Errors
-    /// Why not.
+    ///
+    /// Returns the reason why the fault is invalid.
     pub fn check_fault(&self, fault: &Fault) -> Result<(), FaultError> {
         match fault {
             Fault::Request(fault) => self.check_match(&fault.on),
@@ -22,7 +23,9 @@ impl World {
             Fault::Cluster(fault) => self.check_cluster_fault(fault),
             Fault::Breakpoint(breakpoint) => {
                 if breakpoint.nth == 0 {
-                    return Err(FaultError::Senseless("arrivals are counted from 1".to_owned()));
+                    return Err(FaultError::Senseless(
+                        "a breakpoint's arrival number must be at least 1".to_owned(),
+                    ));
                 }
                 breakpoint.node.map_or(Ok(()), |node| self.check_node(node))?;
                 breakpoint.partition.as_ref().map_or(Ok(()), |partition| self.check_partition(partition))
@@ -37,7 +40,9 @@ impl World {
             return Err(FaultError::NotServed(api));
         }
         if on.count == Some(0) {
-            return Err(FaultError::Senseless("a fault that hits no request at all is no fault".to_owned()));
+            return Err(FaultError::Senseless(
+                "the request count must be at least 1; with 0 the fault would never fire".to_owned(),
+            ));
         }
         if let Some(RequestOrigin::Node(node)) = on.from {
             self.check_node(node)?;
@@ -50,7 +55,7 @@ impl World {
             return Ok(());
         }
         let ids: Vec<_> = self.slots.iter().map(|slot| slot.id.to_string()).collect();
-        Err(FaultError::NoNode { node, known: format!("the nodes are {}", ids.join(", ")) })
+        Err(FaultError::NoNode { node, known: format!("known nodes: {}", ids.join(", ")) })
     }
 
     fn check_node_fault(&self, node: NodeId, fault: NodeFault) -> Result<(), FaultError> {
@@ -66,7 +71,7 @@ impl World {
             NodeFault::Start if up => Err(FaultError::Up(node)),
             NodeFault::Stop => must_be_up("stopped"),
             NodeFault::Crash => must_be_up("crashed"),
-            NodeFault::PowerLoss => must_be_up("cut from its power"),
+            NodeFault::PowerLoss => must_be_up("powered off"),
             NodeFault::Pause => {
                 must_be_up("paused")?;
                 if paused { Err(FaultError::Paused(node)) } else { Ok(()) }
@@ -77,11 +82,13 @@ impl World {
                 self.check_controller("fenced").map(|_| ())
             }
             NodeFault::Certificate { .. } => {
-                broker("given a wrong certificate")?;
+                broker("given an invalid certificate")?;
                 if self.settings.own_certificates { Ok(()) } else { Err(FaultError::NoCertificate) }
             }
             NodeFault::Drift { ppm } if ppm <= -1_000_000 => Err(FaultError::Senseless(
-                "a clock that drifts by -1,000,000 ppm or more stands still or runs backwards".to_owned(),
+                "clock drift must be greater than -1,000,000 ppm, or the clock would stop or run \
+                 backwards"
+                    .to_owned(),
             )),
             NodeFault::Start
             | NodeFault::Restart
@@ -101,7 +108,8 @@ impl World {
             | NetworkFault::Reset { link } => self.check_link(link),
             NetworkFault::Bandwidth { link, bytes_per_second } => {
                 if *bytes_per_second == 0 {
-                    let why = "a link with no bandwidth at all is a cut; use one".to_owned();
+                    let why = "bandwidth must be at least 1 byte per second; use a cut to block the link"
+                        .to_owned();
                     return Err(FaultError::Senseless(why));
                 }
                 self.check_link(link)
@@ -115,10 +123,12 @@ impl World {
                 peers.sort_unstable();
                 peers.dedup();
                 if peers.len() < count {
-                    return Err(FaultError::NotAPartition("somebody is in two groups".to_owned()));
+                    return Err(FaultError::NotAPartition("a peer is in more than one group".to_owned()));
                 }
                 if groups.iter().filter(|group| !group.is_empty()).count() < 2 {
-                    return Err(FaultError::NotAPartition("it needs two groups at least".to_owned()));
+                    return Err(FaultError::NotAPartition(
+                        "it needs at least two non-empty groups".to_owned(),
+                    ));
                 }
                 Ok(())
             }
@@ -157,9 +167,9 @@ impl World {
         }
     }
 
-    /// Whether the cluster has this partition.
+    /// Checks that the cluster has this partition.
     pub(super) fn check_partition(&self, partition: &TopicPartition) -> Result<(), FaultError> {
-        let metadata = self.metadata().ok_or(FaultError::NoController("said of a topic"))?;
+        let metadata = self.metadata().ok_or(FaultError::NoController("looked up in the topic metadata"))?;
         let Some(topic) = metadata.topics.by_name(&partition.topic) else {
             return Err(FaultError::NoTopic {
                 topic: partition.topic.clone(),
@@ -174,12 +184,12 @@ impl World {
     }
 }
 
-/// What there is, for a person: `the topics are a, b`.
+/// Formats up to 20 names for an error message, as in `known topics: a, b`.
 pub(super) fn named<'a>(what: &str, names: impl Iterator<Item = &'a StrBytes>) -> String {
     let names: Vec<_> = names.take(20).map(|name| &**name).collect();
     if names.is_empty() {
         format!("there are no {what}")
     } else {
-        format!("the {what} are {}", names.join(", "))
+        format!("known {what}: {}", names.join(", "))
     }
 }

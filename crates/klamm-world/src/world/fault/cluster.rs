@@ -1,4 +1,4 @@
-//! Moves of the cluster.
+//! Applies cluster faults.
 
 use klamm_broker::{Broker, GroupView};
 use klamm_controller::{Controller, Unfit};
@@ -12,12 +12,11 @@ use crate::input::Output;
 use crate::node::Node;
 use crate::world::World;
 
-/// Where groups are kept (`Topic.GROUP_METADATA_TOPIC_NAME`).
+/// The topic that stores groups (`Topic.GROUP_METADATA_TOPIC_NAME`).
 const GROUP_METADATA_TOPIC: &str = "__consumer_offsets";
 
 impl World {
-    /// The controller that decides: of those that run and are not stopped, the one in the highest
-    /// epoch.
+    /// Returns the active controller with the highest epoch among those that can step.
     fn deciding_controller(&self) -> Option<(usize, &Controller)> {
         let now = self.now();
         let controllers = self.slots.iter().enumerate().filter_map(|(slot, place)| match &place.node {
@@ -58,7 +57,8 @@ impl World {
                 if *work == LogWork::Compact && !self.holders(partition).any(|(_, broker)| compacted(broker))
                 {
                     let why = format!(
-                        "{partition} is not compacted, or no broker that runs holds it: set cleanup.policy=compact"
+                        "cannot compact {partition}: it needs cleanup.policy=compact and a replica on \
+                         a running broker"
                     );
                     return Err(FaultError::Senseless(why));
                 }
@@ -68,7 +68,7 @@ impl World {
                 isr.iter().try_for_each(|node| self.check_node(*node))?;
                 self.check_partition(partition)?;
                 if isr.is_empty() {
-                    return Err(FaultError::Senseless("an ISR has at least one member".to_owned()));
+                    return Err(FaultError::Senseless("the ISR must have at least one member".to_owned()));
                 }
                 let controller = self.check_controller("changed")?;
                 controller.can_set_isr(partition, isr).map_err(|why| unfit(partition, why))
@@ -76,7 +76,7 @@ impl World {
             ClusterFault::ForceRebalance { group } => {
                 let view = self.check_group(group)?;
                 if view.members.is_empty() {
-                    let why = format!("group {group} has no members, so it has nothing to rebalance");
+                    let why = format!("group {group} has no members, so it cannot be rebalanced");
                     return Err(FaultError::Senseless(why));
                 }
                 Ok(())
@@ -85,7 +85,7 @@ impl World {
         }
     }
 
-    /// The brokers that run, are not stopped, and hold a replica of a partition.
+    /// Iterates over the brokers that host a replica of a partition and can step.
     fn holders<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = (usize, &'a Broker)> {
         let now = self.now();
         self.slots.iter().enumerate().filter_map(move |(slot, place)| match &place.node {
@@ -104,7 +104,7 @@ impl World {
         }
     }
 
-    /// The id of a member that goes by its id or its `client.id`.
+    /// Resolves a member id or `client.id` to a member id.
     fn member(&self, group: &StrBytes, member: &StrBytes) -> Result<StrBytes, FaultError> {
         let members = self.check_group(group)?.members;
         let found = members.iter().find(|(id, client)| *id == member || *client == member);
@@ -115,7 +115,7 @@ impl World {
         })
     }
 
-    /// The partition of `__consumer_offsets` that keeps a group.
+    /// Returns the `__consumer_offsets` partition that stores a group.
     fn partition_of_group(&self, group: &StrBytes) -> Result<TopicPartition, FaultError> {
         let topic = StrBytes::from_static_str(GROUP_METADATA_TOPIC);
         self.check_partition(&TopicPartition::new(topic.clone(), 0))?;

@@ -1,4 +1,4 @@
-//! Faults of disks, as the world has them.
+//! Applies disk faults.
 
 use klamm_node::NodeId;
 
@@ -8,7 +8,7 @@ use crate::node::{Node, Slot};
 use crate::world::World;
 
 impl Slot {
-    /// The node's disk, wherever it is.
+    /// Returns the node's disk, whether or not the node is running.
     fn faulty_disk(&mut self) -> Option<&mut FaultyDisk> {
         let disk = match &mut self.node {
             Some(node) => Node::disk_mut(node)?,
@@ -19,12 +19,16 @@ impl Slot {
 }
 
 impl World {
-    /// Arms a fault of a disk.
+    /// Arms a disk fault.
     ///
     /// # Errors
-    /// When bits are to flip where there are none.
+    ///
+    /// Returns an error if the node has no disk, or the location of a bit flip does not exist.
     pub(crate) fn arm_disk(&mut self, id: FaultId, node: NodeId, fault: DiskFault) -> Result<(), FaultError> {
-        let no_disk = || FaultError::Disk { node, why: "it was lost when the node did not start".to_owned() };
+        let no_disk = || FaultError::Disk {
+            node,
+            why: "the disk is unavailable because the node failed to start".to_owned(),
+        };
         let slot = self.slot(node).ok_or_else(no_disk)?;
         let disk = self.slots[slot].faulty_disk().ok_or_else(no_disk)?;
         if let DiskFault::BitRot { place, mask } = &fault {
@@ -42,8 +46,8 @@ impl World {
         Ok(())
     }
 
-    /// Makes brokers check from now on what they would otherwise trust memory to keep: stored
-    /// bytes are about to change.
+    /// Enables CRC validation on all brokers, because stored bytes are about to be corrupted.
+    /// Brokers otherwise trust data in memory.
     pub(crate) fn expect_corruption(&mut self) {
         self.faults.corrupts = true;
         for slot in 0..self.slots.len() {
@@ -51,7 +55,7 @@ impl World {
         }
     }
 
-    /// Has a broker check what it is sent, if bytes may have been changed.
+    /// Enables CRC validation on a broker if bytes may have been corrupted.
     pub(crate) fn check_checksums(&mut self, slot: usize) {
         if self.faults.corrupts
             && let Some(Node::Broker(broker)) = &mut self.slots[slot].node
@@ -68,8 +72,8 @@ impl World {
         }
     }
 
-    /// Counts and tells what faults of a disk did in a step. Returns how much longer the step
-    /// takes.
+    /// Counts and traces the disk faults that fired in a step. Returns the time that they add to
+    /// the step.
     pub(crate) fn note_disk(&mut self, slot: usize) -> std::time::Duration {
         let node = self.slots[slot].id;
         let Some(deeds) = self.slots[slot].faulty_disk().map(FaultyDisk::take_deeds) else {

@@ -1,4 +1,4 @@
-//! Injecting and healing.
+//! Fault injection and healing.
 
 use klamm_node::{NodeId, Timestamp, TraceKind};
 
@@ -8,10 +8,11 @@ use crate::input::{Command, Input, Output};
 use crate::world::World;
 
 impl World {
-    /// Makes something go wrong at `now`, under the next free id.
+    /// Injects a fault at `now` under the next free id.
     ///
     /// # Errors
-    /// When the fault cannot be; then nothing of it happened.
+    ///
+    /// Returns an error if the fault is invalid. It then has no effect.
     pub fn inject(
         &mut self,
         now: Timestamp,
@@ -23,10 +24,11 @@ impl World {
         Ok(id)
     }
 
-    /// Ends a fault at `now`.
+    /// Heals a fault at `now`.
     ///
     /// # Errors
-    /// When there is no such fault, or it is over.
+    ///
+    /// Returns an error if the fault does not exist, or is already healed or exhausted.
     pub fn heal(&mut self, now: Timestamp, id: FaultId, out: &mut Vec<Output>) -> Result<(), FaultError> {
         self.try_command(now, id, Command::Heal(id), out)
     }
@@ -49,12 +51,12 @@ impl World {
         }
     }
 
-    /// Every fault that was injected, by id, those that are over among them.
+    /// Returns the status of all injected faults by id, including healed and exhausted ones.
     pub fn faults(&self) -> Vec<FaultStatus> {
         self.faults.registry.statuses().map(|status| self.with_held(status)).collect()
     }
 
-    /// One fault.
+    /// Returns the status of one fault.
     pub fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         let status = self.faults.registry.statuses().find(|status| status.id == id)?;
         Some(self.with_held(status))
@@ -80,13 +82,13 @@ impl World {
         }
     }
 
-    /// The faults that have not fired. A test that passes with one of them may have tested
-    /// nothing.
+    /// Returns the faults that have never fired. A test that passes with such a fault may not have
+    /// tested anything.
     pub fn inert_faults(&self) -> Vec<FaultStatus> {
         self.faults.registry.statuses().filter(|status| status.fired == 0).collect()
     }
 
-    /// An id that no fault has had.
+    /// Returns an unused fault id.
     pub fn next_fault_id(&self) -> FaultId {
         self.faults.registry.next_id()
     }
@@ -119,7 +121,7 @@ impl World {
         }
     }
 
-    /// Takes note of a fault that is armed.
+    /// Registers a fault as armed and records a `FaultArmed` trace event.
     pub(crate) fn inject_armed(&mut self, id: FaultId, fault: Fault) {
         if self.trace.is_enabled() {
             let kind = TraceKind::FaultArmed { fault: id.0, text: fault.to_string() };
@@ -129,14 +131,14 @@ impl World {
         self.faults.registry.arm(id, fault);
     }
 
-    /// What happens from here on follows from the last event.
+    /// Makes the last trace event the cause of subsequent events.
     fn follow_last(&mut self) {
         let cause = self.trace.effect();
         self.trace.begin(cause);
         self.schedule.follow(cause);
     }
 
-    /// Counts and tells that a fault fired.
+    /// Increments the fault's fire count and records a `FaultFired` trace event.
     pub(crate) fn fired(&mut self, id: FaultId, node: Option<NodeId>, text: impl FnOnce() -> String) {
         let now = self.now();
         self.faults.registry.fired(id, now, node, &mut self.trace, text);

@@ -1,4 +1,4 @@
-//! How faults take effect in a world: injecting and healing them, and what each kind does.
+//! Applies faults to a world: injection, healing, and the effect of each kind.
 
 mod breakpoint;
 mod check;

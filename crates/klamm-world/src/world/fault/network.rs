@@ -1,5 +1,4 @@
-//! Faults of the network, as the world meets them: messages that are held, lost or slowed, and
-//! connections that break.
+//! Applies network faults: holds, drops or delays messages, and resets connections.
 
 use std::time::Duration;
 
@@ -14,7 +13,7 @@ use crate::network::{Body, Message, Name, client_of};
 use crate::world::World;
 
 impl World {
-    /// Begins a fault of the network. A reset happens at once, and is over.
+    /// Arms a network fault. A reset is applied immediately and then ends.
     pub(super) fn arm_network(&mut self, id: FaultId, fault: NetworkFault, out: &mut Vec<Output>) {
         if let NetworkFault::Reset { link } = fault {
             self.faults.registry.disarm(id);
@@ -25,14 +24,15 @@ impl World {
         }
     }
 
-    /// Ends a fault of the network; what it held goes on its way, unless another holds it too.
+    /// Disarms a network fault and sends the messages that it held, unless another fault holds them
+    /// too.
     pub(super) fn disarm_network(&mut self, id: FaultId) {
         for HeldMessage { from, to, kind, event, .. } in self.faults.network.disarm(id) {
             self.transmit_past_faults(from, to, kind, event);
         }
     }
 
-    /// As [`World::transmit`], once there ever was a fault of the network.
+    /// Like [`World::transmit`], but applies network faults. Used once any has been armed.
     pub(in crate::world) fn transmit_past_faults(
         &mut self,
         from: NodeId,
@@ -54,7 +54,7 @@ impl World {
                 self.schedule.push(self.now(), at, event);
             }
             Passage::Stopped(by, fate) => {
-                // TCP says that a connection is closed until that is heard.
+                // TCP retransmits a close until it is acknowledged, so a close is never lost.
                 let fate = if event.closes().is_some() { Fate::Held } else { fate };
                 self.fired(by, None, || {
                     let fate = if fate == Fate::Held { "held" } else { "lost" };
@@ -68,11 +68,11 @@ impl World {
         }
     }
 
-    /// Breaks every connection between two peers: what is under way is gone, and both ends are
-    /// told.
+    /// Resets all connections between two peers. Messages in transit are dropped, and both sides
+    /// are notified.
     fn reset_connections(&mut self, link: Link, out: &mut Vec<Output>) {
-        // Clients that are about to hear that a connection is closed hear it now: the world has
-        // forgotten it.
+        // Deliver pending close notifications now, because the world has already removed those
+        // connections.
         let mut closed = Vec::new();
         self.schedule.retain(|event| {
             let stays = !event.link().is_some_and(|(from, to)| link.joins(from, to));
@@ -100,7 +100,7 @@ impl World {
         }
     }
 
-    /// Tells the client of a connection at once that it is closed.
+    /// Notifies a connection's client immediately that the connection is closed.
     fn tell_closed(&mut self, connection: ConnectionId, out: &mut Vec<Output>) {
         match client::owner(connection) {
             Some(owner) => {

@@ -1,4 +1,4 @@
-//! Faults of brokers and controllers.
+//! Applies faults to brokers and controllers.
 
 use std::time::Duration;
 
@@ -11,12 +11,12 @@ use crate::node::End;
 use crate::world::World;
 
 impl World {
-    /// Carries out a fault of a node that was checked.
+    /// Applies a node fault that has already been validated.
     pub(crate) fn arm_node(&mut self, id: FaultId, node: NodeId, fault: NodeFault, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(node) else { return };
         let now = self.now();
         match fault {
-            // Once, and at once.
+            // One-shot faults, which are applied immediately.
             NodeFault::Stop
             | NodeFault::Start
             | NodeFault::Restart
@@ -76,13 +76,14 @@ impl World {
                 self.expire_session(node, out);
             }
             NodeFault::ExpireSession => self.expire_session(node, out),
-            // Whoever speaks TLS for this world asks for it.
+            // The driver, which terminates TLS, polls for this with `wrong_certificate`.
             NodeFault::Certificate { .. } => {}
         }
     }
 
-    /// The wrong certificate that clients of a broker are to be shown now, and the fault that says
-    /// so. Whoever shows it tells with [`Input::WrongCertificate`](crate::Input::WrongCertificate).
+    /// Returns the invalid certificate that a broker must currently present to clients, and the
+    /// fault that requires it. The driver reports each use with
+    /// [`Input::WrongCertificate`](crate::Input::WrongCertificate).
     pub fn wrong_certificate(&self, broker: NodeId) -> Option<(FaultId, WrongCertificate)> {
         self.faults.registry.armed().find_map(|(id, fault)| match fault {
             Fault::Node { node, fault: NodeFault::Certificate { wrong } } if *node == broker => {
@@ -92,7 +93,7 @@ impl World {
         })
     }
 
-    /// A client is shown a wrong certificate.
+    /// Records that an invalid certificate was presented to a client.
     pub(crate) fn show_wrong_certificate(&mut self, id: FaultId) {
         if let Some(Fault::Node { node, fault: NodeFault::Certificate { wrong } }) =
             self.faults.registry.get(id).filter(|_| self.faults.registry.is_armed(id))
@@ -102,7 +103,7 @@ impl World {
         }
     }
 
-    /// Ends a fault of a node.
+    /// Disarms a node fault.
     pub(crate) fn disarm_node(&mut self, id: FaultId, node: NodeId, fault: NodeFault) {
         let Some(slot) = self.slot(node) else { return };
         let now = self.now();
@@ -122,8 +123,8 @@ impl World {
         }
     }
 
-    /// Makes a slow node's step take longer. Returns when the step is done, and how long it took by
-    /// itself; `None` for at once.
+    /// Adds the delays of slow-node and slow-disk faults to a step. Returns the step's end time and
+    /// its own duration, or `None` if it takes no time.
     pub(crate) fn slow_down(&mut self, slot: usize) -> Option<(Timestamp, Duration)> {
         let now = self.now();
         let disk = if self.faults.disks { self.note_disk(slot) } else { Duration::ZERO };

@@ -1,4 +1,4 @@
-//! Faults of requests and their answers.
+//! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
 use klamm_client as client;
@@ -15,7 +15,7 @@ use crate::input::{Damage, Output};
 use crate::world::World;
 
 impl World {
-    /// Arms a fault of requests.
+    /// Arms a request fault.
     pub(crate) fn arm_request(&mut self, id: FaultId, on: RequestMatch, only: Only, action: RequestAction) {
         let rule = RequestRule::new(self.settings.seed, id, on, only, action);
         self.faults.looks_at_answers |= only.is_of_answers();
@@ -23,7 +23,7 @@ impl World {
         self.faults.requests.insert(at, rule);
     }
 
-    /// Ends a fault of requests; what it held goes on its way.
+    /// Disarms a request fault and releases the messages that it held.
     pub(crate) fn disarm_request(&mut self, id: FaultId) {
         let Some(at) = self.faults.requests.iter().position(|rule| rule.id == id) else { return };
         let rule = self.faults.requests.remove(at);
@@ -39,14 +39,14 @@ impl World {
         self.faults.answers.retain(|_, struck| struck.id != id);
     }
 
-    /// Forgets what would happen to the answers for requests that `gone` names: nobody waits for
-    /// them any more.
+    /// Discards the pending response faults of the requests selected by `gone`, whose responses
+    /// will never be sent.
     pub(crate) fn forget_struck(&mut self, gone: impl Fn(NodeId, &ReplyTo) -> bool) {
         self.faults.answers.retain(|to, struck| !gone(struck.node, to));
     }
 
-    /// Lets request faults hit a request at a node's door. Gives the request back if the node is
-    /// to handle it.
+    /// Applies request faults to a request that arrives at a node. Returns the request if the node
+    /// should handle it.
     pub(crate) fn strike_request(
         &mut self,
         node: NodeId,
@@ -97,8 +97,8 @@ impl World {
                 || self.session_is_about(node, &incoming.request, &rule.on.topic, rule.on.partition))
     }
 
-    /// Whether an incremental fetch, which names only what changes, is about a partition of its
-    /// session.
+    /// Returns `true` if the session of an incremental fetch includes a matching partition. The
+    /// request itself lists only the partitions that changed.
     fn session_is_about(
         &self,
         node: NodeId,
@@ -138,7 +138,7 @@ impl World {
                 let response = error_response(&incoming.request, incoming.api_version, error);
                 match response.filter(|_| is_answered) {
                     Some(response) => self.reply(node, to, response, None, out),
-                    // As Kafka does with an error that it cannot tell.
+                    // Kafka closes the connection when it cannot return the error in a response.
                     None => self.disconnect_caller(node, to, out),
                 }
             }
@@ -154,8 +154,8 @@ impl World {
         None
     }
 
-    /// Lets answer faults hit an answer that leaves a node. Gives the answer back if it is to be
-    /// sent as it is.
+    /// Applies response faults to a response that a node sends. Returns the response if it should
+    /// be sent unchanged.
     pub(crate) fn strike_answer(
         &mut self,
         node: NodeId,
@@ -180,7 +180,8 @@ impl World {
                 ReplyTo::Client { connection, .. } if client::owner(connection).is_none() => {
                     self.reply(node, to, response, Some(Damage::Truncate { bytes }), out);
                 }
-                // A simulated message has no bytes to cut off, so its connection breaks instead.
+                // A simulated message has no bytes to truncate, so its connection is closed
+                // instead.
                 _ => self.disconnect_caller(node, to, out),
             },
             RequestAction::Corrupt { byte, mask } => {
@@ -219,7 +220,7 @@ impl World {
         None
     }
 
-    /// Whether a fault looks at answers, and hits this one.
+    /// Returns the fault that matches on Fetch responses and fires on this one, if any.
     fn strike_fetch_answer(&mut self, node: NodeId, to: ReplyTo, response: &Response) -> Option<Struck> {
         let (Response::Fetch(fetch), ReplyTo::Node { node: fetcher, .. }) = (response, to) else {
             return None;
@@ -252,7 +253,7 @@ impl World {
         })
     }
 
-    /// Whether a fault closes the connection of a request that has no answer.
+    /// Returns `true` if a fault closes the connection after a request that has no response.
     pub(crate) fn strike_no_answer(&mut self, to: ReplyTo) -> bool {
         let Some(struck) = self.faults.answers.remove(&to) else { return false };
         let closes = struck.action == RequestAction::CloseAfter;
@@ -279,7 +280,8 @@ fn sender(to: &ReplyTo) -> String {
     }
 }
 
-/// Flips bits of the first records in a fetch's answer; false when there are none.
+/// Flips bits in the first non-empty records of a Fetch response. Returns `false` if it has no
+/// records.
 fn corrupt_records(response: &mut Response, byte: u32, mask: u8) -> bool {
     let Response::Fetch(FetchResponse { topics, .. }) = response else { return false };
     let mut partitions = topics.iter_mut().flat_map(|topic| &mut topic.partitions);

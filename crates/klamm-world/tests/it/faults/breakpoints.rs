@@ -1,4 +1,4 @@
-//! Named points at which a node is held.
+//! Breakpoint tests.
 
 use std::time::Duration;
 
@@ -36,9 +36,9 @@ fn after_append_before_ack() {
     stage.result(producer, op).unwrap();
 }
 
-/// The race that alone answers NOT_ENOUGH_REPLICAS_AFTER_APPEND since Kafka 3.7: the high watermark
-/// has passed the records while the ISR was large enough, and the ISR shrinks before the purgatory
-/// looks.
+/// Since Kafka 3.7, only this race returns `NOT_ENOUGH_REPLICAS_AFTER_APPEND`: the high watermark
+/// passes the records while the ISR is large enough, and the ISR shrinks before the purgatory
+/// checks the request.
 #[test]
 fn after_hw_advance_before_purgatory() {
     let mut stage = Stage::with_topic(2, MIN_ISR_2);
@@ -52,9 +52,12 @@ fn after_hw_advance_before_purgatory() {
     let id = stage.inject(point);
     let op = stage.send(producer, "a");
     wait_for(&mut stage, id);
-    assert_eq!(stage.partition().logs[&NodeId(1)].high_watermark, 2, "it has moved");
+    assert_eq!(stage.partition().logs[&NodeId(1)].high_watermark, 2, "the high watermark has advanced");
     stage.run(SECOND);
-    assert!(stage.world.client_op(producer, op).unwrap().ended.is_none(), "but nobody was told");
+    assert!(
+        stage.world.client_op(producer, op).unwrap().ended.is_none(),
+        "the produce is not acknowledged yet"
+    );
     stage.crash(2);
     stage.crash(3);
     stage.run_until("an ISR of one", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 1);
@@ -76,11 +79,15 @@ fn a_proposed_isr_is_held_on_its_way_and_on_its_way_back() {
         let producer = stage.producer(persistent(true));
         let op = stage.send(producer, "a");
         wait_for(&mut stage, id);
-        assert_eq!(stage.partition().isr.len(), seen, "{at}: what the controller has");
+        assert_eq!(stage.partition().isr.len(), seen, "{at}: the controller's ISR");
         stage.run(SECOND);
-        // What the controller has decided the leader may also learn from the metadata log.
+        // The leader can also learn the controller's decision from the metadata log.
         let ended = stage.world.client_op(producer, op).unwrap().ended.is_some();
-        assert_eq!(ended, at == PausePoint::AlterPartitionAnswerInFlight, "the larger ISR counts");
+        assert_eq!(
+            ended,
+            at == PausePoint::AlterPartitionAnswerInFlight,
+            "the leader waits for the maximal ISR"
+        );
         stage.heal(id);
         stage.result(producer, op).unwrap();
     }
@@ -97,7 +104,7 @@ fn between_truncate_and_fetch() {
     });
     stage.sent(producer, "a");
     stage.run(SECOND);
-    // Broker 1 appends what nobody fetches, and another leads.
+    // Broker 1 appends a record that is not replicated, then loses the leadership.
     let cuts = [2, 3].map(|node| {
         let link = Link::between(1, node);
         stage.inject(NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost })
@@ -113,11 +120,15 @@ fn between_truncate_and_fetch() {
     let other = stage.producer(once());
     let op = stage.send(other, "b");
     stage.run(SECOND);
-    assert_eq!(stage.partition().logs[&NodeId(1)].log_end, 1, "cut off, and nothing fetched");
+    assert_eq!(
+        stage.partition().logs[&NodeId(1)].log_end,
+        1,
+        "the log is truncated and nothing has been fetched"
+    );
     assert_eq!(stage.partition().logs[&NodeId(2)].log_end, 2);
     stage.heal(id);
     let _ = stage.result(other, op);
-    stage.run_until("one log", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    stage.run_until("the logs to converge", |world| world.partition(TOPIC, 0).unwrap().is_settled());
     assert_eq!(stage.partition().log_end(), Some(2));
 }
 
@@ -140,7 +151,7 @@ fn a_followers_fetch_answer_is_held() {
 
 const COORDINATORS: [&str; 3] = ["__transaction_state", "__consumer_offsets", "__share_group_state"];
 
-/// What a broker says to one who takes it for the coordinator of `g`.
+/// Sends a broker a request for the coordinator of `g`, and returns the error code.
 fn asked_as_coordinator(stage: &mut Stage, broker: i32, topic: &str) -> ErrorCode {
     let (key, request) = match topic {
         "__transaction_state" => {
@@ -168,8 +179,8 @@ fn asked_as_coordinator(stage: &mut Stage, broker: i32, topic: &str) -> ErrorCod
     ErrorCode::from_code(code).unwrap()
 }
 
-/// A cluster in which broker 1 coordinates, and a breakpoint that holds broker 2 when it is
-/// elected.
+/// Returns a cluster in which broker 1 is the coordinator, and a breakpoint that holds broker 2
+/// when it is elected.
 fn with_coordinator(seed: u64, topic: &str) -> (Stage, FaultId) {
     let mut stage = Stage::new(seed, &[]);
     stage.create_topic(topic, &[&[1, 2, 3]]);
@@ -212,7 +223,7 @@ fn a_coordinator_is_found_while_it_loads() {
         let find = FindCoordinatorRequest::default().with_key_type(key_type);
         let find = Request::FindCoordinator(find.with_coordinator_keys(vec!["g".into()]));
         let ResponseKind::FindCoordinator(found) = stage.request(ApiKey::FindCoordinator, find) else {
-            panic!("another answer")
+            panic!("unexpected response")
         };
         let found = &found.coordinators[0];
         assert_eq!((found.error_code, found.node_id.0), (0, 2));
@@ -228,7 +239,7 @@ fn a_coordinator_that_resigns_gives_its_load_up() {
         elect(&mut stage, topic, 3);
         assert_eq!(stage.held(id), 0, "{topic}");
         assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::NotCoordinator);
-        // It comes to the point anew with its next election, and again in its next life.
+        // The breakpoint is reached again at the next election, and again in the next incarnation.
         elect(&mut stage, topic, 2);
         assert_eq!((stage.held(id), stage.fired(id)), (1, 2));
         stage.command(Command::Stop(NodeId(2)));
@@ -239,7 +250,7 @@ fn a_coordinator_that_resigns_gives_its_load_up() {
         elect(&mut stage, topic, 2);
         assert_eq!((stage.held(id), stage.fired(id)), (1, 3));
         assert_eq!(asked_as_coordinator(&mut stage, 2, topic), ErrorCode::CoordinatorLoadInProgress);
-        // What is let go after it has resigned stays given up.
+        // Releasing the breakpoint after the broker has resigned does not resume the load.
         elect(&mut stage, topic, 3);
         stage.heal(id);
         stage.run(SECOND);
@@ -256,7 +267,7 @@ fn metadata_that_no_other_controller_has_is_not_committed() {
     let point = Breakpoint::at(PausePoint::AfterMetadataAppendBeforeReplication).node(active);
     let id = cluster.world.inject(now, point, &mut Vec::new()).unwrap();
     let before = cluster.world.quorum()[&active];
-    // The broker goes: a record that fences it is appended, and goes nowhere.
+    // The broker crashes. The record that fences it is appended but not replicated.
     cluster.command(klamm_world::Command::Crash(NodeId(1)));
     cluster.wait_for(60, "the breakpoint", |world| world.fault(id).unwrap().held > 0);
     let held = cluster.world.quorum()[&active];

@@ -1,4 +1,4 @@
-//! Moves of the cluster.
+//! Cluster fault tests.
 
 use std::time::Duration;
 
@@ -31,14 +31,14 @@ fn an_isr_is_held_and_set() {
     let op = stage.send(producer, "a");
     stage.run(5 * SECOND);
     let _ = op;
-    assert_eq!(stage.partition().isr.len(), 3, "the controller has not heard");
+    assert_eq!(stage.partition().isr.len(), 3, "the controller has not received the proposal");
     assert!(stage.fired(hold) > 0);
     stage.heal(hold);
     stage.run_until("a smaller ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 2);
     stage.heal(cut);
-    stage.run_until("the whole ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
+    stage.run_until("the full ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
 
     let set = stage.inject(ClusterFault::SetIsr { partition: partition(), isr: vec![NodeId(1)] });
     assert_eq!((stage.partition().isr, stage.fired(set)), (vec![NodeId(1)], 1));
-    stage.run_until("the whole ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
+    stage.run_until("the full ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
 }

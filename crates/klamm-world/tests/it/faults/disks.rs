@@ -1,4 +1,4 @@
-//! Faults of disks.
+//! Disk fault tests.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::scripted::{Stage, TOPIC};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A stage whose partition has records 0 to 4, each in a batch of its own, on every replica.
+/// Returns a cluster whose partition has records 0 to 4, one per batch, on every replica.
 fn with_records(seed: u64) -> Stage {
     let mut stage = Stage::with_topic(seed, &[]);
     let producer = stage.warm_producer(once());
@@ -56,7 +56,7 @@ fn a_read_error_is_told_to_who_reads() {
     stage.crash(3);
     stage.run(SECOND);
     stage.start(3);
-    // The follower has everything already; who reads is a consumer.
+    // The follower is already caught up, so use a consumer to cause reads.
     let spec = klamm_world::ConsumerSpec { topic: TOPIC.into(), max_wait_ms: 500, read_committed: false };
     stage.add(klamm_world::ClientSpec::Consumer(spec));
     stage.run(5 * SECOND);
@@ -71,7 +71,7 @@ fn a_failed_flush_is_told_to_the_log() {
     let op = stage.send(producer, "a");
     let _ = stage.result(producer, op);
     assert_eq!(stage.fired(id), 1);
-    assert!(!stage.world.fault(id).unwrap().armed, "it is used up");
+    assert!(!stage.world.fault(id).unwrap().armed, "the fault is exhausted");
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn a_slow_disk_delays_what_waits_for_it() {
 fn a_power_loss_leaves_what_was_chosen() {
     let end_after = |keep: Keep| {
         let mut stage = with_records(5);
-        // All at once, or the others would bring back what is lost.
+        // Cut the power of all brokers together, or the others would restore the lost records.
         let ids = [1, 2, 3].map(|node| stage.disk_fault(node, DiskFault::AtPowerLoss { scope: log(), keep }));
         for node in [1, 2, 3] {
             stage.node_fault(node, NodeFault::PowerLoss);
@@ -112,8 +112,8 @@ fn a_power_loss_leaves_what_was_chosen() {
     assert_eq!(end_after(Keep::Everything), 5);
     assert_eq!(end_after(Keep::Nothing), 0);
     assert_eq!(end_after(Keep::UpTo { offset: 3 }), 3);
-    assert_eq!(end_after(Keep::Torn { offset: 2, bytes: 30 }), 2, "the torn batch is cut off");
-    assert_eq!(end_after(Keep::Bytes(75)), 1, "one batch and a piece of the next");
+    assert_eq!(end_after(Keep::Torn { offset: 2, bytes: 30 }), 2, "the torn batch is truncated");
+    assert_eq!(end_after(Keep::Bytes(75)), 1, "one batch and part of the next survive");
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn flipped_bits_are_found_when_they_are_read() {
     stage.run(5 * SECOND);
     assert!(stage.story().contains("[1] t-0 log end 2 -> "), "{}", stage.story());
     assert!(stage.story().contains("fault #0 fired: bits of byte"), "{}", stage.story());
-    // The log was recovered up to the rotten batch, and the rest fetched anew.
-    stage.run_until("its return", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    // The log was recovered up to the corrupt batch, and the rest was fetched again.
+    stage.run_until("the replica to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
     assert_eq!(stage.partition().log_end(), Some(5));
 }

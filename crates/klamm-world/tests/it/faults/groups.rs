@@ -1,4 +1,4 @@
-//! Moves of a group and its coordinator.
+//! Tests of the faults that affect a group and its coordinator.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ const CONFIG: &[(&str, &str)] = &[
     ("offsets.topic.num.partitions", "1"),
 ];
 
-/// A group of two members that poll for an hour, settled.
+/// Returns a stable group of two members that poll for an hour.
 fn with_group(seed: u64) -> (Stage, [ClientId; 2]) {
     let mut stage = Stage::new(seed, CONFIG);
     stage.create_topic(TOPIC, &[&[1, 2, 3], &[2, 3, 1]]);
@@ -68,7 +68,7 @@ fn a_member_is_found_expired_and_joins_anew() {
     settle(&mut stage, &members, before);
     assert_eq!(stage.fired(id), 1);
     let error = stage.try_inject(ClusterFault::ExpireMember { group: "g".into(), member: "nobody".into() });
-    assert!(error.unwrap_err().to_string().starts_with("group g has no member nobody; the members are "));
+    assert!(error.unwrap_err().to_string().starts_with("group g has no member nobody; known members: "));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Each fault is injected, is seen to fire, and changes what happens.
+//! Tests that each fault can be injected, fires, and has its effect.
 
 mod breakpoints;
 mod cluster;
@@ -47,7 +47,7 @@ impl Stage {
         self.world.fault(id).unwrap().held
     }
 
-    /// A producer that has its connections and its id, and has produced one record.
+    /// Returns a producer that is connected, has a producer id, and has produced one record.
     fn warm_producer(&mut self, spec: ScriptedProducerSpec) -> ClientId {
         let producer = self.producer(spec);
         assert_eq!(self.sent(producer, "warm").base_offset, Some(0));
@@ -59,7 +59,7 @@ fn partition() -> TopicPartition {
     TopicPartition::new(TOPIC, 0)
 }
 
-/// A producer that sends once, and gives up after two seconds.
+/// Returns a producer without retries and with a 2 s request timeout.
 fn once() -> ScriptedProducerSpec {
     let client = ClientSettings {
         request_timeout: std::time::Duration::from_secs(2),
@@ -68,7 +68,7 @@ fn once() -> ScriptedProducerSpec {
     ScriptedProducerSpec { client, idempotent: false, retries: 0, ..ScriptedProducerSpec::default() }
 }
 
-/// A producer that retries, and gives a request up after two seconds.
+/// Returns a producer with retries and a 2 s request timeout.
 fn persistent(idempotent: bool) -> ScriptedProducerSpec {
     let client = ClientSettings {
         request_timeout: std::time::Duration::from_secs(2),

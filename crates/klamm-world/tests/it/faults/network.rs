@@ -1,4 +1,4 @@
-//! Faults of the network.
+//! Network fault tests.
 
 use std::time::Duration;
 
@@ -25,21 +25,22 @@ fn a_follower_that_is_cut_off_leaves_the_isr_and_comes_back() {
         assert!(stage.fired(cut) > 0);
         assert_eq!(stage.held(cut) > 0, fate == Fate::Held);
         stage.heal(cut);
-        stage.run_until("its return", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+        stage.run_until("the follower to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
     }
 }
 
 #[test]
 fn a_one_way_cut_loses_requests_or_answers() {
-    // The leader cannot reach the controller, which reaches it: it is fenced though it leads on.
+    // The leader cannot reach the controller, but the controller can reach it. It is fenced while
+    // it still acts as leader.
     let mut stage = Stage::with_topic(2, LAG);
     let link = Link::one_way(1, CONTROLLER);
     let cut = stage.inject(NetworkFault::cut(link));
     stage.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
     stage.heal(cut);
-    stage.run_until("its return", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    stage.run_until("the broker to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
 
-    // Answers to clients do not get through: what is acknowledged is not heard of.
+    // Responses to clients are dropped, so the acknowledgement is lost.
     let producer = stage.producer(persistent(true));
     stage.sent(producer, "b");
     let leader = stage.partition().leader.unwrap();
@@ -48,11 +49,11 @@ fn a_one_way_cut_loses_requests_or_answers() {
     let lost = stage.inject(NetworkFault::Cut { link, messages: Messages::Answers, fate: Fate::Lost });
     let op = stage.send(producer, "c");
     stage.run(SECOND);
-    assert_eq!(stage.partition().log_end(), Some(end + 1), "the request got through");
+    assert_eq!(stage.partition().log_end(), Some(end + 1), "the request was delivered");
     assert!(stage.world.client_op(producer, op).unwrap().ended.is_none());
     stage.heal(lost);
     stage.result(producer, op).unwrap();
-    assert_eq!(stage.partition().log_end(), Some(end + 1), "it was sent again, and is there once");
+    assert_eq!(stage.partition().log_end(), Some(end + 1), "the retry wrote no duplicate");
     assert!(stage.fired(lost) > 0);
 }
 
@@ -65,7 +66,7 @@ fn a_partitioned_minority_loses_its_leadership() {
     stage.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
     assert!(stage.fired(partition) > 0);
     stage.heal(partition);
-    stage.run_until("one cluster", |world| {
+    stage.run_until("the cluster to recover", |world| {
         world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled()
     });
 }
@@ -93,7 +94,7 @@ fn latency_jitter_and_bandwidth_take_time() {
     assert_eq!(latency, plain + 200);
     let jitter = took(Some(NetworkFault::Jitter { link, up_to: Duration::from_millis(100) }));
     assert!(jitter > plain && jitter < plain + 200, "{plain} {jitter}");
-    // A batch of one record has some 70 bytes, and whatever is around it counts as 128.
+    // A batch with one record has about 70 bytes, plus 128 bytes of assumed message overhead.
     let narrow = took(Some(NetworkFault::Bandwidth {
         link: Link::one_way(Peer::Clients, 1),
         bytes_per_second: 1_000,
@@ -135,7 +136,7 @@ fn a_reset_is_told_to_both_ends_at_once() {
     assert!(stage.partition().is_settled());
 }
 
-/// A socket that nobody serves would keep its client waiting.
+/// Otherwise the client would wait forever on a socket that is no longer served.
 #[test]
 fn a_client_hears_in_the_end_that_its_broker_closed_the_connection() {
     let link = Link::between(1, Peer::Clients);

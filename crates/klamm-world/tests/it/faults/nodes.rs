@@ -1,4 +1,4 @@
-//! Faults of brokers and controllers.
+//! Tests of broker and controller faults.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn a_node_is_stopped_started_and_restarted() {
     let stop = stage.node_fault(1, NodeFault::Stop);
     stage.run(2 * SECOND);
     assert!(!stage.world.is_up(NodeId(1)));
-    assert_eq!(stage.partition().leader, Some(NodeId(2)), "it handed over");
+    assert_eq!(stage.partition().leader, Some(NodeId(2)), "the leadership was handed over");
     let start = stage.node_fault(1, NodeFault::Start);
     stage.run(2 * SECOND);
     assert!(stage.world.is_ready());
@@ -42,7 +42,7 @@ fn a_node_says_how_it_stands() {
     assert_eq!((state(&stage, 1), state(&stage, 2)), (NodeState::Paused, NodeState::Down));
     stage.node_fault(2, NodeFault::Start);
     stage.run(SECOND);
-    // Its earlier session is not over: the controller does not let it in.
+    // The previous session has not expired, so the controller rejects the registration.
     assert_eq!(state(&stage, 2), NodeState::Waiting);
     let told = stage.world.status().to_string();
     assert!(
@@ -50,7 +50,9 @@ fn a_node_says_how_it_stands() {
         "{told}"
     );
     stage.node_fault(1, NodeFault::Resume);
-    stage.run_until("all of them", |world| world.nodes().iter().all(|node| node.state == NodeState::Up));
+    stage.run_until("all nodes to be up", |world| {
+        world.nodes().iter().all(|node| node.state == NodeState::Up)
+    });
 }
 
 #[test]
@@ -86,13 +88,14 @@ fn a_paused_leader_is_a_zombie_and_hears_of_it_when_it_is_resumed() {
     });
     assert!(stage.world.is_up(NodeId(1)));
     assert_eq!(stage.result(producer, op).unwrap_err().name(), "REQUEST_TIMED_OUT");
-    assert!(stage.held(pause) > 0, "what came waits at its door");
+    assert!(stage.held(pause) > 0, "events are queued in its inbox");
     let resume = stage.node_fault(1, NodeFault::Resume);
-    stage
-        .run_until("its return", |world| world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled());
+    stage.run_until("the broker to rejoin", |world| {
+        world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled()
+    });
     assert_eq!((stage.fired(pause), stage.fired(resume)), (1, 1));
     assert!(!stage.world.fault(pause).unwrap().armed);
-    // The request reached it after its leadership had gone, or was appended and cut off again.
+    // The request arrived after it lost the leadership, or was appended and then truncated.
     assert_eq!(stage.partition().leader_epoch, 1);
 }
 
@@ -143,14 +146,14 @@ fn a_wall_clock_that_jumps_shrinks_the_isr_and_ends_no_session() {
     assert_eq!(
         stage.partition().isr.len(),
         2,
-        "the follower lags by the leader's clock: {}",
+        "the follower lags according to the leader's wall clock: {}",
         stage.partition()
     );
-    assert!(!stage.story().contains("session timed out"), "sessions go by the monotonic clock");
+    assert!(!stage.story().contains("session timed out"), "sessions use the monotonic clock");
     stage.heal(jump);
     stage.heal(held);
     let _ = op;
-    stage.run_until("the ISR", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    stage.run_until("the full ISR", |world| world.partition(TOPIC, 0).unwrap().is_settled());
 }
 
 #[test]
@@ -160,22 +163,22 @@ fn a_monotonic_clock_that_jumps_ends_sessions() {
     stage.run(SECOND);
     assert!(stage.story().contains("fenced: session timed out"), "{}", stage.story());
     assert_eq!(stage.fired(jump), 1);
-    stage.run_until("everybody's return", |world| {
+    stage.run_until("all brokers to rejoin", |world| {
         world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled()
     });
     let times: Vec<_> = stage.world.trace().events().map(|event| event.at).collect();
-    assert!(times.is_sorted(), "the trace shows the world's time");
+    assert!(times.is_sorted(), "the trace uses world time");
 }
 
 #[test]
 fn a_controller_whose_clock_races_fences_brokers_that_are_well() {
     let mut stage = Stage::with_topic(8, &[]);
-    // Heartbeats come every two seconds; a session is nine of the controller's.
+    // Heartbeats arrive every 2 s, and a session lasts 9 s on the controller's clock.
     let drift = stage.node_fault(CONTROLLER.0, NodeFault::Drift { ppm: 9_000_000 });
     stage.run(20 * SECOND);
     assert!(stage.story().contains("fenced: session timed out"), "{}", stage.story());
     stage.heal(drift);
-    stage.run_until("everybody's return", |world| {
+    stage.run_until("all brokers to rejoin", |world| {
         world.is_ready() && world.partition(TOPIC, 0).unwrap().is_settled()
     });
 }
@@ -185,12 +188,12 @@ fn a_fenced_broker_stays_fenced_and_one_whose_session_expired_comes_back() {
     let mut stage = Stage::with_topic(9, &[]);
     let expired = stage.node_fault(1, NodeFault::ExpireSession);
     assert_eq!(stage.partition().leader, Some(NodeId(2)));
-    stage.run_until("its return", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
+    stage.run_until("the broker to rejoin", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
     let fence = stage.node_fault(2, NodeFault::Fence);
     stage.run(60 * SECOND);
     assert_eq!(stage.partition().isr.len(), 2, "{}", stage.partition());
-    assert!(stage.fired(fence) > 1, "its heartbeats are lost");
+    assert!(stage.fired(fence) > 1, "its heartbeats are dropped");
     stage.heal(fence);
-    stage.run_until("its return", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
+    stage.run_until("the broker to rejoin", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
     assert_eq!(stage.fired(expired), 1);
 }

@@ -1,5 +1,5 @@
-//! Random faults: once they are healed the cluster is one again, and the same seed tells the same
-//! story.
+//! Random faults: the cluster recovers once they are healed, and the same seed produces the same
+//! trace.
 
 use std::time::Duration;
 
@@ -96,7 +96,7 @@ fn run(seed: u64) -> (u64, String) {
         in_flight: 3,
     }));
     for _ in 0..12 {
-        // What cannot be is refused, which is fine.
+        // Invalid faults are rejected, which is fine here.
         let _ = stage.try_inject(random_fault(&mut rng));
         stage.run(Duration::from_millis(rng.below(4_000)));
         if rng.below(3) == 0 {
@@ -113,7 +113,7 @@ fn run(seed: u64) -> (u64, String) {
     if !(stage.world.is_ready() && status.is_settled()) {
         let path = leave(&stage.story(), seed);
         panic!(
-            "seed {seed}: not one cluster again, story in {path}\n{}{:?}",
+            "seed {seed}: the cluster did not recover; trace in {path}\n{}{:?}",
             stage.world.status(),
             stage.world.faults()
         );

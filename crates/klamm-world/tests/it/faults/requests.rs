@@ -1,4 +1,4 @@
-//! Faults of requests and their answers.
+//! Tests of request and response faults.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ fn an_error_is_answered_and_nothing_is_handled() {
     let fault = stage.inject(produces().nth(1).then(action));
     assert_eq!(stage.refused(producer, "a"), "KAFKA_STORAGE_ERROR");
     assert_eq!(stage.partition().log_end(), Some(1));
-    assert_eq!(stage.sent(producer, "b").base_offset, Some(1), "the fault is used up");
+    assert_eq!(stage.sent(producer, "b").base_offset, Some(1), "the fault is exhausted");
     assert_eq!(stage.fired(fault), 1);
     assert!(!stage.world.fault(fault).unwrap().armed);
 }
@@ -76,7 +76,10 @@ fn a_connection_closes_before_or_after_the_request_is_handled() {
         let fault = stage.inject(produces().nth(1).then(action));
         let before = stage.world.now();
         assert_eq!(stage.sent(producer, "a").attempts, 2);
-        assert!(stage.world.now().since(before) < Duration::from_secs(1), "nobody waits for a timeout");
+        assert!(
+            stage.world.now().since(before) < Duration::from_secs(1),
+            "the producer retries without waiting for a timeout"
+        );
         assert_eq!((stage.partition().log_end(), stage.fired(fault)), (Some(end), 1), "{action}");
     }
 }
@@ -104,7 +107,8 @@ fn a_throttled_answer_and_a_damaged_one_reach_the_client_as_such() {
     let throttle = stage.inject(produces().nth(1).then(RequestAction::Throttle(Duration::from_secs(1))));
     assert_eq!(stage.sent(producer, "a").attempts, 1);
     assert_eq!(stage.fired(throttle), 1);
-    // Its connection is muted for as long as the answer says (KIP-219); others are not.
+    // The connection is muted for the throttle time in the response (KIP-219). Other connections
+    // are not.
     let throttled = stage.world.now();
     let op = stage.send(producer, "muted");
     let other = stage.producer(persistent(false));
@@ -115,7 +119,11 @@ fn a_throttled_answer_and_a_damaged_one_reach_the_client_as_such() {
     assert!((990..1_010).contains(&took.as_millis()), "{took:?}");
     for action in [RequestAction::Truncate { bytes: 9 }, RequestAction::Corrupt { byte: 3, mask: 0 }] {
         let fault = stage.inject(produces().nth(1).then(action));
-        assert_eq!(stage.sent(producer, "b").attempts, 2, "{action}: its connection breaks, it sends again");
+        assert_eq!(
+            stage.sent(producer, "b").attempts,
+            2,
+            "{action}: the connection fails and the producer retries"
+        );
         assert_eq!(stage.fired(fault), 1);
     }
 }
@@ -133,15 +141,16 @@ fn a_throttled_follower_asks_nothing_more_for_a_while() {
     let end_of = |stage: &Stage, node: i32| stage.partition().logs[&NodeId(node)].log_end;
     let second = stage.send(producer, "b");
     stage.run(Duration::from_secs(3));
-    // Only the fetcher's connection to this leader is quiet: the broker is heard of, and others
-    // follow.
+    // Only the fetcher's connection to this leader backs off. The broker still sends heartbeats,
+    // and the other follower still replicates.
     assert_eq!([1, 2, 3].map(|node| end_of(&stage, node)), [3, 2, 3]);
     stage.run(Duration::from_secs(2));
     assert_eq!([1, 2, 3].map(|node| end_of(&stage, node)), [3, 3, 3]);
     for op in [first, second] {
         stage.result(producer, op).unwrap();
     }
-    // A throttled heartbeat is the last for as long as it says, and that ends the session.
+    // After a throttled heartbeat the broker sends no more for the throttle time, which expires its
+    // session.
     let on = RequestMatch::api(ApiKey::BrokerHeartbeat).from_node(NodeId(2)).nth(1);
     stage.inject(on.then(RequestAction::Throttle(Duration::from_secs(14))));
     stage.run(Duration::from_secs(13));
@@ -154,7 +163,7 @@ fn a_throttled_follower_asks_nothing_more_for_a_while() {
 fn a_follower_refuses_corrupt_records() {
     let mut stage = Stage::with_topic(8, &[]);
     let producer = stage.warm_producer(once());
-    // Behind the header of the batch, where its checksum covers.
+    // A byte after the batch header, which the CRC covers.
     let corrupt = RequestAction::Corrupt { byte: 70, mask: 0x10 };
     let on = RequestMatch::api(ApiKey::Fetch).from_node(NodeId(2)).topic_partition(&partition()).nth(1);
     let fault = stage.inject(on.then(corrupt));
@@ -170,7 +179,7 @@ fn requests_are_told_apart_by_everything_a_match_can_say() {
     let action = RequestAction::Error(ErrorCode::NotLeaderOrFollower);
     let wrong = [
         RequestMatch::api(ApiKey::ListOffsets),
-        produces().client_id("somebody else"),
+        produces().client_id("another client"),
         produces().to(NodeId(2)),
         produces().from_nodes(),
         produces().topic("u"),
@@ -203,7 +212,7 @@ fn an_incremental_fetch_is_about_its_sessions_partitions() {
     assert!(stage.fired(fault) >= 1);
     assert!(!stage.partition().isr.contains(&NodeId(3)), "{}", stage.partition());
     stage.heal(fault);
-    stage.run_until("the follower's return", |world| world.partition(TOPIC, 0).unwrap().is_settled());
+    stage.run_until("the follower to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
 }
 
 #[test]

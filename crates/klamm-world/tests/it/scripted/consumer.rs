@@ -1,4 +1,4 @@
-//! What a consumer reads, and what it is told.
+//! Tests of the scripted consumer: the records and errors that it returns.
 
 use std::time::Duration;
 
@@ -35,7 +35,8 @@ fn assigned(stage: &mut Stage, spec: ScriptedConsumerSpec) -> ClientId {
     consumer
 }
 
-/// Polls for so many records, a minute at most: their values.
+/// Polls for at least `at_least` records, for up to a minute, and returns their concatenated
+/// values.
 fn poll(stage: &mut Stage, consumer: ClientId, at_least: u64) -> Result<String, ClientError> {
     let op = stage.ask(consumer, ConsumerOp::Poll { at_least, within: MINUTE }.into());
     let value = stage.result(consumer, op)?;
@@ -196,8 +197,8 @@ fn a_new_leader_is_asked_about_the_position_and_read_on_from() {
     assert_eq!(wrong, None);
 }
 
-/// Broker 1 alone acknowledges `c` and `d`, and is lost; broker 2, which never had them, leads and
-/// takes `x`. Returns the consumer, which has read all four.
+/// Only broker 1 acknowledges `c` and `d`, and then it crashes. Broker 2, which never had them,
+/// becomes leader and appends `x`. Returns the consumer, which has read `a` to `d`.
 fn lose_two_records(stage: &mut Stage, policy: OffsetReset) -> ClientId {
     let spec = ScriptedProducerSpec { acks: 1, idempotent: false, ..ScriptedProducerSpec::default() };
     let producer = stage.producer(spec);
@@ -214,7 +215,7 @@ fn lose_two_records(stage: &mut Stage, policy: OffsetReset) -> ClientId {
     assert_eq!(poll(stage, consumer, 2).unwrap(), "cd");
     stage.crash(1);
     stage.start(2);
-    stage.run_until("an unclean leader", |world| {
+    stage.run_until("an unclean leader election", |world| {
         world.partition(TOPIC, 0).is_some_and(|status| status.leader == Some(NodeId(2)))
     });
     stage.sent(producer, "x");
@@ -271,7 +272,11 @@ fn a_long_read_is_counted_and_shows_in_the_history() {
     }
     let queued = stage.ask(consumer, ConsumerOp::Poll { at_least: 1, within: Duration::ZERO }.into());
     assert_eq!(stage.result(consumer, op), Ok(OpValue::Consumed(20)));
-    assert_eq!(stage.ended_at(consumer, queued), stage.ended_at(consumer, op), "one after the other");
+    assert_eq!(
+        stage.ended_at(consumer, queued),
+        stage.ended_at(consumer, op),
+        "the queued operation runs after the first"
+    );
 }
 
 #[test]
@@ -284,7 +289,7 @@ fn a_consumer_whose_broker_crashes_in_the_middle_reads_on() {
     stage.command(Command::Crash(NodeId(1)));
     stage.sent(producer, "b");
     stage.start(1);
-    stage.run_until("all in sync", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
+    stage.run_until("the full ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
     stage.command(Command::Stop(NodeId(2)));
     stage.sent(producer, "c");
     let offsets: Vec<_> =

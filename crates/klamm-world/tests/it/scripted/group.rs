@@ -1,4 +1,4 @@
-//! Members of a group: who has what, when, and with what right.
+//! Tests of classic group members: assignments, rebalances and commits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -60,9 +60,9 @@ pub(super) fn share(stage: &Stage, member: ClientId) -> Vec<i32> {
     stage.world.client_positions(member).keys().map(|name| name.partition).collect()
 }
 
-/// Waits until members have all partitions among them, one each at least.
+/// Waits until the members own all partitions between them, and each owns at least one.
 pub(super) fn settle(stage: &mut Stage, members: &[ClientId], total: usize) {
-    stage.run_until("everybody's share", |world| {
+    stage.run_until("a stable assignment", |world| {
         let shares: Vec<_> = members.iter().map(|member| world.client_positions(*member)).collect();
         let all: BTreeSet<_> = shares.iter().flat_map(BTreeMap::keys).collect();
         let stable = |member: &ClientId| world.client_member(*member).unwrap().state == MemberState::Stable;
@@ -97,7 +97,7 @@ pub(super) fn committed(stage: &mut Stage, member: ClientId) -> Option<i64> {
     }
 }
 
-/// What members gave up and took over: (client, given up, lost), or (client, taken over).
+/// Returns a member's history of assignments and revocations, as strings.
 pub(super) fn moves(stage: &Stage, client: ClientId) -> Vec<String> {
     let numbers = |partitions: &[TopicPartition]| {
         let numbers: Vec<_> = partitions.iter().map(|name| name.partition.to_string()).collect();
@@ -108,7 +108,7 @@ pub(super) fn moves(stage: &Stage, client: ClientId) -> Vec<String> {
         .filter_map(|entry| match &entry.event {
             HistoryEvent::Assigned { partitions, .. } => Some(format!("has {}", numbers(partitions))),
             HistoryEvent::Revoked { partitions, lost } => {
-                Some(format!("{} {}", if *lost { "lost" } else { "gave up" }, numbers(partitions)))
+                Some(format!("{} {}", if *lost { "lost" } else { "revoked" }, numbers(partitions)))
             }
             _ => None,
         })
@@ -127,7 +127,7 @@ fn members_share_the_partitions_and_one_of_them_leads() {
     assert_eq!(statuses[0].generation, statuses[1].generation);
     let mut shares = [share(&stage, first), share(&stage, second)];
     let has: Vec<_> = shares[0].iter().map(ToString::to_string).collect();
-    assert_eq!(moves(&stage, first), ["has 0 1 2", "gave up 0 1 2", &format!("has {}", has.join(" "))]);
+    assert_eq!(moves(&stage, first), ["has 0 1 2", "revoked 0 1 2", &format!("has {}", has.join(" "))]);
     shares.sort();
     assert_eq!(shares, [vec![0, 1], vec![2]]);
 }
@@ -191,7 +191,7 @@ fn who_does_not_poll_in_time_is_out_and_cannot_commit() {
     let (first, second) = (member(&mut stage, slow), polling(&mut stage, settings()));
     run_for(&mut stage, first, Duration::from_secs(5));
     settle(&mut stage, &[first, second], 3);
-    // It heartbeats all the while, but does not poll.
+    // The member keeps sending heartbeats, but does not poll.
     settle(&mut stage, &[second], 3);
     assert_eq!(stage.world.client_member(first).unwrap().state, MemberState::Unjoined);
     assert_eq!(commit(&mut stage, first).unwrap_err(), ClientError::CommitFailed { error: None });
@@ -206,7 +206,7 @@ fn a_commit_during_a_rebalance_is_told_so() {
     let first = member(&mut stage, settings());
     run_for(&mut stage, first, Duration::from_secs(5));
     assert_eq!(generation(&stage, first), 1);
-    // A newcomer waits for the first, which does not poll, and so does not join again.
+    // A new member waits for the first, which does not poll and therefore does not rejoin.
     let _second = polling(&mut stage, settings());
     stage.run(Duration::from_secs(3));
     let error = commit(&mut stage, first);
@@ -218,7 +218,7 @@ fn a_commit_during_a_rebalance_is_told_so() {
 #[test]
 fn a_member_of_an_old_generation_is_told_and_joins_again() {
     let mut stage = stage(7);
-    // It heartbeats so rarely that the coordinator gives it up, and does not know.
+    // The member's heartbeats are so rare that the coordinator expires it without it noticing.
     let quiet = GroupSettings { heartbeat_interval: Duration::from_secs(30), ..settings() };
     let (first, second) = (member(&mut stage, quiet), polling(&mut stage, settings()));
     stage.run(SECOND);
@@ -287,7 +287,7 @@ fn cooperative_members_keep_what_they_need_not_give_up() {
     settle(&mut stage, &[first], 3);
     let second = polling(&mut stage, cooperative());
     settle(&mut stage, &[first, second], 3);
-    assert_eq!(moves(&stage, first), ["has 0 1 2", "gave up 2", "has 0 1", "has 0 1"]);
+    assert_eq!(moves(&stage, first), ["has 0 1 2", "revoked 2", "has 0 1", "has 0 1"]);
     assert_eq!(moves(&stage, second), ["has ", "has 2"]);
 }
 

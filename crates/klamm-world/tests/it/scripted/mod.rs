@@ -1,4 +1,4 @@
-//! Clients that do what they are told, in clusters that go wrong around them.
+//! Tests of scripted clients in clusters with failures.
 
 mod consumer;
 mod group;
@@ -25,7 +25,7 @@ use klamm_world::{
 pub(crate) const CONTROLLER: NodeId = NodeId(WorldSettings::FIRST_CONTROLLER);
 pub(crate) const TOPIC: &str = "t";
 
-/// A cluster that is up, with an administrator.
+/// A running cluster with an admin client.
 pub(crate) struct Stage {
     pub(crate) world: World,
     pub(crate) admin: ClientId,
@@ -33,12 +33,12 @@ pub(crate) struct Stage {
 }
 
 impl Stage {
-    /// Three brokers; links take a millisecond.
+    /// Starts three brokers, with 1 ms links.
     pub(crate) fn new(seed: u64, config: &[(&str, &str)]) -> Self {
         Self::of_release(KafkaVersion::NEWEST, seed, config)
     }
 
-    /// The same, as a Kafka of an older release.
+    /// Like `new`, but emulates the given Kafka release.
     pub(crate) fn of_release(release: KafkaVersion, seed: u64, config: &[(&str, &str)]) -> Self {
         let settings = WorldSettings {
             seed,
@@ -68,7 +68,7 @@ impl Stage {
         stage
     }
 
-    /// The same, with the topic `t`: one partition, led by broker 1, replicas on 1, 2 and 3.
+    /// Like `new`, and creates the topic `t` with one partition, replicas 1, 2 and 3, and leader 1.
     pub(crate) fn with_topic(seed: u64, config: &[(&str, &str)]) -> Self {
         let mut stage = Self::new(seed, config);
         stage.create_topic(TOPIC, &[&[1, 2, 3]]);
@@ -96,12 +96,12 @@ impl Stage {
         assert!(self.world.is_topic_ready(topic), "{}", self.world.status());
     }
 
-    /// The administrator asks; the answer, whatever it says.
+    /// Sends a request with the admin client and returns the response, even if it has errors.
     pub(crate) fn request(&mut self, key: ApiKey, request: Request) -> ResponseKind {
         self.answer(RequestOp::any(key, request))
     }
 
-    /// The same, of one broker.
+    /// Like `request`, but sends it to a specific broker.
     pub(crate) fn request_of(&mut self, broker: i32, key: ApiKey, request: Request) -> ResponseKind {
         self.answer(RequestOp::any(key, request).to(NodeId(broker)))
     }
@@ -141,14 +141,15 @@ impl Stage {
         self.world.run_until(end, |world, out| fail_on(world, out));
     }
 
-    /// Runs until a condition holds, for an hour at most.
+    /// Runs until a condition is true, for at most an hour.
     pub(crate) fn run_until(&mut self, what: &str, mut holds: impl FnMut(&World) -> bool) {
         let end = self.world.now() + Duration::from_secs(3600);
         let mut out = Vec::new();
         while !holds(&self.world) {
             let at = self.world.next_deadline().filter(|at| *at <= end);
-            let at =
-                at.unwrap_or_else(|| panic!("{what} never came\n{}{}", self.story(), self.world.status()));
+            let at = at.unwrap_or_else(|| {
+                panic!("timed out waiting for {what}\n{}{}", self.story(), self.world.status())
+            });
             self.world.handle(at, Input::Tick, &mut out);
             fail_on(&self.world, &out);
             out.clear();
@@ -176,9 +177,9 @@ impl Stage {
         id
     }
 
-    /// Runs until an operation has ended; how.
+    /// Runs until an operation has completed, and returns its result.
     pub(crate) fn result(&mut self, client: ClientId, op: OpId) -> OpResult {
-        self.run_until("the end of an operation", |world| {
+        self.run_until("an operation to complete", |world| {
             world.client_op(client, op).unwrap().ended.is_some()
         });
         self.world.client_op(client, op).unwrap().result().unwrap().clone()
@@ -188,13 +189,13 @@ impl Stage {
         self.ask(client, ClientOp::Send(SendOp::new(TOPIC, 0, [value])))
     }
 
-    /// Sends a value; where it is.
+    /// Sends a value and returns the acknowledgement.
     pub(crate) fn sent(&mut self, client: ClientId, value: &'static str) -> Produced {
         let op = self.send(client, value);
         self.result(client, op).unwrap().produced().unwrap().clone()
     }
 
-    /// Sends a value; the error's name.
+    /// Sends a value that must fail, and returns the error's name.
     pub(crate) fn refused(&mut self, client: ClientId, value: &'static str) -> &'static str {
         let op = self.send(client, value);
         self.result(client, op).unwrap_err().name()
@@ -204,7 +205,7 @@ impl Stage {
         self.world.partition(TOPIC, 0).unwrap()
     }
 
-    /// When an operation ended.
+    /// Returns the time at which an operation completed.
     pub(crate) fn ended_at(&self, client: ClientId, op: OpId) -> Timestamp {
         self.world.client_op(client, op).unwrap().ended.as_ref().unwrap().0
     }

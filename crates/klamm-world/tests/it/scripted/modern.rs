@@ -1,5 +1,4 @@
-//! Members of a group that speak the consumer protocol (KIP-848): alone, and beside members that do
-//! not.
+//! Tests of members that use the consumer protocol (KIP-848), alone and alongside classic members.
 
 use std::time::Duration;
 
@@ -44,7 +43,7 @@ fn the_coordinator_shares_the_partitions_out() {
     assert!(generation(&stage, first) > alone && generation(&stage, second) > alone);
     let kept = share(&stage, first);
     assert_eq!((kept.len(), share(&stage, second).len()), (2, 1));
-    // It gives one up, and goes on reading the others.
+    // The first member revokes one partition and keeps consuming the others.
     let text = |partitions: &[i32]| {
         let numbers: Vec<_> = partitions.iter().map(ToString::to_string).collect();
         numbers.join(" ")
@@ -52,7 +51,7 @@ fn the_coordinator_shares_the_partitions_out() {
     let (kept, given_up) = (text(&kept), text(&share(&stage, second)));
     assert_eq!(
         moves(&stage, first),
-        ["has 0 1 2".to_owned(), format!("gave up {given_up}"), format!("has {kept}")]
+        ["has 0 1 2".to_owned(), format!("revoked {given_up}"), format!("has {kept}")]
     );
 }
 
@@ -93,7 +92,7 @@ fn a_member_that_unsubscribes_is_missed_at_once() {
     settle(&mut stage, &[first], 3);
     assert!(stage.world.now().since(before) < Duration::from_secs(6));
     assert_eq!((state(&stage, second), generation(&stage, second)), (MemberState::Unjoined, -1));
-    // The same member may come again.
+    // The same member can rejoin.
     let again = stage.ask(second, ConsumerOp::Subscribe(vec![super::TOPIC.into()]).into());
     stage.result(second, again).unwrap();
     stage.ask(second, ConsumerOp::Consume { within: HOUR }.into());
@@ -132,7 +131,7 @@ fn who_does_not_poll_in_time_leaves_and_joins_again() {
     let (first, second) = (member(&mut stage, slow), polling(&mut stage, modern()));
     run_for(&mut stage, first, Duration::from_secs(12));
     settle(&mut stage, &[first, second], 3);
-    // It heartbeats all the while, but does not poll.
+    // The member keeps sending heartbeats, but does not poll.
     settle(&mut stage, &[second], 3);
     assert_eq!(state(&stage, first), MemberState::Stale);
     assert!(moves(&stage, first).last().unwrap().starts_with("lost"), "{:?}", moves(&stage, first));
@@ -146,7 +145,7 @@ fn a_member_that_the_coordinator_has_given_up_hears_of_it_and_joins_again() {
     let (first, second) = (member(&mut stage, modern()), polling(&mut stage, modern()));
     run_for(&mut stage, first, Duration::from_secs(12));
     settle(&mut stage, &[first, second], 3);
-    // Nothing of it gets through for longer than its session.
+    // Delay the member's requests for longer than its session timeout.
     let coordinator = stage.world.client_member(first).unwrap().coordinator.unwrap();
     let node = stage.world.client_node(first).unwrap();
     let late = klamm_world::LinkSettings { latency: Duration::from_secs(60), jitter: Duration::ZERO };
@@ -176,7 +175,11 @@ fn a_static_member_that_says_it_will_be_back_finds_its_share() {
     stage.run(Duration::from_secs(10));
     let again = polling(&mut stage, named("b"));
     settle(&mut stage, &[first, again], 3);
-    assert_eq!((moves(&stage, first).len(), share(&stage, again)), (before, had), "nobody else moved");
+    assert_eq!(
+        (moves(&stage, first).len(), share(&stage, again)),
+        (before, had),
+        "no other member's assignment changed"
+    );
 }
 
 #[test]
@@ -205,7 +208,11 @@ fn a_group_outlives_its_coordinator() {
     assert_eq!(committed(&mut stage, first), Some(1));
     assert_ne!(stage.world.client_member(first).unwrap().coordinator, Some(coordinator));
     run_for(&mut stage, first, Duration::from_secs(20));
-    assert_eq!((generation(&stage, first), moves(&stage, first)), (epoch, had), "nothing changed for it");
+    assert_eq!(
+        (generation(&stage, first), moves(&stage, first)),
+        (epoch, had),
+        "the member's epoch and assignment are unchanged"
+    );
     stage.sent(producer, "b");
     run_for(&mut stage, first, Duration::from_secs(20));
     commit(&mut stage, first).unwrap();
@@ -226,10 +233,10 @@ fn a_classic_group_is_taken_over_member_by_member_and_given_back() {
     stage.result(second, leave).unwrap();
     settle(&mut stage, &[first, newcomer], 3);
     assert_eq!(kind(&stage), "consumer");
-    // When the last of the new kind leaves, the group is a classic one again.
+    // When the last consumer-protocol member leaves, the group is downgraded to a classic one.
     let leave = stage.ask(newcomer, ConsumerOp::Unsubscribe.into());
     stage.result(newcomer, leave).unwrap();
-    stage.run_until("the way back", |world| world.groups()[b"g".as_slice()].group.kind == "classic");
+    stage.run_until("the downgrade", |world| world.groups()[b"g".as_slice()].group.kind == "classic");
     settle(&mut stage, &[first], 3);
 }
 
@@ -242,5 +249,5 @@ fn a_cluster_without_the_protocol_says_so() {
     let error = stage.result(first, op).unwrap_err();
     assert_eq!(error, ClientError::Broker(ErrorCode::UnsupportedVersion));
     let op = stage.ask(first, ConsumerOp::Poll { at_least: 1, within: SECOND }.into());
-    assert!(!matches!(stage.result(first, op), Ok(OpValue::Records(_))), "it is told again");
+    assert!(!matches!(stage.result(first, op), Ok(OpValue::Records(_))), "the error is returned again");
 }

@@ -1,4 +1,4 @@
-//! What a producer does, and what it is told.
+//! Tests of the scripted producer: the requests that it sends and the results that it returns.
 
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ fn acks_0_and_1_and_all_end_when_they_say() {
         let produced = stage.result(client, op).unwrap().produced().unwrap().clone();
         (produced.base_offset.is_some(), stage.ended_at(client, op).since(asked).as_millis())
     });
-    // One millisecond there, one back; and for acks=all the followers' fetches between.
+    // One millisecond in each direction, plus the followers' fetches for `acks=all`.
     assert_eq!(took[0], (false, 0));
     assert_eq!(took[1], (true, 2));
     assert!(took[2].0 && took[2].1 > took[1].1, "{took:?}");
@@ -86,7 +86,7 @@ fn who_retries_gets_through_once_the_isr_has_grown() {
     let op = stage.send(producer, "b");
     stage.run(Duration::from_secs(20));
     assert!(stage.world.client_op(producer, op).unwrap().ended.is_none());
-    // The backoff doubles up to a second: 100, 200, 400, 800, 1000 … give or take a fifth.
+    // The backoff doubles up to one second (100, 200, 400, 800, 1000 ms), with 20% jitter.
     let sends = attempts(&stage, producer).len();
     assert!((20..30).contains(&sends), "{sends} attempts");
     stage.start(2);
@@ -106,8 +106,8 @@ fn what_is_not_delivered_in_time_fails() {
     let asked = stage.world.now();
     assert_eq!(stage.result(producer, op).unwrap_err(), ClientError::DeliveryTimedOut);
     assert_eq!(stage.ended_at(producer, op).since(asked), Duration::from_secs(120));
-    // The batch had a sequence and may be in the log, for all the producer knows: the next comes
-    // under another epoch.
+    // The batch had a sequence number and may be in the log as far as the producer knows, so the
+    // next batch uses a new epoch.
     stage.start(2);
     stage.start(3);
     stage.run(Duration::from_secs(5));
@@ -134,7 +134,7 @@ fn a_leader_that_crashes_is_found_again_elsewhere() {
     assert_eq!(produced.base_offset, Some(1));
     let to: Vec<_> = attempts(&stage, producer).into_iter().map(|(to, _)| to).collect();
     assert_eq!(to[0], NodeId(1));
-    assert_eq!(to.last(), Some(&NodeId(2)), "the next replica leads");
+    assert_eq!(to.last(), Some(&NodeId(2)), "the next replica is the new leader");
 }
 
 #[test]
@@ -143,13 +143,13 @@ fn without_retries_a_broken_connection_is_the_end() {
     let producer = stage.producer(plain(-1, 0));
     stage.sent(producer, "a");
     let op = stage.send(producer, "b");
-    // The request is on its way, or the answer is.
+    // The request or its response is in transit.
     stage.crash(1);
     assert_eq!(stage.result(producer, op).unwrap_err(), ClientError::Disconnected);
     let doubt = stage.world.client_history().entries().any(|entry| {
         entry.op == Some(op) && matches!(entry.event, HistoryEvent::SendFailed { maybe_appended: true, .. })
     });
-    assert!(doubt, "nobody knows whether it was written");
+    assert!(doubt, "the outcome of the write is unknown");
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn a_broker_that_does_not_answer_is_given_up() {
     let op = stage.send(producer, "b");
     assert_eq!(stage.result(producer, op).unwrap_err(), ClientError::RequestTimedOut);
     assert_eq!(stage.ended_at(producer, op).since(asked), Duration::from_secs(5));
-    assert_eq!(stage.partition().log_end(), Some(2), "it was written nevertheless");
+    assert_eq!(stage.partition().log_end(), Some(2), "the record was written despite the timeout");
 }
 
 #[test]
@@ -194,7 +194,11 @@ fn a_producer_with_old_metadata_is_told_the_new_leader_only_if_it_listens() {
     stage.start(1);
     stage.run_until("broker 1 to follow", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 3);
     assert_eq!(stage.refused(stale, "c"), "NOT_LEADER_OR_FOLLOWER");
-    assert_eq!(stage.refused(stale, "d"), "NOT_LEADER_OR_FOLLOWER", "it never learns");
+    assert_eq!(
+        stage.refused(stale, "d"),
+        "NOT_LEADER_OR_FOLLOWER",
+        "the producer never refreshes its metadata"
+    );
     assert_eq!(stage.sent(fresh, "e").base_offset, Some(2));
 }
 
@@ -260,7 +264,7 @@ fn the_controller_may_be_down_while_records_flow() {
     assert_eq!(stage.sent(producer, "b").base_offset, Some(1));
 }
 
-/// Epoch and first sequence of each batch that was sent, in order.
+/// Returns the producer epoch and base sequence of each sent batch, in order.
 fn numbers(stage: &Stage) -> Vec<(i16, i32)> {
     let entries = stage.world.client_history().entries();
     entries
@@ -295,7 +299,8 @@ fn a_producer_that_no_leader_remembers_begins_at_the_first_sequence() {
     assert_eq!(numbers.last().map(|(_, sequence)| *sequence), Some(0), "{numbers:?}");
 }
 
-/// How long a record takes whose leader is broker 1, while the other two are paused or cut off.
+/// Returns the time needed to send a record to leader 1, while the other two brokers are paused or
+/// unreachable.
 fn takes(seed: u64, request_timeout: u64, faults: [Fault; 2]) -> Duration {
     let mut stage = Stage::with_topic(seed, &[]);
     for fault in faults {
@@ -314,7 +319,7 @@ fn takes(seed: u64, request_timeout: u64, faults: [Fault; 2]) -> Duration {
 
 #[test]
 fn a_broker_that_says_nothing_is_given_up_after_the_request_timeout() {
-    // Chance says which broker is asked first: in some runs one that is paused, or both.
+    // The first broker to be contacted is random, so some runs try one or both of the paused ones.
     let paused = [2, 3].map(|node| Fault::Node { node: NodeId(node), fault: NodeFault::Pause });
     for (timeout, most) in [(2, 5), (20, 41)] {
         let took: Vec<_> = (0..8).map(|seed| takes(seed, timeout, paused.clone()).as_secs()).collect();

@@ -1,5 +1,5 @@
-//! Whatever crashes, an idempotent producer's records are there once and in order, and what was
-//! acknowledged is where it was said to be.
+//! Under random crashes, an idempotent producer's records are written exactly once and in order, at
+//! the acknowledged offsets.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn value(partition: i32, number: u64) -> [u8; 8] {
     ((partition as u64) << 32 | number).to_be_bytes()
 }
 
-/// Runs one seed, and says what is wrong after it.
+/// Runs one seed and returns the problems found.
 fn wrong(seed: u64) -> Vec<String> {
     let mut rng = Rng::stream(seed, "test");
     let config = [("min.insync.replicas", "2"), ("replica.lag.time.max.ms", "3000")];
@@ -46,7 +46,7 @@ fn wrong(seed: u64) -> Vec<String> {
             let partition = rng.below(PARTITIONS as u64) as i32;
             let number = next[partition as usize];
             next[partition as usize] += 1;
-            // The load's key and value, so that its consumer remembers them.
+            // Use the load generator's key and value format, so that its consumer records them.
             let record = klamm_world::scripted::NewRecord::keyed(
                 Bytes::copy_from_slice(&0_u32.to_be_bytes()),
                 Bytes::copy_from_slice(&value(partition, number)),
@@ -124,7 +124,9 @@ fn wrong(seed: u64) -> Vec<String> {
             }
             Some(Err(ClientError::DeliveryTimedOut)) => {
                 if at.is_some() && !doubtful.contains(op) {
-                    wrong.push(format!("{number} of {partition} failed without doubt, but is at {at:?}"));
+                    wrong.push(format!(
+                        "{number} of {partition} failed with a definite error, but is at {at:?}"
+                    ));
                 }
             }
             other => wrong.push(format!("{number} of {partition}: {other:?}")),
@@ -132,7 +134,7 @@ fn wrong(seed: u64) -> Vec<String> {
     }
     wrong.truncate(10);
     if !wrong.is_empty() {
-        wrong.push(format!("the whole story is in {}", crate::leave(&stage.story(), seed)));
+        wrong.push(format!("the full trace is in {}", crate::leave(&stage.story(), seed)));
     }
     wrong
 }

@@ -1,5 +1,4 @@
-//! How a consumer with `read_committed` keeps aborted transactions from its reader
-//! (`CompletedFetch`).
+//! Filters out aborted transactions for a `read_committed` consumer (`CompletedFetch`).
 
 use std::collections::VecDeque;
 
@@ -8,10 +7,10 @@ use klamm_wire::RecordBatch;
 use klamm_wire::messages::fetch_response::AbortedTransaction;
 use klamm_wire::record::control::ControlType;
 
-/// What a client decompresses a batch to at most.
+/// Maximum decompressed size of a batch, in bytes.
 const LIMIT: usize = 64 << 20;
 
-/// Which producers' batches belong to transactions that were aborted, as one fetch's answer says.
+/// A filter for the batches of the aborted transactions listed in one fetch response.
 #[derive(Debug, Clone)]
 pub struct Aborted {
     to_come: VecDeque<AbortedTransaction>,
@@ -19,14 +18,14 @@ pub struct Aborted {
 }
 
 impl Aborted {
-    /// A filter for an answer that names these.
+    /// Creates a filter from the aborted transactions of a fetch response.
     pub fn new(mut transactions: Vec<AbortedTransaction>) -> Self {
         transactions.sort_by_key(|transaction| transaction.first_offset);
         Self { to_come: transactions.into(), open: SortedSet::new() }
     }
 
-    /// Whether a batch must not be shown: it is part of an aborted transaction, or a control
-    /// batch. Batches must come in order.
+    /// Returns `true` if the batch must be skipped: it belongs to an aborted transaction or is a
+    /// control batch. Batches must be passed in offset order.
     pub fn hides(&mut self, batch: &RecordBatch) -> Result<bool, String> {
         let header = &batch.header;
         while let Some(next) = self.to_come.pop_front_if(|next| next.first_offset <= header.last_offset()) {

@@ -1,38 +1,39 @@
-//! Names on the network. Each client is a node with a negative id, and the ids of its connections
-//! tell whose they are.
+//! Network addresses. Each client is a node with a negative id, and a connection id encodes the
+//! client that owns it.
 
 use klamm_node::{ConnectionId, NodeId};
 use klamm_sorted::SortedMap;
 
-/// A simulated client.
+/// The id of a simulated client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientId(pub u32);
 
-/// Connections of simulated clients have this bit; those of a driver must not.
+/// Set in the connection ids of simulated clients. A driver's connection ids must not have this
+/// bit.
 const SIMULATED: u64 = 1 << 63;
 
-/// The address of a broker for a second connection, beside the usual one. Java's clients have one
-/// for their group's coordinator.
+/// Returns the address for a second connection to a broker. The Java client opens one to its group
+/// coordinator.
 pub(crate) const fn second_connection(broker: NodeId) -> NodeId {
     NodeId(i32::MAX - broker.0)
 }
 
-/// The broker that an address belongs to.
+/// Returns the broker that an address belongs to.
 const fn broker_at(address: NodeId) -> NodeId {
     if address.0 > i32::MAX / 2 { second_connection(address) } else { address }
 }
 
-/// The simulated client that has a connection; `None` for a connection from outside.
+/// Returns the simulated client that owns a connection, or `None` for an external connection.
 pub fn owner(connection: ConnectionId) -> Option<ClientId> {
     (connection.0 & SIMULATED != 0).then_some(ClientId((connection.0 >> 32 & 0x7fff_ffff) as u32))
 }
 
-/// A client's name on the network.
+/// Returns a client's node id on the network.
 pub fn node_of(client: ClientId) -> NodeId {
     NodeId(-1 - i32::try_from(client.0).unwrap_or(i32::MAX - 1))
 }
 
-/// Whether a name on the network is a client's.
+/// Returns `true` if the node id belongs to a client.
 pub const fn is_client(node: NodeId) -> bool {
     node.0 < 0
 }
@@ -41,16 +42,16 @@ pub const fn is_client(node: NodeId) -> bool {
 #[derive(Debug, Clone)]
 pub(crate) struct Connections {
     client: ClientId,
-    /// By the broker's address.
+    /// Keyed by broker address.
     open: SortedMap<NodeId, ConnectionId>,
     next: u32,
 }
 
-/// The connection that a request goes over.
+/// The connection to send a request on.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Route {
     pub(crate) connection: ConnectionId,
-    /// Whether the request opens it.
+    /// Whether the request opens the connection.
     pub(crate) opens: bool,
     pub(crate) broker: NodeId,
 }
@@ -60,7 +61,7 @@ impl Connections {
         Self { client, open: SortedMap::new(), next: 0 }
     }
 
-    /// The connection to an address, which is opened if there is none.
+    /// Returns the connection to an address, opening one if necessary.
     pub(crate) fn route(&mut self, address: NodeId) -> Route {
         let broker = broker_at(address);
         if let Some(connection) = self.get(address) {
@@ -76,7 +77,7 @@ impl Connections {
         self.open.get(&address).copied()
     }
 
-    /// The address that an open connection leads to.
+    /// Returns the address of an open connection.
     pub(crate) fn address(&self, connection: ConnectionId) -> Option<NodeId> {
         self.open.iter().find(|(_, open)| **open == connection).map(|(address, _)| *address)
     }
@@ -85,7 +86,7 @@ impl Connections {
         self.open.remove(&address)
     }
 
-    /// Closes every connection; which ones, in the order of the brokers' addresses.
+    /// Closes all connections and returns them, ordered by broker address.
     pub(crate) fn close_all(&mut self) -> Vec<ConnectionId> {
         std::mem::take(&mut self.open).into_values().collect()
     }

@@ -1,8 +1,7 @@
-//! One simulated client: its connections, its open requests and its operations, around what it is
-//! there to do.
+//! A simulated client: its connections, in-flight requests and operations, plus its role.
 //!
-//! Whoever has a [`Client`] carries its messages. [`Client::step`] is told what happened, and says
-//! what the client sends; [`Client::deadline`] says when the client wants to be told the time.
+//! The driver delivers the messages of a [`Client`]. [`Client::step`] takes an event and returns
+//! the requests to send; [`Client::deadline`] returns the time of the next timer event.
 
 use std::collections::BTreeMap;
 
@@ -20,27 +19,27 @@ use crate::scripted::{
     Scripted, ScriptedConsumerSpec, ScriptedProducerSpec,
 };
 
-/// What a simulated client does.
+/// The kind and configuration of a simulated client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ClientSpec {
-    /// Produces.
+    /// A load client that produces records.
     Producer(ProducerSpec),
-    /// Produces in transactions.
+    /// A load client that produces records in transactions.
     Transactional(TransactionalSpec),
-    /// Consumes.
+    /// A load client that consumes a topic.
     Consumer(ConsumerSpec),
-    /// Asks where partitions end.
+    /// A load client that polls the end offsets of a topic.
     Watcher(WatcherSpec),
-    /// Produces what it is told to.
+    /// A producer that sends records on demand.
     ScriptedProducer(ScriptedProducerSpec),
-    /// Consumes what it is told to.
+    /// A consumer that polls on demand.
     ScriptedConsumer(ScriptedConsumerSpec),
-    /// Asks what it is told to.
+    /// An admin client that sends requests on demand.
     Admin(AdminSpec),
 }
 
 impl ClientSpec {
-    /// What a scripted client is configured with; `None` for one that makes a load.
+    /// Returns the settings of a scripted client, or `None` for a load client.
     pub const fn settings(&self) -> Option<&ClientSettings> {
         match self {
             Self::ScriptedProducer(spec) => Some(&spec.client),
@@ -50,7 +49,7 @@ impl ClientSpec {
         }
     }
 
-    /// As [`ClientSpec::settings`], to be changed.
+    /// Mutable version of [`ClientSpec::settings`].
     pub const fn settings_mut(&mut self) -> Option<&mut ClientSettings> {
         match self {
             Self::ScriptedProducer(spec) => Some(&mut spec.client),
@@ -61,23 +60,23 @@ impl ClientSpec {
     }
 }
 
-/// Something that happens to a client.
+/// An input to a client.
 #[derive(Debug, Clone)]
 pub enum ClientEvent {
-    /// Nothing but time.
+    /// Time has passed.
     Time,
-    /// The answer to a request.
+    /// A response has arrived.
     Answer {
-        /// The connection that it came over.
+        /// The connection that the response arrived on.
         connection: ConnectionId,
         /// The request's correlation id.
         correlation_id: i32,
-        /// What it says.
+        /// The response body.
         response: Response,
     },
-    /// A connection broke.
+    /// A connection was lost.
     Lost(ConnectionId),
-    /// The client is asked to do something.
+    /// An operation was submitted.
     Op(OpId, Box<ClientOp>),
 }
 
@@ -85,7 +84,7 @@ pub enum ClientEvent {
 #[derive(Debug, Clone)]
 pub struct Client {
     id: ClientId,
-    /// Its `client.id`.
+    /// `client.id`.
     name: StrBytes,
     role: Role,
     is_running: bool,
@@ -93,13 +92,13 @@ pub struct Client {
     calls: Calls,
     connections: Connections,
     ops: Ops,
-    /// When it next wants to be told the time.
+    /// The time of the next timer event.
     deadline: Timestamp,
-    /// What it waits for, as of its last step.
+    /// The pending timers as of the last step.
     waits: Vec<Timestamp>,
-    /// What each of those follows from: the last event of the step after which it was there.
+    /// The cause of each timer: the last trace event of the step that set it.
     causes: Vec<(Timestamp, Option<EventId>)>,
-    /// The causes of the step before, whose memory the next step takes.
+    /// The causes of the previous step. The next step reuses the allocation.
     past_causes: Vec<(Timestamp, Option<EventId>)>,
 }
 
@@ -116,7 +115,7 @@ impl Role {
     fn ask(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
         match self {
             Self::Producer(_) | Self::Transactional(_) | Self::Consumer(_) | Self::Watcher(_) => {
-                ctx.refuse(id, "a client that makes a load takes no orders; ask a scripted one");
+                ctx.refuse(id, "a load client does not accept operations; use a scripted client");
             }
             Self::Scripted(client) => client.ask(ctx, id, op),
         }
@@ -139,7 +138,7 @@ impl Role {
         }
     }
 
-    /// Does whatever can be done now.
+    /// Makes as much progress as is possible now.
     fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
         match self {
             Self::Producer(client) => client.go_on(ctx),
@@ -150,7 +149,7 @@ impl Role {
         }
     }
 
-    /// Adds every time at which it may have something to do.
+    /// Appends the time of every pending timer.
     fn add_deadlines(&self, to: &mut Vec<Timestamp>) {
         match self {
             Self::Producer(client) => to.extend(client.next_deadlines()),
@@ -163,7 +162,7 @@ impl Role {
 }
 
 impl Client {
-    /// A client that has done nothing yet; `seed` is the root of what it draws.
+    /// Creates a client. `seed` seeds its random number generator.
     pub fn new(id: ClientId, seed: u64, spec: ClientSpec) -> Self {
         let role = match spec {
             ClientSpec::Producer(spec) => Role::Producer(Producer::new(id, spec)),
@@ -196,39 +195,39 @@ impl Client {
         }
     }
 
-    /// Which client it is.
+    /// Returns the client's id.
     pub const fn id(&self) -> ClientId {
         self.id
     }
 
-    /// Its name on the network.
+    /// Returns the client's node id on the network.
     pub fn node(&self) -> NodeId {
         node_of(self.id)
     }
 
-    /// Its `client.id`.
+    /// Returns the `client.id`.
     pub fn name(&self) -> StrBytes {
         self.name.clone()
     }
 
-    /// Whether it logs in, and so comes by a listener where that can be done.
+    /// Returns `true` if the client authenticates, and therefore needs a SASL listener.
     pub fn logs_in(&self) -> bool {
         self.scripted().is_some_and(|client| client.settings().login.is_some())
     }
 
-    /// When it next wants to be told the time; [`Timestamp::MAX`] for never.
+    /// Returns the time of the next timer event, or [`Timestamp::MAX`] if there is none.
     pub const fn deadline(&self) -> Timestamp {
         self.deadline
     }
 
-    /// Notes an operation that it is about to be asked for with [`ClientEvent::Op`]. It remembers
-    /// `capacity` operations.
+    /// Registers an operation that is about to be submitted with [`ClientEvent::Op`]. The client
+    /// retains `capacity` operations.
     pub fn begin_op(&mut self, now: Timestamp, capacity: usize) -> OpId {
         self.ops.ask(now, capacity)
     }
 
-    /// Runs one step, and adds what comes of it to `actions`. `is_made` tells whether a connection
-    /// has reached its broker.
+    /// Runs one step and appends its outputs to `actions`. `is_connected` reports whether a
+    /// connection has reached its broker.
     pub fn step(
         &mut self,
         (now, wall): (Timestamp, WallTime),
@@ -294,7 +293,7 @@ impl Client {
             self.role.ask(&mut ctx, id, *op);
         }
         self.role.go_on(&mut ctx);
-        // What is due now and was not done waits for something other than time.
+        // Work that is already due but was not done is waiting for something other than a timer.
         self.waits.clear();
         self.role.add_deadlines(&mut self.waits);
         self.waits.extend(self.calls.deadlines());
@@ -302,7 +301,7 @@ impl Client {
         self.deadline = self.waits.iter().copied().min().unwrap_or(Timestamp::MAX);
     }
 
-    /// Ends a step for the trace: the deadlines that the step set follow from `cause`.
+    /// Records `cause` as the trace cause of the timers that the last step set.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
         std::mem::swap(&mut self.causes, &mut self.past_causes);
         let known = |at| self.past_causes.iter().find(|(known, _)| *known == at).map(|(_, cause)| *cause);
@@ -310,13 +309,12 @@ impl Client {
         self.causes.extend(self.waits.iter().map(|at| (*at, known(*at).unwrap_or(cause))));
     }
 
-    /// What its next deadline follows from.
+    /// Returns the trace cause of the next timer.
     pub fn timer_cause(&self) -> Option<EventId> {
         self.causes.iter().find(|(at, _)| *at == self.deadline).and_then(|(_, cause)| *cause)
     }
 
-    /// Ends the client and its operations: it does nothing more. Returns the connections that it
-    /// leaves.
+    /// Stops the client and fails its pending operations. Returns the connections that were open.
     pub fn stop(&mut self, now: Timestamp) -> Vec<ConnectionId> {
         self.ops.end_all(now, &ClientError::Stopped);
         self.is_running = false;
@@ -324,22 +322,23 @@ impl Client {
         self.connections.close_all()
     }
 
-    /// What a producer has done; `None` for another client.
+    /// Returns the report of a load producer, or `None` for other clients.
     pub const fn producer(&self) -> Option<&ProducerReport> {
         if let Role::Producer(client) = &self.role { Some(client.report()) } else { None }
     }
 
-    /// What a transactional producer has done; `None` for another client.
+    /// Returns the report of a transactional load producer, or `None` for other clients.
     pub const fn transactional(&self) -> Option<&TransactionalReport> {
         if let Role::Transactional(client) = &self.role { Some(client.report()) } else { None }
     }
 
-    /// What a consumer has seen; `None` for another client.
+    /// Returns the report of a load consumer, or `None` for other clients.
     pub const fn consumer(&self) -> Option<&ConsumerReport> {
         if let Role::Consumer(client) = &self.role { Some(client.report()) } else { None }
     }
 
-    /// How many of a producer's records that were made before `at` are still undecided.
+    /// Returns the number of a producer's records, created before `at`, whose outcome is still
+    /// undecided.
     pub fn undecided_since(&self, at: Timestamp) -> u64 {
         match &self.role {
             Role::Producer(client) => client.undecided_since(at),
@@ -349,51 +348,49 @@ impl Client {
     }
 }
 
-/// What scripted clients show of themselves. Other clients have nothing to show.
+/// State accessors for scripted clients. They return empty values for load clients.
 impl Client {
     const fn scripted(&self) -> Option<&Scripted> {
         if let Role::Scripted(client) = &self.role { Some(client) } else { None }
     }
 
-    /// An operation; `None` when it was never asked for, or ended so long ago that it is
-    /// forgotten.
+    /// Returns an operation, or `None` if it was never submitted or has been evicted.
     pub fn op(&self, id: OpId) -> Option<&OpRecord> {
         self.ops.get(id)
     }
 
-    /// The id of its next operation.
+    /// Returns the id that the next operation will get.
     pub const fn next_op(&self) -> OpId {
         OpId(self.ops.asked())
     }
 
-    /// Whether every operation has ended.
+    /// Returns `true` if all operations have completed.
     pub fn is_idle(&self) -> bool {
         self.ops.is_idle()
     }
 
-    /// What it believes of a partition's leader.
+    /// Returns the leader of a partition according to the client's metadata.
     pub fn known_leader(&self, partition: &TopicPartition) -> Option<KnownLeader> {
         self.scripted()?.known_leader(partition)
     }
 
-    /// The partitions that a consumer reads, and the offset that it reads next in each, where it
-    /// has one.
+    /// Returns a consumer's assigned partitions with their positions, where known.
     pub fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
         self.scripted().map(Scripted::positions).unwrap_or_default()
     }
 
-    /// A consumer's place in its group, as the consumer sees it.
+    /// Returns a consumer's own view of its group membership.
     pub fn member(&self) -> Option<MemberStatus> {
         self.scripted()?.member()
     }
 
-    /// A consumer's group.
+    /// Returns a consumer's group id.
     pub fn group(&self) -> Option<&StrBytes> {
         self.scripted()?.group()
     }
 
-    /// The place in `group` and the subscribed topics of a consumer that runs and wants to be in
-    /// that group.
+    /// Returns the membership and subscribed topics of a running consumer that subscribes in
+    /// `group`.
     pub fn member_of(&self, group: &StrBytes) -> Option<(MemberStatus, Vec<StrBytes>)> {
         let client = self.scripted().filter(|client| self.is_running && client.group() == Some(group))?;
         let topics = client.subscribed().to_vec();

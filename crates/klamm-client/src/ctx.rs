@@ -1,5 +1,5 @@
-//! What a client may do in one step: ask brokers, and tell what happened. It sees nothing else of
-//! the world.
+//! The context of one client step: sending requests and recording history. A client has no other
+//! access to the world.
 
 use std::time::Duration;
 
@@ -10,61 +10,61 @@ use klamm_wire::{ApiKey, Request, Response};
 use crate::address::{ClientId, Connections, Route};
 use crate::scripted::{ClientError, HistoryEntry, HistoryEvent, OpId, OpResult, Ops};
 
-/// How long a client waits for an answer before it gives its connection up (`request.timeout.ms`).
+/// Time to wait for a response before closing the connection (`request.timeout.ms`).
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a client waits before it tries again what failed (`retry.backoff.ms`).
+/// Time to wait before a retry (`retry.backoff.ms`).
 pub(crate) const RETRY_BACKOFF: Duration = Duration::from_millis(100);
-/// How long a producer tries to deliver a record (`delivery.timeout.ms`).
+/// Maximum time that a producer spends delivering a record (`delivery.timeout.ms`).
 pub const DELIVERY_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// What came of a client's step, for whoever carries its messages.
+/// The outputs of a client step, for the driver to carry out.
 #[derive(Debug, Default)]
 pub struct Actions {
-    /// The requests that it sends, in order.
+    /// The requests to send, in order.
     pub sent: Vec<Sent>,
-    /// The connections that it closes once these are sent.
+    /// The connections to close after the requests are sent.
     pub closed: Vec<ConnectionId>,
-    /// What it did and saw, in order.
+    /// The new history entries, in order.
     pub happened: Vec<HistoryEntry>,
 }
 
 /// A request that a client sends.
 #[derive(Debug, Clone)]
 pub struct Sent {
-    /// The connection that it goes over.
+    /// The connection to send it on.
     pub connection: ConnectionId,
-    /// Whether it is the first on that connection.
+    /// Whether this is the first request on the connection.
     pub opens: bool,
-    /// The broker that the connection leads to.
+    /// The destination broker.
     pub broker: NodeId,
-    /// What the answer is known by.
+    /// The correlation id, which the response must echo.
     pub correlation_id: i32,
-    /// What is asked.
+    /// The request's API key.
     pub api_key: ApiKey,
-    /// The request's version.
+    /// The request's API version.
     pub api_version: i16,
-    /// The request.
+    /// The request body.
     pub request: Request,
 }
 
-/// How a request ended.
+/// The outcome of a request.
 #[derive(Debug, Clone)]
 pub(crate) enum Answer {
-    /// The broker answered.
+    /// The broker responded.
     Response(Response),
-    /// The connection broke.
+    /// The connection was lost.
     Disconnected,
-    /// No answer came in time, and the connection was given up.
+    /// The request timed out, and the client closed the connection.
     TimedOut,
 }
 
-/// What a client is handed for one step.
+/// The context passed to a client for one step.
 #[derive(Debug)]
 pub(crate) struct ClientCtx<'a> {
     pub(crate) now: Timestamp,
     pub(crate) wall: WallTime,
     pub(crate) rng: &'a mut Rng,
-    /// The brokers' node ids: its `bootstrap.servers`.
+    /// The brokers' node ids, used as `bootstrap.servers`.
     pub(crate) brokers: &'a [NodeId],
     pub(crate) client: ClientId,
     pub(crate) calls: &'a mut Calls,
@@ -74,12 +74,12 @@ pub(crate) struct ClientCtx<'a> {
 }
 
 impl ClientCtx<'_> {
-    /// Asks a broker; the answer comes under the returned correlation id.
+    /// Sends a request and returns its correlation id.
     pub(crate) fn ask(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
         self.ask_within(to, api_key, api_version, request, REQUEST_TIMEOUT)
     }
 
-    /// Asks a broker, and gives its connection up when no answer comes in time.
+    /// Sends a request. The connection is closed if no response arrives within `timeout`.
     pub(crate) fn ask_within(
         &mut self,
         to: NodeId,
@@ -93,8 +93,9 @@ impl ClientCtx<'_> {
         correlation_id
     }
 
-    /// Asks a broker over a new connection. The client gives the connection up when it is not made
-    /// within `setup`, or when it is made and no answer comes within `timeout`.
+    /// Sends the first request on a new connection. The connection is closed if it is not
+    /// established within `setup`, or if it is established and no response arrives within
+    /// `timeout`.
     pub(crate) fn ask_first(
         &mut self,
         to: NodeId,
@@ -109,7 +110,7 @@ impl ClientCtx<'_> {
         correlation_id
     }
 
-    /// Tells a broker something that has no answer.
+    /// Sends a request that has no response.
     pub(crate) fn tell(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) {
         self.send(to, api_key, api_version, request);
     }
@@ -123,34 +124,34 @@ impl ClientCtx<'_> {
         correlation_id
     }
 
-    /// How many requests to a broker are not answered yet.
+    /// Returns the number of in-flight requests to a broker.
     pub(crate) fn in_flight(&self, broker: NodeId) -> usize {
         self.calls.open.values().filter(|call| call.to == broker).count()
     }
 
-    /// Tells what happened.
+    /// Records a history event.
     pub(crate) fn happened(&mut self, op: Option<OpId>, event: HistoryEvent) {
         self.actions.happened.push(HistoryEntry { at: self.now, client: self.client, op, event });
     }
 
-    /// Ends an operation.
+    /// Completes an operation.
     pub(crate) fn end(&mut self, op: OpId, result: OpResult) {
         self.ops.end(self.now, op, result);
     }
 
-    /// Ends an operation that the client cannot do.
+    /// Fails an operation that the client does not support.
     pub(crate) fn refuse(&mut self, op: OpId, why: impl Into<String>) {
         self.end(op, Err(ClientError::Unsupported(why.into())));
     }
 
-    /// One of the brokers, drawn at random.
+    /// Returns a random broker.
     pub(crate) fn any_broker(&mut self) -> Option<NodeId> {
         let count = u64::try_from(self.brokers.len()).ok().filter(|count| *count > 0)?;
         self.brokers.get(self.rng.below(count) as usize).copied()
     }
 }
 
-/// A client's requests that are not answered yet, by correlation id.
+/// A client's in-flight requests, by correlation id.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Calls {
     open: SortedMap<i32, Call>,
@@ -162,23 +163,23 @@ struct Call {
     /// The broker's address.
     to: NodeId,
     times_out: Timestamp,
-    /// When the connection must be made, for the first request on it.
+    /// The connection setup deadline, if this is the first request on the connection.
     setup: Option<Timestamp>,
 }
 
 impl Calls {
-    /// Ends a call; false when there is no such call.
+    /// Removes a request. Returns `false` if it is not in flight.
     pub(crate) fn end(&mut self, id: i32) -> bool {
         self.open.remove(&id).is_some()
     }
 
-    /// Ends every call to a broker, and returns them in order.
+    /// Removes all in-flight requests to a broker and returns their correlation ids in order.
     pub(crate) fn fail(&mut self, broker: NodeId) -> Vec<i32> {
         self.open.take_if(|_, call| call.to == broker).map(|(id, _)| id).collect()
     }
 
-    /// A broker that did not answer in time, or could not be reached in time. `is_made` tells
-    /// whether the connection to an address has reached its broker.
+    /// Returns a broker whose request or connection setup has timed out. `is_connected` reports
+    /// whether the connection to an address is established.
     pub(crate) fn overdue(&self, now: Timestamp, is_made: impl Fn(NodeId) -> bool) -> Option<NodeId> {
         let is_late = |call: &&Call| match call.setup {
             Some(setup) if !is_made(call.to) => setup <= now,
@@ -187,7 +188,7 @@ impl Calls {
         self.open.values().find(is_late).map(|call| call.to)
     }
 
-    /// Every time at which a call may be overdue.
+    /// Returns every time at which a request may time out.
     pub(crate) fn deadlines(&self) -> impl Iterator<Item = Timestamp> {
         self.open.values().flat_map(|call| [Some(call.times_out), call.setup]).flatten()
     }

@@ -1,14 +1,14 @@
-//! Simulated clients of a Kafka cluster. They speak the protocol as values, and see a cluster only
-//! through its network.
+//! Simulated Kafka clients. They exchange decoded protocol messages and see a cluster only through
+//! its network.
 //!
-//! A [`Client`] is a state machine without a socket, clock or thread. Whoever has one carries its
-//! messages: [`Client::step`] is told what happened, and tells what the client sends, closes and
-//! saw. `klamm-world` carries them over its simulated network; an [`OutsideClient`] talks to
-//! brokers of any kind.
+//! A [`Client`] is a state machine without sockets, clocks or threads. Its driver passes events to
+//! [`Client::step`], which returns the requests to send, the connections to close and the history
+//! entries. `klamm-world` drives clients over its simulated network; an [`OutsideClient`] can be
+//! driven against any broker.
 //!
-//! Clients that make a load do one thing for as long as they live, and keep a report of it.
-//! [`scripted`] ones do what they are told, and note it in a history. This crate knows no broker,
-//! controller or log, so no client can cheat.
+//! Load clients run one workload for their whole lifetime and keep a report. [`scripted`] clients
+//! run the operations that they are given and record them in a history. This crate does not depend
+//! on the broker, controller or log crates, so a client cannot read their state.
 
 mod aborted;
 mod address;

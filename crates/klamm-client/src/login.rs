@@ -1,7 +1,8 @@
-//! How a client logs in: by the requests of Kafka's own clients (`SaslClientAuthenticator`).
+//! Client-side SASL authentication, with the same requests as Kafka's clients
+//! (`SaslClientAuthenticator`).
 //!
-//! A [`Login`] knows no connection. Whoever has one sends what [`Login::begin`] and [`Login::take`]
-//! ask for, and brings the answers.
+//! A [`Login`] does no I/O. The caller sends the requests that [`Login::begin`] and [`Login::take`]
+//! return, and passes in the responses.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-/// Who a client is.
+/// A client's SASL credentials.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     /// `sasl.mechanism`.
@@ -23,11 +24,12 @@ pub struct Credentials {
     pub user: StrBytes,
     /// `sasl.password`.
     pub password: StrBytes,
-    /// Whether it logs in again before its session ends, as clients do since Kafka 2.2 (KIP-368).
+    /// Whether the client re-authenticates before its session expires, as clients do since Kafka
+    /// 2.2 (KIP-368).
     pub renews: bool,
 }
 
-/// Nobody reads a password.
+/// Omits the password.
 impl fmt::Debug for Credentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { mechanism, user, renews, password: _ } = self;
@@ -39,38 +41,40 @@ impl fmt::Debug for Credentials {
     }
 }
 
-/// A request with its API and version.
+/// A request with its API key and version.
 pub type Asked = (ApiKey, i16, Request);
 
-/// What follows from an answer.
+/// The next step of the authentication after a response.
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "it is taken apart at once")]
+#[expect(clippy::large_enum_variant, reason = "the value is destructured immediately")]
 pub enum Progress {
-    /// The client goes on with this.
+    /// The client must send this request.
     Ask(Asked),
-    /// It is logged in, for this long; for ever, where there is no end.
+    /// Authentication succeeded. Contains the session lifetime, or `None` if the session does not
+    /// expire.
     Done(Option<Duration>),
-    /// It is not let in, and its connection is of no more use.
+    /// Authentication failed. The connection is no longer usable.
     Refused(ErrorCode),
 }
 
-/// After how much of a session a client logs in again: 85 to 95 hundredths, so that not all do at
-/// once (`SaslClientAuthenticator.ReauthInfo`). `drawn` is a number below 1000.
+/// Returns the time after which a client re-authenticates: 85% to 95% of the session lifetime, so
+/// that clients do not all do it at the same time (`SaslClientAuthenticator.ReauthInfo`). The
+/// second argument is a random number below 1000.
 pub fn renew_after(lifetime: Duration, drawn: u64) -> Duration {
     lifetime.mul_f64(0.85 + drawn as f64 / 10_000.0)
 }
 
-/// One client that logs in over one connection.
+/// The SASL authentication state of one connection.
 #[derive(Debug, Clone)]
 pub struct Login {
     credentials: Credentials,
     nonce: String,
-    /// Missing until the broker knows the mechanism.
+    /// `None` until the broker has accepted the mechanism.
     exchange: Option<Exchange>,
 }
 
 impl Login {
-    /// Begins with the name of the mechanism.
+    /// Starts authentication and returns the SaslHandshake request.
     pub fn begin(credentials: Credentials, rng: &mut Rng) -> (Self, Asked) {
         let mechanism = StrBytes::from_static_str(credentials.mechanism.name());
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism);
@@ -78,7 +82,7 @@ impl Login {
         (login, (ApiKey::SaslHandshake, 1, Request::SaslHandshake(request)))
     }
 
-    /// Takes the answer to what it asked last.
+    /// Handles the response to the last request.
     pub fn take(&mut self, response: &Response) -> Progress {
         let Response::Other(kind) = response else { return failed() };
         match (&**kind, &mut self.exchange) {
@@ -98,7 +102,7 @@ impl Login {
         }
     }
 
-    /// The client says who it is; with PLAIN that is all.
+    /// Sends the mechanism's initial response, which for PLAIN is the only message.
     fn introduce(&mut self) -> Progress {
         let Credentials { mechanism, user, password, .. } = &self.credentials;
         let (exchange, token) =
@@ -107,7 +111,7 @@ impl Login {
         say(token)
     }
 
-    /// Whether the client logs in again before its session ends.
+    /// Returns `true` if the client re-authenticates before its session expires.
     pub const fn renews(&self) -> bool {
         self.credentials.renews
     }
@@ -126,7 +130,7 @@ fn refused(code: i16) -> Progress {
     Progress::Refused(ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError))
 }
 
-/// For how long a client is logged in; `None` is for as long as its connection lasts.
+/// Returns the session lifetime, or `None` if the session lasts as long as the connection.
 fn lifetime(answer: &SaslAuthenticateResponse) -> Option<Duration> {
     u64::try_from(answer.session_lifetime_ms).ok().filter(|millis| *millis > 0).map(Duration::from_millis)
 }

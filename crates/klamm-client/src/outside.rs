@@ -1,5 +1,5 @@
-//! Scripted clients outside of any world. Whoever has one carries its requests to brokers of any
-//! kind, and brings back the answers.
+//! Scripted clients that run outside a world. The caller sends their requests to any broker and
+//! passes in the responses.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use crate::client::{Client, ClientEvent, ClientSpec};
 use crate::ctx::{Actions, Sent};
 use crate::scripted::{ClientOp, History, MemberStatus, OpId, OpRecord};
 
-/// How many entries of its history a client keeps.
+/// The number of history entries that a client retains.
 const HISTORY: usize = 1 << 16;
 
-/// A scripted client that is in no world.
+/// A scripted client that runs outside a world.
 #[derive(Debug)]
 pub struct OutsideClient {
     client: Client,
@@ -22,75 +22,75 @@ pub struct OutsideClient {
     history: History,
 }
 
-/// Something that such a client is told.
+/// An input to a standalone client.
 #[derive(Debug, Clone)]
 pub enum Heard {
-    /// Nothing but the time.
+    /// Time has passed.
     Time,
-    /// The answer to a request.
+    /// A response has arrived.
     Answer {
-        /// The connection that it came over.
+        /// The connection that the response arrived on.
         connection: ConnectionId,
         /// The request's correlation id.
         correlation_id: i32,
-        /// What it says.
+        /// The response body.
         response: Response,
     },
-    /// A connection broke, or could not be made.
+    /// A connection was lost or could not be established.
     Lost(ConnectionId),
 }
 
-/// Something that such a client does.
+/// An output of a standalone client.
 #[derive(Debug, Clone)]
 pub enum Does {
-    /// It sends a request.
+    /// Send a request.
     Send {
-        /// The connection to use. It is to be made when it is named for the first time.
+        /// The connection to use. The caller opens it when its id first appears.
         connection: ConnectionId,
-        /// To this broker.
+        /// The destination broker.
         broker: NodeId,
-        /// What its answer is known by.
+        /// The correlation id, which the response must echo.
         correlation_id: i32,
-        /// What it asks.
+        /// The request's API key.
         api_key: ApiKey,
-        /// In which version.
+        /// The request's API version.
         api_version: i16,
-        /// What it says.
+        /// The request body.
         request: Box<Request>,
     },
-    /// It closes a connection. No answer is expected over it any more.
+    /// Close a connection. No more responses are expected on it.
     Close(ConnectionId),
 }
 
 impl OutsideClient {
-    /// A client with the brokers that it knows to begin with (`bootstrap.servers`); `seed` is the
-    /// root of what it draws.
+    /// Creates a client. `brokers` are its `bootstrap.servers`, and `seed` seeds its random number
+    /// generator.
     pub fn new(id: ClientId, seed: u64, spec: ClientSpec, brokers: Vec<NodeId>) -> Self {
         Self { client: Client::new(id, seed, spec), brokers, history: History::new(HISTORY) }
     }
 
-    /// Its `client.id`.
+    /// Returns the `client.id`.
     pub fn name(&self) -> StrBytes {
         self.client.name()
     }
 
-    /// Whether it logs in, and so comes by a listener where that can be done.
+    /// Returns `true` if the client authenticates, and therefore needs a SASL listener.
     pub fn logs_in(&self) -> bool {
         self.client.logs_in()
     }
 
-    /// When it wants to be told the time; [`Timestamp::MAX`] for never.
+    /// Returns the time of the next timer event, or [`Timestamp::MAX`] if there is none.
     pub const fn next_deadline(&self) -> Timestamp {
         self.client.deadline()
     }
 
-    /// Asks it to do something. How that goes is told by [`OutsideClient::op`].
+    /// Submits an operation. [`OutsideClient::op`] returns its status.
     pub fn ask(&mut self, now: Timestamp, wall: WallTime, op: ClientOp) -> (OpId, Vec<Does>) {
         let id = self.client.begin_op(now, HISTORY);
         (id, self.step(now, wall, ClientEvent::Op(id, Box::new(op))))
     }
 
-    /// Tells it something.
+    /// Handles an input and returns the resulting outputs.
     pub fn hear(&mut self, now: Timestamp, wall: WallTime, heard: Heard) -> Vec<Does> {
         let event = match heard {
             Heard::Time => ClientEvent::Time,
@@ -104,7 +104,7 @@ impl OutsideClient {
 
     fn step(&mut self, now: Timestamp, wall: WallTime, event: ClientEvent) -> Vec<Does> {
         let mut actions = Actions::default();
-        // Whoever carries the requests has made the connection, or says that it is lost.
+        // The caller either establishes the connection or reports it as lost.
         self.client.step((now, wall), &self.brokers, event, |_| true, &mut actions);
         let Actions { sent, closed, happened } = actions;
         happened.into_iter().for_each(|entry| self.history.record(entry));
@@ -119,33 +119,32 @@ impl OutsideClient {
         sent.into_iter().map(send).chain(closed.into_iter().map(Does::Close)).collect()
     }
 
-    /// Ends the client and its operations. Returns the connections that are to be closed.
+    /// Stops the client and fails its pending operations. Returns the connections to close.
     pub fn stop(&mut self, now: Timestamp) -> Vec<ConnectionId> {
         self.client.stop(now)
     }
 
-    /// One of its operations.
+    /// Returns an operation by id.
     pub fn op(&self, id: OpId) -> Option<&OpRecord> {
         self.client.op(id)
     }
 
-    /// The id that its next operation has.
+    /// Returns the id that the next operation will get.
     pub const fn next_op(&self) -> OpId {
         self.client.next_op()
     }
 
-    /// What it did and saw.
+    /// Returns the client's history.
     pub const fn history(&self) -> &History {
         &self.history
     }
 
-    /// A consumer's place in its group, as it sees itself.
+    /// Returns a consumer's own view of its group membership.
     pub fn member(&self) -> Option<MemberStatus> {
         self.client.member()
     }
 
-    /// The partitions that a consumer reads, and the offset that it reads next in each, where it
-    /// has one.
+    /// Returns a consumer's assigned partitions with their positions, where known.
     pub fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
         self.client.positions()
     }

@@ -1,5 +1,5 @@
-//! A consumer without a group: it reads every partition of one topic from the beginning, and
-//! remembers what it saw.
+//! A consumer without a group. It reads every partition of one topic from the beginning and records
+//! what it reads.
 
 use std::collections::BTreeMap;
 
@@ -15,31 +15,31 @@ use crate::ctx::{ClientCtx, RETRY_BACKOFF};
 
 const FETCH_VERSION: i16 = 12;
 
-/// How a consumer behaves.
+/// The configuration of a load consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConsumerSpec {
-    /// The topic.
+    /// The topic to consume.
     pub topic: StrBytes,
     /// `fetch.max.wait.ms`.
     pub max_wait_ms: i32,
-    /// `isolation.level`: whether it is read_committed.
+    /// Whether `isolation.level` is `read_committed`.
     pub read_committed: bool,
 }
 
-/// What a consumer has seen.
+/// The results of a load consumer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConsumerReport {
-    /// The records of each partition, in the order in which they were seen: that of their offsets.
+    /// The consumed records of each partition, in offset order.
     pub records: BTreeMap<i32, Vec<SeenRecord>>,
-    /// What a consumer must never see: an offset that is not below the high watermark, or bytes
-    /// that are no batch.
+    /// Protocol violations that the consumer observed: an offset at or above the high watermark, or
+    /// a corrupt batch.
     pub contradictions: Vec<String>,
-    /// How often it was told that its offset is out of range.
+    /// The number of `OFFSET_OUT_OF_RANGE` errors received.
     pub resets: u64,
 }
 
 impl ConsumerReport {
-    /// What was seen at an offset of a partition.
+    /// Returns the record consumed at an offset of a partition.
     pub fn at(&self, partition: i32, offset: i64) -> Option<SeenRecord> {
         let records = self.records.get(&partition)?;
         let index = records.binary_search_by_key(&offset, |record| record.offset).ok()?;
@@ -47,14 +47,14 @@ impl ConsumerReport {
     }
 }
 
-/// A record that a consumer has seen.
+/// A record that a load consumer has read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SeenRecord {
-    /// Its offset.
+    /// The record's offset.
     pub offset: i64,
-    /// The client that produced it: its key.
+    /// The id of the client that produced the record, taken from its key.
     pub producer: u32,
-    /// Its number among that client's: its value.
+    /// The record's number within that client's records, taken from its value.
     pub number: u64,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct Consumer {
     spec: ConsumerSpec,
     leaders: Leaders,
     partitions: Vec<Partition>,
-    /// The one fetch that is in flight to each broker.
+    /// The destination broker of each in-flight fetch, by correlation id. At most one per broker.
     fetching: BTreeMap<i32, NodeId>,
     report: ConsumerReport,
 }
@@ -128,8 +128,8 @@ impl Consumer {
                 }
                 ErrorCode::OffsetOutOfRange => {
                     self.report.resets += 1;
-                    // The broker says where its log begins, if it knows; otherwise ask again from
-                    // where we are.
+                    // Skip to the log start offset if the broker returned one; otherwise retry from
+                    // the current position.
                     let position = &mut self.partitions[index].position;
                     *position = (*position).max(partition.log_start_offset);
                     self.retry(ctx.now, index);
@@ -153,7 +153,7 @@ impl Consumer {
         self.leaders.refresh(now);
     }
 
-    /// Fetches from every partition that a broker leads.
+    /// Fetches all partitions that a broker leads.
     fn fetch(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         let partitions: Vec<_> = self
             .partitions
@@ -195,7 +195,7 @@ impl Consumer {
         while !rest.is_empty() {
             let batch = match RecordBatch::read(&rest) {
                 Ok(Some(batch)) => batch,
-                // A batch that is cut off at the end of an answer comes whole with the next one.
+                // A partial batch at the end of a response is fetched again in full.
                 Ok(None) => return,
                 Err(error) => {
                     self.contradict(format!("partition {partition}: {error}"));
@@ -221,7 +221,7 @@ impl Consumer {
         hidden: bool,
     ) -> Result<(), String> {
         if !batch.crc_holds() {
-            return Err(format!("the batch at {} has a wrong CRC", batch.header.base_offset));
+            return Err(format!("the batch at offset {} has an invalid CRC", batch.header.base_offset));
         }
         let records = batch.records(64 << 20).map_err(|error| error.to_string())?;
         let seen = self.report.records.entry(partition).or_default();
@@ -234,7 +234,9 @@ impl Consumer {
             }
             *position = offset + 1;
             if offset >= high_watermark {
-                return Err(format!("offset {offset} was shown at high watermark {high_watermark}"));
+                return Err(format!(
+                    "offset {offset} was returned although the high watermark is {high_watermark}"
+                ));
             }
             if hidden || batch.header.is_control() {
                 continue;
@@ -252,7 +254,7 @@ impl Consumer {
     }
 }
 
-/// The slices of an answer's records as a client receives them: in one piece.
+/// Concatenates the record slices of a response, as they would arrive over a socket.
 fn join(mut slices: Vec<Bytes>) -> Bytes {
     if slices.len() == 1 {
         return slices.remove(0);

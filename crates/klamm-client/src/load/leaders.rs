@@ -1,4 +1,4 @@
-//! What a client knows of one topic: where its partitions' leaders are.
+//! A client's cached partition leaders for one topic.
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -9,13 +9,13 @@ use crate::ctx::{ClientCtx, RETRY_BACKOFF};
 
 const VERSION: i16 = 12;
 
-/// A topic's leaders, as metadata last told.
+/// The partition leaders of a topic, from the last Metadata response.
 #[derive(Debug, Clone)]
 pub(super) struct Leaders {
     topic: StrBytes,
     leaders: Vec<Option<NodeId>>,
     asked: Option<i32>,
-    /// When to ask again; `None` while all is well.
+    /// The time of the next refresh, or `None` if the cache is up to date.
     ask_at: Option<Timestamp>,
 }
 
@@ -32,7 +32,7 @@ impl Leaders {
         self.leaders.get(partition).copied().flatten()
     }
 
-    /// A request found that this is out of date.
+    /// Marks the cache as stale.
     pub(super) fn refresh(&mut self, now: Timestamp) {
         if self.ask_at.is_none() {
             self.ask_at = Some(now);
@@ -43,7 +43,7 @@ impl Leaders {
         if self.asked.is_some() { None } else { self.ask_at }
     }
 
-    /// Asks when it is time to.
+    /// Sends a Metadata request if a refresh is due.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
         if self.asked.is_some() || self.ask_at.is_none_or(|at| at > ctx.now) {
             return;
@@ -55,7 +55,8 @@ impl Leaders {
         self.ask_at = None;
     }
 
-    /// Takes an answer that is this one's; false when it is another's.
+    /// Handles the response to the Metadata request. Returns `false` if the response is for another
+    /// request.
     pub(super) fn on_answer(
         &mut self,
         ctx: &ClientCtx<'_>,
@@ -72,7 +73,7 @@ impl Leaders {
         true
     }
 
-    /// False when some partition's leader is not known yet.
+    /// Updates the leaders. Returns `false` if some partition's leader is still unknown.
     fn learn(&mut self, answer: &Response) -> bool {
         let Response::Other(answer) = answer else { return false };
         let ResponseKind::Metadata(answer) = &**answer else { return false };

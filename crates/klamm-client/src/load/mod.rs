@@ -1,5 +1,4 @@
-//! Clients that make a load: each does one thing for as long as it lives, and keeps a report of
-//! what came of it.
+//! Load clients. Each runs one workload for its whole lifetime and keeps a report of the results.
 
 mod consumer;
 mod leaders;

@@ -1,9 +1,9 @@
-//! A producer: it sends numbered records to one topic, retries what fails, and remembers what was
+//! A load producer. It sends numbered records to one topic, retries failures and records what was
 //! acknowledged.
 //!
-//! An idempotent producer numbers its batches as Java's does. Where a partition's sequences have a
-//! hole, the producer takes the next epoch by itself and begins at 0 there (KIP-360,
-//! `TransactionManager.canRetry`, `handleFailedBatch` and `maybeResolveSequences`).
+//! An idempotent producer assigns sequence numbers as the Java client does. If a partition's
+//! sequence has a gap, the producer bumps its epoch locally and restarts that sequence at 0
+//! (KIP-360, `TransactionManager.canRetry`, `handleFailedBatch` and `maybeResolveSequences`).
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -21,11 +21,11 @@ use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
 const PRODUCE_VERSION: i16 = 11;
 const INIT_VERSION: i16 = 4;
-/// How many batches of one partition may wait or be in flight; as many as an idempotent producer
-/// may have in flight.
+/// Maximum number of queued or in-flight batches per partition. Equals the in-flight limit of an
+/// idempotent producer.
 const MAX_UNACKED: usize = 5;
 
-/// How a producer behaves.
+/// The configuration of a load producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProducerSpec {
     /// The topic, which must exist.
@@ -34,39 +34,39 @@ pub struct ProducerSpec {
     pub acks: i16,
     /// `enable.idempotence`.
     pub idempotent: bool,
-    /// How many records it produces; then it rests.
+    /// The total number of records to produce.
     pub records: u64,
-    /// How many records a batch holds.
+    /// The number of records per batch.
     pub batch: u32,
-    /// The time from one batch to the next.
+    /// The interval between batches.
     pub interval: Duration,
-    /// `max.in.flight.requests.per.connection`, here a partition's.
+    /// `max.in.flight.requests.per.connection`, applied per partition.
     pub in_flight: usize,
 }
 
 /// Records that a broker acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Acknowledged {
-    /// The partition.
+    /// The partition index.
     pub partition: i32,
-    /// Where the broker said that the first of them is; -1 when it did not say.
+    /// The offset of the first record, or -1 if the broker returned none.
     pub base_offset: i64,
     /// The values, which are consecutive numbers.
     pub values: Range<u64>,
 }
 
-/// What a producer has done.
+/// The results of a load producer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ProducerReport {
-    /// Batches acknowledged, in the order in which the producer learnt it.
+    /// The acknowledged batches, in the order of their acknowledgements.
     pub acknowledged: Vec<Acknowledged>,
-    /// Records acknowledged.
+    /// The number of acknowledged records.
     pub records: u64,
-    /// Records given up, because an error came that no retry heals.
+    /// The number of records that failed with a non-retriable error.
     pub failed: u64,
-    /// Records given up, because their `delivery.timeout.ms` had passed.
+    /// The number of records that expired after `delivery.timeout.ms`.
     pub expired: u64,
-    /// Sends of a batch that had been sent before.
+    /// The number of batch retries.
     pub retries: u64,
 }
 
@@ -84,24 +84,22 @@ pub(crate) struct Producer {
     next_batch_at: Timestamp,
     next_partition: usize,
     report: ProducerReport,
-    /// How many records were given up because of their age, and when, over the last
-    /// `delivery.timeout.ms`.
+    /// The time and record count of each expiry within the last `delivery.timeout.ms`.
     expired: VecDeque<(Timestamp, u64)>,
 }
 
-/// One partition's batches. Those that have a sequence come before those that have none.
+/// The batches of one partition. Batches with a sequence number precede those without.
 #[derive(Debug, Clone, Default)]
 struct Partition {
     unacked: VecDeque<Batch>,
-    /// What its batches are numbered for: producer id and epoch.
+    /// The producer id and epoch that the sequence numbers belong to.
     identity: Option<(i64, i16)>,
     next_sequence: i32,
-    /// The last sequence that was acknowledged; -1 for none.
+    /// The last acknowledged sequence number, or -1.
     last_acked: i32,
-    /// The sequence after the batches that were given up while it was not known whether they are
-    /// written.
+    /// The sequence number after the batches that expired with an unknown outcome.
     unresolved: Option<i32>,
-    /// Whether its sequences have a hole, which the next epoch closes.
+    /// Whether the sequence has a gap, which requires an epoch bump.
     hole: bool,
     retry_at: Timestamp,
 }
@@ -109,14 +107,13 @@ struct Partition {
 #[derive(Debug, Clone)]
 struct Batch {
     values: Range<u64>,
-    /// Its sequence, from when it was first sent.
+    /// The base sequence, assigned on the first send.
     sequence: Option<i32>,
-    /// Whether it was numbered anew since it was last sent, for a later epoch.
+    /// Whether the sequence was reassigned for a later epoch since the last send.
     renumbered: bool,
-    /// The request that it is in flight in.
+    /// The correlation id of the in-flight request.
     asked: Option<i32>,
     sent_before: bool,
-    /// When it was made.
     made_at: Timestamp,
 }
 
@@ -131,14 +128,14 @@ impl Partition {
         self.unacked.front().is_some_and(|batch| batch.sequence.is_some())
     }
 
-    /// Numbers a batch that is sent for the first time.
+    /// Assigns the next sequence number to a batch that is about to be sent for the first time.
     fn number(&mut self, at: usize) {
         self.unacked[at].sequence = Some(self.next_sequence);
         // Sequences wrap to 0 (`DefaultRecordBatch.incrementSequence`).
         self.next_sequence = self.next_sequence.checked_add(self.unacked[at].records() as i32).unwrap_or(0);
     }
 
-    /// Begins at sequence 0, with the batches that have been sent already
+    /// Restarts the sequence at 0 and renumbers the batches that were already sent
     /// (`TxnPartitionEntry.startSequencesAtBeginning`).
     fn begin(&mut self, identity: Option<(i64, i16)>) {
         self.identity = identity;
@@ -151,7 +148,7 @@ impl Partition {
         }
     }
 
-    /// Takes the oldest batch out, if it was made before `at`.
+    /// Removes the oldest batch if it was created at or before `at`.
     fn expire(&mut self, at: Timestamp) -> Option<Batch> {
         let batch = self.unacked.pop_front_if(|batch| batch.made_at <= at)?;
         if let Some(sequence) = batch.sequence {
@@ -161,7 +158,7 @@ impl Partition {
         Some(batch)
     }
 
-    /// Finds out whether what was given up left a hole, once nothing is under way any more
+    /// Checks whether expired batches left a sequence gap, once no sent batch is pending
     /// (`maybeResolveSequences`).
     fn resolve(&mut self) {
         if self.unresolved.is_some() && !self.has_numbered() {
@@ -170,8 +167,8 @@ impl Partition {
         }
     }
 
-    /// Notes that a batch came out of order. That is a hole, unless another batch is due first, or
-    /// it is not known which one is (`canRetry`).
+    /// Handles `OUT_OF_ORDER_SEQUENCE_NUMBER` for a batch. It indicates a gap, unless an earlier
+    /// batch is still pending or the expected sequence is unknown (`canRetry`).
     fn out_of_order(&mut self, at: usize) {
         let batch = &self.unacked[at];
         let Some(sequence) = batch.sequence else { return };
@@ -205,8 +202,8 @@ impl Producer {
         &self.report
     }
 
-    /// How many records made before `at` are undecided, and how many were given up since then
-    /// because of their age.
+    /// Returns the number of pending records created before `at`, plus the records that expired
+    /// after `at`.
     pub(crate) fn undecided_since(&self, at: Timestamp) -> u64 {
         let batches = self.partitions.iter().flat_map(|partition| &partition.unacked);
         let waiting: u64 = batches.filter(|batch| batch.made_at < at).map(Batch::records).sum();
@@ -273,7 +270,7 @@ impl Producer {
             Some(ctx.ask(broker, ApiKey::InitProducerId, INIT_VERSION, Request::InitProducerId(request)));
     }
 
-    /// Gives up what is too old.
+    /// Expires the batches that are older than `delivery.timeout.ms`.
     fn expire(&mut self, now: Timestamp) {
         let Some(at) = now.0.checked_sub(DELIVERY_TIMEOUT.as_nanos() as u64).map(Timestamp) else { return };
         for partition in &mut self.partitions {
@@ -286,13 +283,13 @@ impl Producer {
         while self.expired.pop_front_if(|(when, _)| *when <= at).is_some() {}
     }
 
-    /// Takes the next epoch if a partition has a hole in its sequences. Other partitions stay in
-    /// their epoch until nothing of it is under way.
+    /// Bumps the epoch if a partition has a sequence gap. Other partitions keep the old epoch until
+    /// their sent batches have completed.
     fn close_holes(&mut self) {
         if !self.partitions.iter().any(|partition| partition.hole) {
             return;
         }
-        // After the last epoch another producer id is asked for.
+        // When the epoch is exhausted, a new producer id is requested.
         self.identity = self.identity.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
         for partition in self.partitions.iter_mut().filter(|partition| partition.hole) {
             partition.hole = false;
@@ -326,8 +323,8 @@ impl Producer {
         }
     }
 
-    /// Sends a partition's batches in order. A batch never passes an earlier one that must be sent
-    /// again.
+    /// Sends a partition's batches in order. A batch never overtakes an earlier one that needs a
+    /// retry.
     fn send(&mut self, ctx: &mut ClientCtx<'_>, index: usize) {
         if self.spec.idempotent && self.identity.is_none() {
             return;
@@ -346,7 +343,7 @@ impl Producer {
                 continue;
             }
             if self.spec.idempotent {
-                // As `RecordAccumulator.shouldStopDrainBatchesForPartition` has it.
+                // Follows `RecordAccumulator.shouldStopDrainBatchesForPartition`.
                 let stale = partition.identity != self.identity;
                 let has_numbered = partition.has_numbered();
                 match partition.unacked[at].sequence {
@@ -382,7 +379,7 @@ impl Producer {
         }
     }
 
-    /// `error` is `None` when the connection broke.
+    /// Handles a Produce response. `error` is `None` if the connection was lost.
     fn on_produced(
         &mut self,
         ctx: &ClientCtx<'_>,
@@ -455,7 +452,7 @@ fn produce(
     Request::Produce(request)
 }
 
-/// The error and base offset of the one partition in a Produce response.
+/// Returns the error and base offset of the only partition in a Produce response.
 fn outcome(answer: &Response) -> (Option<ErrorCode>, i64) {
     let Response::Other(answer) = answer else { return (None, -1) };
     let ResponseKind::Produce(answer) = &**answer else { return (None, -1) };
@@ -473,7 +470,7 @@ mod tests {
     const FIRST: Option<(i64, i16)> = Some((7, 0));
     const SECOND: Option<(i64, i16)> = Some((7, 1));
 
-    /// Five batches of two records, the first three of which were sent in the first epoch.
+    /// Returns five batches of two records each. The first three were sent in the first epoch.
     fn partition() -> Partition {
         let batch = |number: u64| Batch {
             values: number * 2..number * 2 + 2,
@@ -497,14 +494,14 @@ mod tests {
     fn the_next_batch_out_of_order_shows_a_hole() {
         let mut partition = partition();
         partition.out_of_order(1);
-        assert!(!partition.hole, "the one before it failed, and is sent again");
+        assert!(!partition.hole, "the previous batch failed and will be retried");
         partition.out_of_order(0);
         assert!(partition.hole);
         partition.hole = false;
         partition.begin(SECOND);
         assert_eq!(sequences(&partition), [Some(0), Some(2), Some(4), None, None]);
         partition.out_of_order(0);
-        assert!(!partition.hole, "the answer is about its number in the first epoch");
+        assert!(!partition.hole, "the response refers to the batch's sequence in the first epoch");
         partition.unacked[0].renumbered = false;
         partition.out_of_order(0);
         assert!(partition.hole);
@@ -516,16 +513,16 @@ mod tests {
         assert_eq!(partition.expire(Timestamp(0)).map(|batch| batch.values), Some(0..2));
         assert!(partition.expire(Timestamp(0)).is_none());
         partition.out_of_order(1);
-        assert!(!partition.hole, "the second is sent first");
+        assert!(!partition.hole, "the second batch is sent first");
         partition.resolve();
-        assert_eq!(partition.unresolved, Some(2), "others are under way");
+        assert_eq!(partition.unresolved, Some(2), "other batches are still pending");
         let mut written = partition.clone();
         written.unacked.drain(..2);
         written.last_acked = 5;
         written.resolve();
         assert_eq!((written.unresolved, written.hole), (None, false));
         partition.out_of_order(0);
-        assert!(partition.hole, "the one behind what was given up is refused");
+        assert!(partition.hole, "the batch after the expired one is rejected");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! A client that asks again and again where the partitions of a topic end, as monitoring tools do.
+//! A load client that polls the end offsets of a topic's partitions, as monitoring tools do.
 
 use std::time::Duration;
 
@@ -12,15 +12,15 @@ use super::leaders::Leaders;
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
 
 const VERSION: i16 = 7;
-/// ListOffsets' word for a log's end.
+/// The ListOffsets timestamp for the latest offset.
 const LATEST: i64 = -1;
 
-/// How a watcher behaves.
+/// The configuration of a client that polls end offsets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WatcherSpec {
-    /// The topic.
+    /// The topic to poll.
     pub topic: StrBytes,
-    /// The time from one look to the next.
+    /// The interval between polls.
     pub interval: Duration,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct Watcher {
     spec: WatcherSpec,
     leaders: Leaders,
     look_at: Timestamp,
-    /// Whom it asked and waits for.
+    /// The destination broker of each in-flight request, by correlation id.
     asking: SortedMap<i32, NodeId>,
 }
 
@@ -50,14 +50,14 @@ impl Watcher {
         }
         self.look_at = ctx.now + self.spec.interval;
         for broker in ctx.brokers {
-            // A broker that does not answer is not asked again before its connection is given up.
+            // An unresponsive broker gets no further request until its connection times out.
             if self.asking.values().all(|asked| asked != broker) {
                 self.look(ctx, *broker);
             }
         }
     }
 
-    /// Asks a broker of every partition that it leads.
+    /// Sends ListOffsets for all partitions that a broker leads.
     fn look(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         let led = (0..self.leaders.partitions()).filter(|index| self.leaders.of(*index) == Some(broker));
         let partitions: Vec<_> = led

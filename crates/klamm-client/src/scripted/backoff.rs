@@ -1,10 +1,10 @@
-//! How long to wait before the next try (`ExponentialBackoff`, KIP-580).
+//! Exponential retry backoff (`ExponentialBackoff`, KIP-580).
 
 use std::time::Duration;
 
 use klamm_node::Rng;
 
-/// Doubles from one try to the next up to a limit, give or take a fifth.
+/// A delay that doubles with each attempt up to a maximum, with 20% jitter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Backoff {
     initial: Duration,
@@ -16,7 +16,7 @@ impl Backoff {
         Self { initial: initial.min(max), max }
     }
 
-    /// The wait after `attempts` tries that failed before the last one.
+    /// Returns the delay after a failure that was preceded by `attempts` failed attempts.
     pub(super) fn wait(&self, rng: &mut Rng, attempts: u32) -> Duration {
         if self.max <= self.initial {
             return self.initial;

@@ -1,4 +1,4 @@
-//! What every scripted client stands on: connections and metadata.
+//! State shared by all kinds of scripted clients: settings, connections and metadata.
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, Request};
@@ -31,7 +31,8 @@ impl Base {
         self.metadata.go_on(ctx, &mut self.channels);
     }
 
-    /// Takes an answer to a request of its own; false for any other answer.
+    /// Handles a response to a connection setup or Metadata request. Returns `false` for any other
+    /// response.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -42,13 +43,13 @@ impl Base {
             || self.metadata.on_answer(ctx, correlation_id, answer)
     }
 
-    /// A connection broke: whatever was known of that broker may be out of date.
+    /// Handles a lost connection, and refreshes the metadata because it may be stale.
     pub(super) fn on_lost(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         self.channels.on_lost(ctx, broker);
         self.metadata.request_update();
     }
 
-    /// Asks a broker in the newest version that both sides know, up to `newest`.
+    /// Sends a request in the highest version that the broker supports, up to `max_version`.
     pub(super) fn ask(
         &self,
         ctx: &mut ClientCtx<'_>,

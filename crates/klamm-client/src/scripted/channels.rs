@@ -1,7 +1,6 @@
-//! Connections as Kafka's clients keep them (`NetworkClient`, `ClusterConnectionStates`). A
-//! connection is opened when it is first needed. The broker is asked for its API versions before
-//! anything else, and let in by, where the client is somebody. After a failure the connection is
-//! not opened again for a while.
+//! Connection management as in Kafka's clients (`NetworkClient`, `ClusterConnectionStates`). A
+//! connection is opened on first use. The client sends ApiVersions first, then authenticates if it
+//! has credentials. After a failure it backs off before reconnecting.
 
 use std::time::Duration;
 
@@ -18,17 +17,17 @@ use crate::login::{Credentials, Login, Progress, renew_after};
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`.
 const RECONNECT: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// The version of ApiVersions to speak before the broker's versions are known. It is that of
-/// KIP-511, which every broker has since Kafka 2.4; these clients meet Kafka too.
+/// The ApiVersions version to use before the broker's versions are known. Every broker since Kafka
+/// 2.4 supports it (KIP-511), which matters because these clients also run against Apache Kafka.
 const HANDSHAKE_VERSION: i16 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// Not open, and not to be opened before then.
+    /// Disconnected, and backing off until the given time.
     Closed(Timestamp),
-    /// Opening; the request that asks for the broker's versions.
+    /// Waiting for the ApiVersions response with this correlation id.
     Opening(i32),
-    /// Logging in; the request by which it does.
+    /// Waiting for the SASL response with this correlation id.
     LoggingIn(i32),
     Ready,
 }
@@ -36,19 +35,19 @@ enum State {
 #[derive(Debug, Clone)]
 struct Channel {
     state: State,
-    /// When it was last opened.
+    /// The time of the last connection attempt.
     opened_at: Timestamp,
     failures: u32,
-    /// The newest version that the broker has of each API.
+    /// The broker's highest supported version of each API.
     versions: SortedMap<i16, i16>,
-    /// How far its login is.
+    /// The SASL exchange in progress.
     login: Option<Login>,
-    /// When it is to log in again, before it sends anything else.
+    /// The time from which the client re-authenticates before sending another request.
     renew_at: Timestamp,
 }
 
 impl Channel {
-    /// Says who the client is.
+    /// Starts SASL authentication.
     fn log_in(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -61,7 +60,7 @@ impl Channel {
         self.state = State::LoggingIn(ctx.ask_within(broker, key, version, request, timeout));
     }
 
-    /// Takes what a broker says to a login; why the client is not let in, if it is not.
+    /// Handles a SASL response. Returns the error if authentication failed.
     fn go_on(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -81,7 +80,7 @@ impl Channel {
                 (self.state, self.failures) = (State::Ready, 0);
                 self.renew_at = renew_at.unwrap_or(Timestamp::MAX);
             }
-            // The broker closes the connection, and `on_lost` is told of that.
+            // The broker closes the connection, which `on_disconnect` handles.
             Progress::Refused(error) => return Some(error),
         }
         None
@@ -94,29 +93,28 @@ pub(super) struct Channels {
     by_broker: SortedMap<NodeId, Channel>,
     timeout: Duration,
     credentials: Option<Credentials>,
-    /// Why a broker did not let the client in, until somebody is told.
+    /// The last authentication error, until it is reported to an operation.
     refusal: Option<ErrorCode>,
 }
 
 impl Channels {
-    /// The connections of a client with this `request.timeout.ms`, which is also how long a broker
-    /// may take to tell its versions.
+    /// Creates a client with the given `request.timeout.ms`, which also applies to ApiVersions.
     pub(super) const fn new(timeout: Duration, credentials: Option<Credentials>) -> Self {
         Self { by_broker: SortedMap::new(), timeout, credentials, refusal: None }
     }
 
-    /// Why a broker did not let the client in, if none has since.
+    /// Returns the last authentication error, unless an authentication has succeeded since.
     pub(super) const fn refusal(&self) -> Option<ErrorCode> {
         self.refusal
     }
 
-    /// Whoever waited for it was told.
+    /// Clears the authentication error after it was reported.
     pub(super) const fn forget_refusal(&mut self) {
         self.refusal = None;
     }
 
-    /// Whether a request can be sent to a broker now. Opens a connection where there is none and
-    /// one may be opened.
+    /// Returns `true` if a request can be sent to the broker now. Starts connecting if there is no
+    /// connection and the backoff has elapsed.
     pub(super) fn ready(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) -> bool {
         let state = self.by_broker.get(&broker).map(|channel| channel.state);
         match state {
@@ -152,7 +150,7 @@ impl Channels {
         (channel.state, channel.opened_at) = (State::Opening(handshake), ctx.now);
     }
 
-    /// Begins to log in again where the session is about to end; whether it does
+    /// Starts re-authentication if the session is about to expire, and returns `true` if so
     /// (`KafkaChannel.maybeBeginClientReauthentication`).
     fn renew(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) -> bool {
         let is_due = |channel: &&mut Channel| channel.renew_at <= ctx.now;
@@ -163,7 +161,7 @@ impl Channels {
         true
     }
 
-    /// Takes an answer that is a handshake's; false when it is another's.
+    /// Handles an ApiVersions or SASL response. Returns `false` for any other response.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -185,7 +183,7 @@ impl Channels {
         let opening =
             |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::Opening(correlation_id);
         let Some((broker, channel)) = self.by_broker.iter_mut().find(opening) else { return false };
-        // A handshake that failed has lost its connection, and `on_lost` is told of that.
+        // A failed ApiVersions request means a lost connection, which `on_disconnect` handles.
         let Answer::Response(Response::Other(response)) = answer else { return true };
         let ResponseKind::ApiVersions(response) = &**response else { return true };
         channel.versions = response.api_keys.iter().map(|api| (api.api_key, api.max_version)).collect();
@@ -196,7 +194,7 @@ impl Channels {
         true
     }
 
-    /// A connection broke, or was given up.
+    /// Handles a connection that was lost or timed out.
     pub(super) fn on_lost(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         if let Some(channel) = self.by_broker.get_mut(&broker) {
             let wait = Backoff::new(RECONNECT.0, RECONNECT.1).wait(ctx.rng, channel.failures);
@@ -205,20 +203,19 @@ impl Channels {
         }
     }
 
-    /// The version of an API to speak with a broker: the newest that both sides know.
+    /// Returns the highest version of an API that both sides support.
     pub(super) fn version(&self, broker: NodeId, key: ApiKey, newest: i16) -> i16 {
         let theirs = self.by_broker.get(&broker).and_then(|channel| channel.versions.get(&(key as i16)));
         theirs.map_or(newest, |theirs| newest.min(*theirs))
     }
 
-    /// Whether a broker said that it serves an API.
+    /// Returns `true` if the broker advertised the API.
     pub(super) fn serves(&self, broker: NodeId, key: ApiKey) -> bool {
         self.by_broker.get(&broker).is_some_and(|channel| channel.versions.contains_key(&(key as i16)))
     }
 
-    /// The broker to ask when any will do: the one with the fewest requests in flight, and a
-    /// random one among equals. If none is ready, begins to connect to one
-    /// (`NetworkClient.leastLoadedNode`).
+    /// Returns the ready broker with the fewest in-flight requests, breaking ties at random. If
+    /// none is ready, starts connecting to one (`NetworkClient.leastLoadedNode`).
     pub(super) fn least_loaded(&mut self, ctx: &mut ClientCtx<'_>) -> Option<NodeId> {
         let count = ctx.brokers.len();
         if count == 0 {
@@ -239,8 +236,7 @@ impl Channels {
         let free = order
             .iter()
             .filter(|broker| !matches!(state(broker), Some(State::Closed(until)) if until > ctx.now));
-        // The broker that was not tried for the longest time, so that a silent one is not the next
-        // to be asked.
+        // Pick the least recently tried broker, so that an unresponsive one is not retried first.
         let free = free.min_by_key(|broker| self.by_broker.get(broker).map(|channel| channel.opened_at));
         if let Some(broker) = free.copied() {
             self.open(ctx, broker);

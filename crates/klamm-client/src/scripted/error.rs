@@ -1,39 +1,43 @@
-//! Why an operation of a scripted client failed.
+//! Errors of scripted client operations.
+//!
+//! The `Display` strings are recorded in trace events, so changing them breaks the replay of
+//! existing recordings.
 
 use klamm_node::TopicPartition;
 use klamm_wire::ErrorCode;
 
-/// Why an operation failed, as far as the client knows.
+/// The reason that an operation failed, as far as the client knows.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
-    /// A broker said so.
+    /// A broker returned this error code.
     #[error("{0}")]
     Broker(ErrorCode),
-    /// The connection broke before the answer came (`NetworkException`, `DisconnectException`).
+    /// The connection was lost before the response arrived (`NetworkException`,
+    /// `DisconnectException`).
     #[error("the connection broke before the answer came")]
     Disconnected,
-    /// No answer came within `request.timeout.ms`.
+    /// No response arrived within `request.timeout.ms`.
     #[error("no answer within request.timeout.ms")]
     RequestTimedOut,
     /// A batch was not acknowledged within `delivery.timeout.ms`.
     #[error("not acknowledged within delivery.timeout.ms")]
     DeliveryTimedOut,
-    /// The topic or partition did not show in the metadata within `max.block.ms`.
+    /// The topic or partition did not appear in the metadata within `max.block.ms`.
     #[error("not present in metadata after max.block.ms")]
     MetadataTimedOut,
-    /// The position is not in the log, and `auto.offset.reset` is `none`.
+    /// The position is out of range, and `auto.offset.reset` is `none`.
     #[error("offset {offset} of {partition} is out of range, and there is no reset policy")]
     OffsetOutOfRange {
-        /// The partition.
+        /// The affected partition.
         partition: TopicPartition,
-        /// The position.
+        /// The consumer's position.
         offset: i64,
     },
-    /// There is no position to begin at, and `auto.offset.reset` is `none`
+    /// The partition has no initial position, and `auto.offset.reset` is `none`
     /// (`NoOffsetForPartitionException`).
     #[error("{partition} has no offset to begin at, and there is no reset policy")]
     NoOffset {
-        /// The partition.
+        /// The affected partition.
         partition: TopicPartition,
     },
     /// The log was truncated below the position, and `auto.offset.reset` is `none`
@@ -42,29 +46,30 @@ pub enum ClientError {
         "{partition} was truncated below offset {offset}; the logs part at {divergent:?} (offset, epoch)"
     )]
     LogTruncation {
-        /// The partition.
+        /// The affected partition.
         partition: TopicPartition,
-        /// The position.
+        /// The consumer's position.
         offset: i64,
-        /// The offset and epoch at which the logs parted, if the leader knows.
+        /// The offset and epoch at which the logs diverge, if the leader knows them.
         divergent: Option<(i64, i32)>,
     },
-    /// A commit was refused because the member is not in the group's generation any more
+    /// A commit failed because the member is no longer part of the group's generation
     /// (`CommitFailedException`).
     #[error("the commit failed: the member is not in the group any more")]
     CommitFailed {
-        /// What the coordinator said; `None` when the member knew before it asked.
+        /// The coordinator's error code, or `None` if the member failed the commit without sending
+        /// it.
         error: Option<ErrorCode>,
     },
-    /// A fetch brought bytes that are no records.
+    /// A fetch returned corrupt records.
     #[error("{partition}: {what}")]
     Corrupt {
-        /// The partition.
+        /// The affected partition.
         partition: TopicPartition,
-        /// What is wrong with them.
+        /// A description of the corruption.
         what: String,
     },
-    /// The client cannot do that, or not as it is configured.
+    /// The client does not support the operation, at least in its current configuration.
     #[error("{0}")]
     Unsupported(String),
     /// The client was stopped.
@@ -73,9 +78,9 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    /// The name that Kafka's `Errors` has for it: the broker's own, `NETWORK_EXCEPTION` for a
-    /// broken connection, and `REQUEST_TIMED_OUT` for everything that Java's client reports as a
-    /// `TimeoutException`. What no broker says has a name of ours: `COMMIT_FAILED`,
+    /// Returns the error's name as in Kafka's `Errors`: the broker's error, `NETWORK_EXCEPTION` for
+    /// a lost connection, and `REQUEST_TIMED_OUT` for everything that the Java client reports as a
+    /// `TimeoutException`. Client-side errors have klamm's own names: `COMMIT_FAILED`,
     /// `NO_OFFSET_FOR_PARTITION`, `LOG_TRUNCATION`, `UNSUPPORTED`, `STOPPED`.
     pub const fn name(&self) -> &'static str {
         match self {

@@ -1,5 +1,4 @@
-//! What scripted clients did and saw, in the order in which it happened: the raw material of
-//! invariants and reports.
+//! The ordered history of scripted client events, used by invariant checks and reports.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -12,130 +11,131 @@ use super::error::ClientError;
 use super::op::{CommittedOffset, NewRecord, OpId};
 use crate::address::ClientId;
 
-/// One thing that a client did or saw.
+/// One event of one client.
 #[derive(Debug, Clone, PartialEq)]
 pub struct HistoryEntry {
-    /// When, on the world's clock.
+    /// The time on the world's clock.
     pub at: Timestamp,
-    /// Which client.
+    /// The client that the event belongs to.
     pub client: ClientId,
-    /// The operation it belongs to; `None` for what the client does by itself.
+    /// The operation that the event belongs to, or `None` for background activity.
     pub op: Option<OpId>,
-    /// What happened.
+    /// The event.
     pub event: HistoryEvent,
 }
 
-/// What happened.
+/// An event in a client's history.
 #[derive(Debug, Clone, PartialEq)]
 pub enum HistoryEvent {
-    /// A producer was asked to send a batch.
+    /// A batch was submitted to a producer.
     SendAsked {
-        /// Where to.
+        /// The destination partition.
         partition: TopicPartition,
         /// `acks`.
         acks: i16,
         /// Whether the producer is idempotent.
         idempotent: bool,
-        /// The records.
+        /// The records of the batch.
         records: std::sync::Arc<[NewRecord]>,
     },
-    /// A batch left for a broker.
+    /// A batch was sent to a broker.
     Sent {
-        /// Where to.
+        /// The destination partition.
         partition: TopicPartition,
-        /// The broker.
+        /// The destination broker.
         to: NodeId,
-        /// How many records.
+        /// The number of records.
         records: usize,
-        /// Which attempt, from 1.
+        /// The attempt number, starting at 1.
         attempt: u32,
-        /// Producer id, epoch and base sequence, of an idempotent producer.
+        /// The producer id, epoch and base sequence, if the producer is idempotent.
         producer: Option<(i64, i16, i32)>,
     },
     /// A batch was acknowledged.
     Acked {
-        /// Where it is.
+        /// The partition that the batch was written to.
         partition: TopicPartition,
         /// `acks`.
         acks: i16,
-        /// The first record's offset, if the broker said.
+        /// The offset of the first record, if the broker returned one.
         base_offset: Option<i64>,
-        /// How many records.
+        /// The number of records.
         records: usize,
-        /// The broker's append time, or the first record's time, in milliseconds.
+        /// The log append time, or else the first record's timestamp, in milliseconds.
         timestamp: i64,
     },
-    /// A batch failed for good.
+    /// A batch failed and will not be retried.
     SendFailed {
-        /// Where it should have gone.
+        /// The destination partition.
         partition: TopicPartition,
-        /// Why.
+        /// The reason for the failure.
         error: ClientError,
-        /// Whether it may be in the log all the same: an attempt had no answer, or an answer which
-        /// says that it was appended.
+        /// Whether the batch may be in the log anyway: an attempt got no response, or an error that
+        /// can follow an append.
         maybe_appended: bool,
     },
-    /// Any other operation ended.
+    /// An operation other than a send completed.
     Ended {
-        /// Why it failed, if it did.
+        /// The error, if the operation failed.
         error: Option<ClientError>,
     },
-    /// A member of a group took its share over.
+    /// A group member applied a new assignment.
     Assigned {
         /// The group's generation.
         generation: i32,
-        /// All that it has now.
+        /// The member's complete assignment.
         partitions: Vec<TopicPartition>,
     },
-    /// A member of a group gave partitions up.
+    /// A group member revoked or lost partitions.
     Revoked {
-        /// What it gave up.
+        /// The partitions that it no longer owns.
         partitions: Vec<TopicPartition>,
-        /// Whether others may have had them before it knew.
+        /// Whether the partitions were lost: other members may have owned them before this one
+        /// noticed.
         lost: bool,
     },
     /// Offsets were committed.
     Committed {
-        /// The member's generation; -1 for who is no member.
+        /// The member's generation, or -1 for a non-member.
         generation: i32,
-        /// The offsets.
+        /// The committed offsets.
         offsets: SortedMap<TopicPartition, CommittedOffset>,
     },
-    /// A consumer went to another place in a partition.
+    /// A consumer's position was set.
     Positioned {
-        /// The partition.
+        /// The affected partition.
         partition: TopicPartition,
-        /// Where it was, if it had a place.
+        /// The previous position, if any.
         from: Option<i64>,
-        /// The offset that it reads next.
+        /// The new position.
         to: i64,
-        /// Why: `seek`, `reset to earliest`, `reset to latest`, `committed`, `the log was
-        /// truncated`.
+        /// The reason: `seek`, `reset to earliest`, `reset to latest`, `committed` or
+        /// `the log was truncated`.
         cause: &'static str,
     },
-    /// A consumer was handed a record.
+    /// A poll returned a record.
     Read {
-        /// Where it is.
+        /// The record's partition.
         partition: TopicPartition,
-        /// At which offset.
+        /// The record's offset.
         offset: i64,
-        /// The epoch of the leader that appended it.
+        /// The epoch of the leader that appended the record.
         leader_epoch: i32,
-        /// Its key.
+        /// The record's key.
         key: Option<Bytes>,
-        /// Its value.
+        /// The record's value.
         value: Option<Bytes>,
-        /// The broker that it was read from.
+        /// The broker that the record was fetched from.
         from: NodeId,
-        /// The first offset that the broker did not show: its high watermark, or its last stable
-        /// offset for read_committed.
+        /// The first offset that was not visible: the broker's high watermark, or its last stable
+        /// offset for `read_committed`.
         visible_end: i64,
-        /// Whether the consumer is read_committed.
+        /// Whether the consumer uses `read_committed`.
         read_committed: bool,
     },
 }
 
-/// The newest entries, and how many there ever were.
+/// A bounded buffer of the latest entries, with a count of all entries ever recorded.
 #[derive(Debug, Clone)]
 pub struct History {
     entries: VecDeque<HistoryEntry>,
@@ -144,12 +144,12 @@ pub struct History {
 }
 
 impl History {
-    /// A history that keeps the newest `capacity` entries.
+    /// Creates a history that retains the latest `capacity` entries.
     pub const fn new(capacity: usize) -> Self {
         Self { entries: VecDeque::new(), capacity, recorded: 0 }
     }
 
-    /// Adds an entry; beyond the capacity, the oldest goes.
+    /// Appends an entry, evicting the oldest if the history is full.
     pub fn record(&mut self, entry: HistoryEntry) {
         self.recorded += 1;
         if self.capacity == 0 {
@@ -161,18 +161,18 @@ impl History {
         self.entries.push_back(entry);
     }
 
-    /// How many entries are kept at most.
+    /// Returns the maximum number of retained entries.
     pub const fn capacity(&self) -> usize {
         self.capacity
     }
 
-    /// How many entries were ever recorded.
+    /// Returns the number of entries ever recorded.
     pub const fn recorded(&self) -> u64 {
         self.recorded
     }
 
-    /// The value of every record of a partition that a client has read, in order, as far as the
-    /// entries are kept.
+    /// Returns the values of the records that a client read from a partition, in order. Covers only
+    /// the retained entries.
     pub fn reads(&self, client: ClientId, partition: &TopicPartition) -> Vec<Option<Bytes>> {
         let of_client = self.entries().filter(|entry| entry.client == client);
         let values = of_client.filter_map(|entry| match &entry.event {
@@ -182,13 +182,13 @@ impl History {
         values.collect()
     }
 
-    /// The kept entries, oldest first.
+    /// Returns the retained entries, oldest first.
     pub fn entries(&self) -> impl ExactSizeIterator<Item = &HistoryEntry> {
         self.entries.iter()
     }
 
-    /// The kept entries from the `recorded`-th on, counted from 0: what came since a reader last
-    /// looked.
+    /// Returns the retained entries from index `recorded` on, counting from 0. Use it to get the
+    /// entries added since an earlier read.
     pub fn since(&self, recorded: u64) -> impl ExactSizeIterator<Item = &HistoryEntry> {
         let first = self.recorded - self.entries.len() as u64;
         let skip = usize::try_from(recorded.saturating_sub(first)).unwrap_or(usize::MAX);

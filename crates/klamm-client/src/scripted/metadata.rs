@@ -1,5 +1,5 @@
-//! What a scripted client knows of topics and their leaders (`Metadata`). It may be out of date,
-//! but it never goes back to an older leader epoch.
+//! A scripted client's cache of topics and partition leaders (`Metadata`). It may be stale, but
+//! never reverts to an older leader epoch.
 
 use klamm_node::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -15,12 +15,12 @@ use crate::ctx::{Answer, ClientCtx};
 
 const VERSION: i16 = 13;
 
-/// A partition's leader, as a client knows it.
+/// A partition's leader according to a client's metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KnownLeader {
-    /// The leader; `None` for none.
+    /// The leader, or `None` if the partition has none.
     pub leader: Option<NodeId>,
-    /// Its epoch; -1 when unknown.
+    /// The leader epoch, or -1 if unknown.
     pub epoch: i32,
 }
 
@@ -28,11 +28,11 @@ pub struct KnownLeader {
 struct Topic {
     id: Uuid,
     partitions: SortedMap<i32, KnownLeader>,
-    /// What the last answer said of the topic as a whole.
+    /// The topic-level error of the last response.
     error: ErrorCode,
 }
 
-/// A client's metadata.
+/// A client's metadata cache.
 #[derive(Debug, Clone)]
 pub(super) struct Metadata {
     backoff: Backoff,
@@ -44,13 +44,13 @@ pub(super) struct Metadata {
     asked: Option<i32>,
     requested: bool,
     frozen: bool,
-    /// Failed refreshes in a row, and answers in a row that brought nothing new.
+    /// The number of consecutive failed refreshes, and of consecutive responses without changes.
     failures: u32,
     equivalent: u32,
-    /// No refresh before this.
+    /// The earliest time for the next refresh.
     allowed_at: Timestamp,
     expires_at: Timestamp,
-    /// Grows with each change of what is known.
+    /// Incremented on every change to the cache.
     changes: u64,
 }
 
@@ -74,7 +74,7 @@ impl Metadata {
         }
     }
 
-    /// Takes an interest in a topic.
+    /// Adds a topic to those that are requested.
     pub(super) fn want(&mut self, topic: &StrBytes) {
         if self.wanted.insert(topic.clone()) {
             self.requested = true;
@@ -87,7 +87,7 @@ impl Metadata {
         self.frozen = frozen;
     }
 
-    /// Something showed that this is out of date.
+    /// Marks the cache as stale.
     pub(super) const fn request_update(&mut self) {
         self.requested = true;
     }
@@ -100,23 +100,24 @@ impl Metadata {
         self.topics.get(topic).map_or(Uuid::nil(), |topic| topic.id)
     }
 
-    /// The topic of an id, as far as is known.
+    /// Returns the name for a topic id, if known.
     pub(super) fn topic_name(&self, id: &Uuid) -> Option<&StrBytes> {
         self.topics.iter().find(|(_, topic)| topic.id == *id).map(|(name, _)| name)
     }
 
-    /// What the last answer said of a topic; `None` when none has said anything.
+    /// Returns the topic-level error of the last response, or `None` if no response has included
+    /// the topic.
     pub(super) fn topic_error(&self, topic: &StrBytes) -> Option<ErrorCode> {
         self.topics.get(topic).map(|topic| topic.error)
     }
 
-    /// How many partitions a topic has, as far as is known.
+    /// Returns the known partition count of a topic.
     pub(super) fn partitions(&self, topic: &StrBytes) -> i32 {
         let count = self.topics.get(topic).map_or(0, |topic| topic.partitions.len());
         i32::try_from(count).unwrap_or(i32::MAX)
     }
 
-    /// Takes a leader hint (KIP-951), if it is newer than what is known
+    /// Applies a leader hint (KIP-951) if it is newer than the cached leader
     /// (`Metadata.updatePartitionLeadership`).
     pub(super) fn hint(&mut self, partition: &TopicPartition, leader: NodeId, epoch: i32) -> bool {
         if self.frozen || leader.0 < 0 || epoch < 0 {
@@ -143,7 +144,7 @@ impl Metadata {
         Some(if self.requested { self.allowed_at } else { self.expires_at.max(self.allowed_at) })
     }
 
-    /// Asks when it is time to.
+    /// Sends a Metadata request if a refresh is due.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, channels: &mut Channels) {
         if self.next_deadline().is_none_or(|at| at > ctx.now) {
             return;
@@ -160,7 +161,7 @@ impl Metadata {
         self.requested = false;
     }
 
-    /// Takes an answer that is this one's; false when it is another's.
+    /// Handles the Metadata response. Returns `false` for any other response.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -220,7 +221,7 @@ impl Metadata {
                 self.changes += 1;
                 new
             });
-            // An answer from a broker that is behind must not bring an older leader back.
+            // A response from a broker with stale metadata must not restore an older leader.
             if new.epoch < known.epoch {
                 continue;
             }

@@ -1,13 +1,12 @@
-//! Clients that do what they are told, one operation at a time, with the rules of Kafka's own
-//! clients.
+//! Clients that run operations on demand and follow the rules of Kafka's own clients.
 //!
-//! A scripted client is handed one [`ClientOp`] after another. Each operation has an [`OpId`]: 0,
-//! 1, 2 … in the order in which the client was asked. Each ends once, in an [`OpResult`]. A
-//! [`History`] has what clients did and saw, in one order.
+//! A scripted client is given one [`ClientOp`] after another. Operations are numbered with an
+//! [`OpId`] (0, 1, 2 …) in submission order, and each completes exactly once with an [`OpResult`].
+//! A [`History`] records the events of all clients in a single order.
 //!
-//! The clients connect with Kafka's connection backoff and ask each broker for its API versions
-//! first. They learn leaders from Metadata and from leader hints (KIP-951), and back off as
-//! KIP-580 says. They see nothing else of the cluster. What an administrator does is a
+//! The clients use Kafka's reconnect backoff and send ApiVersions first on each connection. They
+//! learn leaders from Metadata responses and leader hints (KIP-951), and retry with exponential
+//! backoff (KIP-580). They have no other view of the cluster. Admin operations use
 //! [`ClientOp::Request`].
 
 mod backoff;
@@ -47,7 +46,6 @@ pub use self::settings::{
 };
 use super::ctx::{Answer, ClientCtx};
 
-/// A scripted client.
 #[derive(Debug, Clone)]
 pub(crate) struct Scripted {
     base: Base,
@@ -81,12 +79,12 @@ impl Scripted {
         &self.base.settings
     }
 
-    /// What it believes of a partition's leader.
+    /// Returns the leader of a partition according to the client's metadata.
     pub(crate) fn known_leader(&self, partition: &TopicPartition) -> Option<KnownLeader> {
         self.base.metadata.leader(partition)
     }
 
-    /// Where a consumer is in its partitions; nothing for another client.
+    /// Returns a consumer's positions. Empty for other clients.
     pub(crate) fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
         match &self.role {
             Role::Consumer(consumer) => consumer.positions().map(|(name, at)| (name.clone(), at)).collect(),
@@ -94,22 +92,22 @@ impl Scripted {
         }
     }
 
-    /// A consumer's place in its group.
+    /// Returns a consumer's group membership.
     pub(crate) fn member(&self) -> Option<MemberStatus> {
         if let Role::Consumer(consumer) = &self.role { consumer.member() } else { None }
     }
 
-    /// Its group, if it is a consumer that has one.
+    /// Returns the group id of a consumer that has one.
     pub(crate) fn group(&self) -> Option<&StrBytes> {
         if let Role::Consumer(consumer) = &self.role { consumer.group() } else { None }
     }
 
-    /// The topics that a member of a group subscribes to; none once it has given up.
+    /// Returns the topics that a group member subscribes to. Empty after a fatal error.
     pub(crate) fn subscribed(&self) -> &[StrBytes] {
         if let Role::Consumer(consumer) = &self.role { consumer.subscribed() } else { &[] }
     }
 
-    /// Takes an operation on.
+    /// Submits an operation.
     pub(crate) fn ask(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
         match (op, &mut self.role) {
             (ClientOp::Request(request), _) => self.requests.add(ctx, &mut self.base, id, request),
@@ -122,7 +120,7 @@ impl Scripted {
             (ClientOp::Consumer(op), Role::Consumer(consumer)) => consumer.ask(id, op),
             (ClientOp::Send(_), _) => ctx.refuse(id, "only a producer can send"),
             (ClientOp::Flush, _) => ctx.refuse(id, "only a producer can flush"),
-            (ClientOp::Consumer(_), _) => ctx.refuse(id, "only a consumer can do that"),
+            (ClientOp::Consumer(_), _) => ctx.refuse(id, "only a consumer supports this operation"),
         }
     }
 
@@ -145,7 +143,7 @@ impl Scripted {
         }
     }
 
-    /// Does whatever can be done now.
+    /// Makes as much progress as is possible now.
     pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
         if let Some(error) = self.base.channels.refusal()
             && self.tell_refusal(ctx, &ClientError::Broker(error))
@@ -161,8 +159,8 @@ impl Scripted {
         self.base.go_on(ctx);
     }
 
-    /// The client cannot log in: whatever waits for a connection fails. False when nothing does;
-    /// then what is asked next will (`Metadata.fatalError`).
+    /// Fails all operations that wait for a connection, because authentication failed. Returns
+    /// `false` if there are none; the next operation then gets the error (`Metadata.fatalError`).
     fn tell_refusal(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let asked = self.requests.refuse(ctx, error);
         asked

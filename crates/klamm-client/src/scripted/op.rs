@@ -1,4 +1,4 @@
-//! What a scripted client can be asked to do, and how that ends.
+//! The operations of scripted clients and their results.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,25 +9,24 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use super::error::ClientError;
 
-/// One operation of one scripted client: the first it was asked for is 0, the next 1.
+/// The id of an operation. Each client numbers its operations from 0, in submission order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OpId(pub u64);
 
-/// Something that a scripted client is asked to do. Each ends exactly once, with an [`OpResult`].
+/// An operation for a scripted client. Each completes exactly once, with an [`OpResult`].
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientOp {
-    /// Any client: asks a broker, and ends with its response, whatever that says. Nothing is
-    /// retried.
+    /// Any client: sends a request and completes with the response, even if it contains errors.
+    /// Never retried.
     Request(RequestOp),
-    /// Any client: stops refreshing metadata and heeding leader hints until told otherwise, so
-    /// that what it knows grows old.
+    /// Any client: while `true`, stops metadata refreshes and ignores leader hints, so that the
+    /// metadata becomes stale.
     FreezeMetadata(bool),
-    /// A producer: sends one batch.
+    /// Producer: sends one batch.
     Send(SendOp),
-    /// A producer: ends when every send that was asked for before it has ended
-    /// (`KafkaProducer.flush`).
+    /// Producer: completes when all earlier sends have completed (`KafkaProducer.flush`).
     Flush,
-    /// A consumer: one thing after another, each once the one before has ended.
+    /// Consumer: runs an operation after the previous one has completed.
     Consumer(ConsumerOp),
 }
 
@@ -49,102 +48,101 @@ impl From<ConsumerOp> for ClientOp {
     }
 }
 
-/// What a consumer can be asked to do.
+/// An operation for a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConsumerOp {
-    /// Reads these partitions from now on, and no others (`assign`).
+    /// Replaces the assignment with these partitions (`assign`).
     Assign(Vec<TopicPartition>),
-    /// Joins its group for these topics, in place of those that it was subscribed to
-    /// (`subscribe`). It joins while it is polled.
+    /// Replaces the subscription with these topics (`subscribe`). The consumer joins its group
+    /// during a poll.
     Subscribe(Vec<StrBytes>),
-    /// Leaves the group, and has no partitions any more (`unsubscribe`). A static member does not
-    /// tell the coordinator.
+    /// Leaves the group and clears the assignment (`unsubscribe`). A static member does not notify
+    /// the coordinator.
     Unsubscribe,
-    /// Commits these offsets for its group; `None` for its positions (`commitSync`).
+    /// Commits these offsets, or the current positions if `None` (`commitSync`).
     Commit(Option<Vec<(TopicPartition, CommittedOffset)>>),
-    /// Asks what its group has committed. Ends with [`OpValue::Committed`].
+    /// Fetches the group's committed offsets. Completes with [`OpValue::Committed`].
     Committed(Vec<TopicPartition>),
-    /// Goes somewhere in an assigned partition.
+    /// Sets the position in an assigned partition.
     Seek {
-        /// The partition.
+        /// The partition to seek in.
         partition: TopicPartition,
-        /// Where to.
+        /// The new position.
         to: SeekTo,
     },
-    /// Reads from this broker, whoever leads; `None` from the leader again.
+    /// Fetches from this broker, regardless of the leader. `None` reverts to the leader.
     FetchFrom(Option<NodeId>),
-    /// Reads until there are so many records, or time is over. Ends with [`OpValue::Records`];
-    /// with an error when there is one and nothing was read before it.
+    /// Polls until enough records have arrived or the timeout expires. Completes with
+    /// [`OpValue::Records`], or with an error if one occurs before any record is read.
     Poll {
-        /// It ends as soon as it has this many; 0 counts as 1.
+        /// The number of records to wait for. 0 is treated as 1.
         at_least: u64,
-        /// It ends at the latest after this.
+        /// The timeout.
         within: Duration,
     },
-    /// Reads for a while. The records show in the history only; the operation ends with their
-    /// number.
+    /// Consumes for a fixed time and completes with the record count. The records appear only in
+    /// the history.
     Consume {
-        /// For how long.
+        /// The time to consume for.
         within: Duration,
     },
-    /// Asks for the first offset whose record has at least this timestamp (`offsetsForTimes`), for
-    /// the log's end (-1), its beginning (-2) or its largest timestamp (-3). Ends with
-    /// [`OpValue::Offset`].
+    /// Looks up the first offset with at least this timestamp (`offsetsForTimes`), the latest
+    /// offset (-1), the earliest offset (-2) or the offset of the maximum timestamp (-3). Completes
+    /// with [`OpValue::Offset`].
     ListOffsets {
-        /// The partition.
+        /// The partition to query.
         partition: TopicPartition,
-        /// Milliseconds, or one of the special ones.
+        /// A timestamp in milliseconds, or one of the special values.
         timestamp: i64,
     },
 }
 
-/// A place in a partition.
+/// The target of a seek.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SeekTo {
-    /// The log's beginning.
+    /// The earliest offset.
     Beginning,
-    /// The log's end.
+    /// The latest offset.
     End,
-    /// An offset.
+    /// A specific offset.
     Offset {
-        /// The offset of the record to read next.
+        /// The offset of the next record to read.
         offset: i64,
-        /// The leader epoch of the record before it, if known: then the position is validated
-        /// (KIP-320).
+        /// The leader epoch of the previous record. If given, the position is validated (KIP-320).
         leader_epoch: Option<i32>,
     },
 }
 
 impl SeekTo {
-    /// An offset without a leader epoch or metadata.
+    /// Returns a target for an offset without a leader epoch or metadata.
     pub const fn offset(offset: i64) -> Self {
         Self::Offset { offset, leader_epoch: None }
     }
 }
 
-/// A record that a consumer was handed.
+/// A record returned by a poll.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConsumedRecord {
-    /// Where it is.
+    /// The record's partition.
     pub partition: TopicPartition,
-    /// At which offset.
+    /// The record's offset.
     pub offset: i64,
-    /// The epoch of the leader that appended it; -1 when the batch does not say.
+    /// The epoch of the leader that appended the record, or -1 if the batch has none.
     pub leader_epoch: i32,
-    /// Its timestamp, in milliseconds.
+    /// The record's timestamp, in milliseconds.
     pub timestamp: i64,
-    /// Its key.
+    /// The record's key.
     pub key: Option<Bytes>,
-    /// Its value.
+    /// The record's value.
     pub value: Option<Bytes>,
 }
 
-/// An offset of a group.
+/// A committed offset of a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CommittedOffset {
-    /// The offset of the record to read next.
+    /// The offset of the next record to read.
     pub offset: i64,
-    /// The leader epoch of the record before it; -1 when unknown.
+    /// The leader epoch of the previous record, or -1 if unknown.
     pub leader_epoch: i32,
 }
 
@@ -154,42 +152,42 @@ impl From<i64> for CommittedOffset {
     }
 }
 
-/// What a group has committed; `None` where it has committed nothing.
+/// A group's committed offsets. `None` for a partition without one.
 pub type Offsets = BTreeMap<TopicPartition, Option<CommittedOffset>>;
 
-/// An offset that a broker named.
+/// The result of an offset lookup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FoundOffset {
-    /// The offset.
+    /// The offset that was found.
     pub offset: i64,
-    /// The record's timestamp, in milliseconds; -1 for a log's beginning or end.
+    /// The record's timestamp in milliseconds, or -1 for the earliest or latest offset.
     pub timestamp: i64,
-    /// The record's leader epoch; -1 when unknown.
+    /// The record's leader epoch, or -1 if unknown.
     pub leader_epoch: i32,
 }
 
-/// A request as it is.
+/// A raw request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RequestOp {
-    /// Whom to ask.
+    /// The destination.
     pub to: Target,
-    /// What is asked.
+    /// The request's API key.
     pub api_key: ApiKey,
-    /// The version to speak; `None` for the newest that both sides know.
+    /// The API version, or `None` for the highest that both sides support.
     pub api_version: Option<i16>,
-    /// The request.
+    /// The request body.
     pub request: Box<Request>,
-    /// How long to wait for the answer; `None` for `request.timeout.ms`.
+    /// The response timeout, or `None` for `request.timeout.ms`.
     pub timeout: Option<Duration>,
 }
 
 impl RequestOp {
-    /// Asks any broker, in the newest version, with the usual patience.
+    /// Creates a request to any broker, with the highest common version and the default timeout.
     pub fn any(api_key: ApiKey, request: Request) -> Self {
         Self { to: Target::Any, api_key, api_version: None, request: Box::new(request), timeout: None }
     }
 
-    /// The same, of one broker.
+    /// Directs the request to a specific broker.
     #[must_use]
     pub fn to(mut self, broker: NodeId) -> Self {
         self.to = Target::Broker(broker);
@@ -197,31 +195,31 @@ impl RequestOp {
     }
 }
 
-/// Whom to ask.
+/// The destination of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
-    /// Any broker that can be reached: the least loaded one.
+    /// The least loaded reachable broker.
     Any,
-    /// One broker.
+    /// A specific broker.
     Broker(NodeId),
-    /// The broker that leads a partition, as far as the client's metadata knows.
+    /// The leader of a partition, according to the client's metadata.
     Leader(TopicPartition),
 }
 
 /// One batch to send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SendOp {
-    /// Where to.
+    /// The destination partition.
     pub partition: TopicPartition,
     /// The records, which stay together in one batch (`linger.ms` is 0, and a batch is never
     /// split).
     pub records: Vec<NewRecord>,
-    /// The broker to send it to, whoever leads; `None` for the leader that metadata names.
+    /// The broker to send to regardless of leadership, or `None` for the leader in the metadata.
     pub to: Option<NodeId>,
 }
 
 impl SendOp {
-    /// Sends values to a partition's leader, in one batch.
+    /// Creates a batch of values for a partition's leader.
     pub fn new(
         topic: impl Into<StrBytes>,
         partition: i32,
@@ -231,7 +229,7 @@ impl SendOp {
         Self { partition: TopicPartition::new(topic, partition), records, to: None }
     }
 
-    /// The same, to one broker on purpose.
+    /// Directs the batch to a specific broker, even if it is not the leader.
     #[must_use]
     pub const fn to(mut self, broker: NodeId) -> Self {
         self.to = Some(broker);
@@ -242,60 +240,60 @@ impl SendOp {
 /// A record to send.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct NewRecord {
-    /// Its key.
+    /// The record's key.
     pub key: Option<Bytes>,
-    /// Its value; `None` is a tombstone.
+    /// The record's value. `None` is a tombstone.
     pub value: Option<Bytes>,
-    /// Its timestamp, in milliseconds; `None` for the client's wall clock.
+    /// The timestamp in milliseconds, or `None` for the client's wall clock.
     pub timestamp: Option<i64>,
 }
 
 impl NewRecord {
-    /// A record without a key.
+    /// Creates a record without a key.
     pub fn value(value: impl Into<Bytes>) -> Self {
         Self { key: None, value: Some(value.into()), timestamp: None }
     }
 
-    /// A record with a key.
+    /// Creates a record with a key.
     pub fn keyed(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
         Self { key: Some(key.into()), ..Self::value(value) }
     }
 }
 
-/// How an operation ended.
+/// The result of an operation.
 pub type OpResult = Result<OpValue, ClientError>;
 
-/// What an operation brought.
+/// The value of a successful operation.
 #[derive(Debug, Clone, PartialEq)]
 pub enum OpValue {
-    /// It is done; there is nothing to tell.
+    /// The operation completed without a value.
     Done,
     /// A batch was acknowledged.
     Produced(Produced),
     /// A broker's response.
     Response(Box<Response>),
-    /// Records, in the order in which they were handed out.
+    /// The records that a poll returned, in order.
     Records(Vec<ConsumedRecord>),
-    /// How many records were read.
+    /// The number of records consumed.
     Consumed(u64),
-    /// An offset; `None` when no record is that young.
+    /// The offset that was found, or `None` if no record has that timestamp or a later one.
     Offset(Option<FoundOffset>),
-    /// What a group has committed.
+    /// A group's committed offsets.
     Committed(Offsets),
 }
 
 impl OpValue {
-    /// The records that were read, if this is about them.
+    /// Returns the records, if this is the result of a poll.
     pub fn records(&self) -> Option<&[ConsumedRecord]> {
         if let Self::Records(records) = self { Some(records) } else { None }
     }
 
-    /// Where a batch was written, if this is about one.
+    /// Returns the batch metadata, if this is the result of a send.
     pub const fn produced(&self) -> Option<&Produced> {
         if let Self::Produced(produced) = self { Some(produced) } else { None }
     }
 
-    /// A broker's response, if this is one.
+    /// Returns the response, if this is the result of a raw request.
     pub fn response(&self) -> Option<&Response> {
         if let Self::Response(response) = self { Some(response) } else { None }
     }
@@ -304,40 +302,40 @@ impl OpValue {
 /// An acknowledged batch (`RecordMetadata`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Produced {
-    /// The partition.
+    /// The partition that the batch was written to.
     pub partition: TopicPartition,
-    /// The first record's offset; `None` with acks=0, and for a duplicate whose offset the broker
-    /// no longer knows.
+    /// The offset of the first record. `None` with `acks=0`, and for a duplicate whose offset the
+    /// broker no longer knows.
     pub base_offset: Option<i64>,
-    /// The time at which the broker appended it (`LogAppendTime` topics), or else the first
-    /// record's own, in milliseconds.
+    /// The log append time (`LogAppendTime` topics), or else the first record's timestamp, in
+    /// milliseconds.
     pub timestamp: i64,
-    /// How many times it was sent.
+    /// The number of send attempts.
     pub attempts: u32,
 }
 
-/// One operation, from its beginning to its end.
+/// The status of an operation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct OpRecord {
-    /// When it was asked for.
+    /// The time at which the operation was submitted.
     pub asked_at: Timestamp,
-    /// When and how it ended; `None` while it has not.
+    /// The completion time and result, or `None` while the operation is pending.
     pub ended: Option<(Timestamp, OpResult)>,
 }
 
 impl OpRecord {
-    /// How it ended, if it has.
+    /// Returns the result, if the operation has completed.
     pub fn result(&self) -> Option<&OpResult> {
         self.ended.as_ref().map(|(_, result)| result)
     }
 
-    /// The error that it ended with, if it has.
+    /// Returns the error, if the operation has failed.
     pub fn error(&self) -> Option<&ClientError> {
         self.result()?.as_ref().err()
     }
 }
 
-/// A client's operations, the finished ones as far as they are kept.
+/// A client's pending operations and its most recent completed ones.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ops {
     records: BTreeMap<OpId, OpRecord>,
@@ -345,7 +343,8 @@ pub(crate) struct Ops {
 }
 
 impl Ops {
-    /// Notes a new operation. Beyond `capacity` the oldest is forgotten, if it has ended.
+    /// Registers a new operation. Beyond `capacity`, evicts the oldest operation if it has
+    /// completed.
     pub(crate) fn ask(&mut self, at: Timestamp, capacity: usize) -> OpId {
         let id = OpId(self.asked);
         self.asked += 1;
@@ -374,12 +373,12 @@ impl Ops {
         self.asked
     }
 
-    /// Whether every operation has ended.
+    /// Returns `true` if all operations have completed.
     pub(crate) fn is_idle(&self) -> bool {
         self.records.values().all(|record| record.ended.is_some())
     }
 
-    /// Ends everything that has not ended.
+    /// Fails all pending operations.
     pub(crate) fn end_all(&mut self, at: Timestamp, error: &ClientError) {
         for record in self.records.values_mut().filter(|record| record.ended.is_none()) {
             record.ended = Some((at, Err(error.clone())));

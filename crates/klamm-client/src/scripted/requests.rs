@@ -1,4 +1,4 @@
-//! Requests as they are: any client can ask any broker anything.
+//! Raw requests, which any client can send to any broker.
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
@@ -9,7 +9,7 @@ use super::error::ClientError;
 use super::op::{OpId, OpValue, RequestOp, Target};
 use crate::ctx::{Answer, ClientCtx};
 
-/// Requests that wait for a connection, and those that wait for an answer.
+/// The raw requests that are waiting for a connection or for a response.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Requests {
     waiting: Vec<Waiting>,
@@ -51,14 +51,14 @@ impl Requests {
         self.waiting = waiting;
     }
 
-    /// Ends the requests that wait for a connection; whether there are any.
+    /// Fails the requests that are waiting for a connection. Returns `true` if there were any.
     pub(super) fn refuse(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let waiting = std::mem::take(&mut self.waiting);
         waiting.iter().for_each(|waiting| ctx.end(waiting.op, Err(error.clone())));
         !waiting.is_empty()
     }
 
-    /// Takes an answer to one of these requests; gives any other answer back.
+    /// Handles the response to a raw request. Returns any other response to the caller.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -82,7 +82,7 @@ impl Requests {
     }
 }
 
-/// The broker to ask, when a request can be sent to it now.
+/// Resolves the target to a broker, if a request can be sent to it now.
 fn target(ctx: &mut ClientCtx<'_>, base: &mut Base, target: &Target) -> Option<NodeId> {
     let broker = match target {
         Target::Any => return base.channels.least_loaded(ctx),

@@ -1,5 +1,5 @@
-//! How scripted clients are configured. The names are those of Kafka's client configuration, and
-//! so are the defaults.
+//! The configuration of scripted clients. Names and defaults are those of Kafka's client
+//! configuration.
 
 use std::time::Duration;
 
@@ -8,10 +8,10 @@ use klamm_wire::StrBytes;
 use super::group::Assignor;
 use crate::login::Credentials;
 
-/// What every scripted client has.
+/// The settings common to all scripted clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientSettings {
-    /// `client.id`: its name in requests, the trace and reports.
+    /// `client.id`, which identifies the client in requests, the trace and reports.
     pub client_id: StrBytes,
     /// `request.timeout.ms`.
     pub request_timeout: Duration,
@@ -21,7 +21,7 @@ pub struct ClientSettings {
     pub retry_backoff_max: Duration,
     /// `metadata.max.age.ms`.
     pub metadata_max_age: Duration,
-    /// Who it logs in as; nobody, where it need not.
+    /// The SASL credentials, or `None` for a client that does not authenticate.
     pub login: Option<Credentials>,
 }
 
@@ -39,21 +39,21 @@ impl Default for ClientSettings {
 }
 
 impl ClientSettings {
-    /// The defaults, under a name.
+    /// Returns the default settings with the given `client.id`.
     pub fn named(client_id: impl Into<StrBytes>) -> Self {
         Self { client_id: client_id.into(), ..Self::default() }
     }
 }
 
-/// A scripted producer.
+/// The configuration of a scripted producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScriptedProducerSpec {
-    /// What every client has.
+    /// The common client settings.
     pub client: ClientSettings,
     /// `acks`: 0, 1 or -1 (all).
     pub acks: i16,
-    /// `enable.idempotence`. It asks for acks=all, retries above 0 and at most 5 requests in
-    /// flight, as in Kafka.
+    /// `enable.idempotence`. As in Kafka, it requires `acks=all`, `retries` above 0 and at most 5
+    /// in-flight requests.
     pub idempotent: bool,
     /// `retries`.
     pub retries: u32,
@@ -61,7 +61,7 @@ pub struct ScriptedProducerSpec {
     pub max_in_flight: usize,
     /// `delivery.timeout.ms`.
     pub delivery_timeout: Duration,
-    /// `max.block.ms`: how long a send waits for its partition to show in the metadata.
+    /// `max.block.ms`: how long a send waits for its partition to appear in the metadata.
     pub max_block: Duration,
 }
 
@@ -80,7 +80,8 @@ impl Default for ScriptedProducerSpec {
 }
 
 impl ScriptedProducerSpec {
-    /// What Kafka's producer refuses to be configured as; `None` when all is well.
+    /// Returns the reason why Kafka's producer would reject this configuration, or `None` if it is
+    /// valid.
     pub fn contradiction(&self) -> Option<&'static str> {
         if !(-1..=1).contains(&self.acks) {
             return Some("acks must be 0, 1 or -1 (all)");
@@ -92,23 +93,23 @@ impl ScriptedProducerSpec {
             return None;
         }
         if self.acks != -1 {
-            Some("enable.idempotence asks for acks=all")
+            Some("enable.idempotence requires acks=all")
         } else if self.retries == 0 {
-            Some("enable.idempotence asks for retries above 0")
+            Some("enable.idempotence requires retries greater than 0")
         } else if self.max_in_flight > 5 {
-            Some("enable.idempotence asks for at most 5 requests in flight")
+            Some("enable.idempotence requires max.in.flight.requests.per.connection to be at most 5")
         } else {
             None
         }
     }
 }
 
-/// A scripted consumer.
+/// The configuration of a scripted consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScriptedConsumerSpec {
-    /// What every client has.
+    /// The common client settings.
     pub client: ClientSettings,
-    /// `isolation.level`: whether it is read_committed.
+    /// Whether `isolation.level` is `read_committed`.
     pub read_committed: bool,
     /// `auto.offset.reset`.
     pub auto_offset_reset: OffsetReset,
@@ -122,9 +123,9 @@ pub struct ScriptedConsumerSpec {
     pub max_partition_fetch_bytes: i32,
     /// `max.poll.records`.
     pub max_poll_records: usize,
-    /// `client.rack`: with it, a broker may name a nearer replica to read from (KIP-392).
+    /// `client.rack`. If set, a broker may redirect the consumer to a closer replica (KIP-392).
     pub rack: Option<StrBytes>,
-    /// Its group, if it has one.
+    /// The group settings, if the consumer has a group.
     pub group: Option<Box<GroupSettings>>,
 }
 
@@ -148,39 +149,39 @@ impl Default for ScriptedConsumerSpec {
 /// `group.protocol`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum GroupProtocol {
-    /// The members' leader shares the partitions out.
+    /// The group leader computes the assignment.
     #[default]
     Classic,
-    /// The coordinator does (KIP-848). Session timeout and heartbeat interval are the
-    /// coordinator's too.
+    /// The coordinator computes the assignment (KIP-848). It also sets the session timeout and
+    /// heartbeat interval.
     Consumer,
 }
 
-/// How a consumer is in a group.
+/// The group settings of a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupSettings {
     /// `group.id`.
     pub group_id: StrBytes,
     /// `group.protocol`.
     pub protocol: GroupProtocol,
-    /// `group.instance.id`: makes it a static member (KIP-345).
+    /// `group.instance.id`, which makes the consumer a static member (KIP-345).
     pub instance_id: Option<StrBytes>,
     /// `session.timeout.ms` (classic protocol).
     pub session_timeout: Duration,
     /// `heartbeat.interval.ms` (classic protocol).
     pub heartbeat_interval: Duration,
-    /// `max.poll.interval.ms`, which is the rebalance timeout too.
+    /// `max.poll.interval.ms`, which is also the rebalance timeout.
     pub max_poll_interval: Duration,
-    /// `partition.assignment.strategy` (classic protocol), in order of preference. Kafka's default
-    /// is both; here it is range alone.
+    /// `partition.assignment.strategy` (classic protocol), in order of preference. Kafka defaults
+    /// to both assignors; klamm defaults to range only.
     pub assignors: Vec<Assignor>,
-    /// `group.remote.assignor` (consumer protocol): `uniform` or `range`; `None` for what the
-    /// coordinator prefers.
+    /// `group.remote.assignor` (consumer protocol): `uniform` or `range`, or `None` for the
+    /// coordinator's default.
     pub remote_assignor: Option<StrBytes>,
 }
 
 impl GroupSettings {
-    /// The defaults, in a group.
+    /// Returns the default settings for the given group.
     pub fn new(group_id: impl Into<StrBytes>) -> Self {
         Self {
             group_id: group_id.into(),
@@ -195,20 +196,20 @@ impl GroupSettings {
     }
 }
 
-/// Where a consumer begins that has no position, or one that is not in the log.
+/// `auto.offset.reset`: the policy for a missing or out-of-range position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum OffsetReset {
-    /// Nowhere: the poll fails.
+    /// Fail the poll.
     None,
-    /// At the log's beginning.
+    /// Reset to the earliest offset.
     Earliest,
-    /// At the log's end.
+    /// Reset to the latest offset.
     #[default]
     Latest,
 }
 
 impl OffsetReset {
-    /// The timestamp that ListOffsets is asked for.
+    /// Returns the ListOffsets timestamp for this policy.
     pub(super) const fn timestamp(self) -> Option<i64> {
         match self {
             Self::None => None,
@@ -218,10 +219,10 @@ impl OffsetReset {
     }
 }
 
-/// A client that only asks: create topics, alter configs, elect leaders, whatever a request can
-/// say.
+/// The configuration of an admin client, which sends raw requests: to create topics, alter configs,
+/// elect leaders and so on.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AdminSpec {
-    /// What every client has.
+    /// The common client settings.
     pub client: ClientSettings,
 }

@@ -1,4 +1,4 @@
-//! What a transactional producer makes of the answers that it gets.
+//! Response handling of the transactional load producer.
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_wire::messages::ResponseKind;
@@ -11,7 +11,8 @@ use crate::aborted::Aborted;
 use crate::ctx::ClientCtx;
 
 impl Transactional {
-    /// `None` when the connection broke, or nothing came in time.
+    /// Handles the response to a pending request. `response` is `None` after a disconnect or a
+    /// timeout.
     pub(super) fn on_asked(&mut self, ctx: &ClientCtx<'_>, asked: Asked, response: Option<Response>) {
         let now = ctx.now;
         if let (Asked::Read(index), Some(Response::Fetch(answer))) = (&asked, &response) {
@@ -68,7 +69,7 @@ impl Transactional {
                 let failed = self.transaction.as_ref().is_some_and(|open| open.failed);
                 self.finish(now, Some(commit));
                 if failed && !self.spec.v2 {
-                    // The sequences have a hole, which only another epoch closes.
+                    // A sequence has a gap, which requires an epoch bump.
                     self.enter(now, Phase::Init { recover: true });
                 }
             }
@@ -83,7 +84,7 @@ impl Transactional {
         self.identity = Some((producer_id, epoch));
     }
 
-    /// No answer came.
+    /// Handles a request that got no response.
     fn lost(&mut self, now: Timestamp, asked: &Asked) {
         self.failed(now, asked, ErrorCode::NetworkException);
     }
@@ -110,12 +111,12 @@ impl Transactional {
         }
     }
 
-    /// Committed records of the topic that it reads: the next transaction is made of them.
+    /// Starts the next transaction with the committed records fetched from the input topic.
     fn on_read(&mut self, now: Timestamp, index: usize, answer: &FetchPartition) {
         let partition = i32::try_from(index).unwrap_or(i32::MAX);
         self.reading = index + 1;
         if answer.error_code == ErrorCode::OffsetOutOfRange {
-            // Records were deleted: what is there now is read.
+            // Records were deleted: skip to the log start offset.
             let position = self.positions.entry(partition).or_default();
             *position = (*position).max(answer.log_start_offset);
             return self.again(now);
@@ -151,7 +152,7 @@ impl Transactional {
     }
 }
 
-/// The error of an answer: the first that it names.
+/// Returns the first error in a response.
 fn error_of(kind: &ResponseKind) -> ErrorCode {
     let first = |mut codes: Box<dyn Iterator<Item = i16> + '_>| codes.find(|code| *code != 0).unwrap_or(0);
     let code = match kind {

@@ -1,4 +1,4 @@
-//! The batches of one transaction, and how they get to their partitions.
+//! The batches of one transaction, and sending them to their partitions.
 
 use klamm_node::Timestamp;
 use klamm_sorted::SortedSet;
@@ -10,21 +10,20 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 use super::{Transactional, TransactionalSpec, fences};
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
-/// One transaction.
 #[derive(Debug, Clone)]
 pub(super) struct Transaction {
     pub(super) number: u64,
-    /// What it is to end in.
+    /// Whether to commit (`true`) or abort.
     pub(super) commit: bool,
-    /// Whether its end was asked for, as a commit.
+    /// Whether an EndTxn request to commit was sent.
     pub(super) asked_to_commit: bool,
-    /// The partition that it was read from, and where to read on.
+    /// The input partition and its next offset.
     pub(super) read: Option<(i32, i64)>,
-    /// Whether something left a hole in the sequences. Then the transaction can only be aborted.
+    /// Whether a failure left a sequence gap. If so, the transaction can only be aborted.
     pub(super) failed: bool,
-    /// The partitions that the coordinator was told of.
+    /// The partitions that were added with AddPartitionsToTxn.
     pub(super) added: SortedSet<i32>,
-    /// Whether the coordinator was told of the group.
+    /// Whether the group was added with AddOffsetsToTxn.
     pub(super) added_group: bool,
     batches: Vec<Batch>,
 }
@@ -33,19 +32,18 @@ pub(super) struct Transaction {
 struct Batch {
     partition: i32,
     numbers: Vec<u64>,
-    /// When it was made.
     made_at: Timestamp,
-    /// Not before.
+    /// The earliest time to send the batch.
     due: Timestamp,
     sequence: Option<i32>,
     asked: Option<i32>,
     written: bool,
-    /// Whether it is not sent any more, written or not.
+    /// Whether the batch will not be sent again, regardless of whether it was written.
     given_up: bool,
 }
 
 impl Batch {
-    /// Whether it is still to be written.
+    /// Returns `true` if the batch still has to be written.
     const fn is_open(&self) -> bool {
         !self.written && !self.given_up
     }
@@ -96,10 +94,10 @@ impl Transaction {
         open.flat_map(|batch| [batch.due, batch.made_at + DELIVERY_TIMEOUT])
     }
 
-    /// Gives up batches that were made by `at` and are not known to be written, and with them
-    /// those that were never sent (`Sender.failExpiredBatches`,
-    /// `RecordAccumulator.abortUndrainedBatches`). Then the transaction can only be aborted
-    /// (`TransactionManager.maybeTransitionToErrorState`). Returns how many records were too old.
+    /// Abandons the batches created at or before `at` that are not known to be written, and with
+    /// them those that were never sent (`Sender.failExpiredBatches`,
+    /// `RecordAccumulator.abortUndrainedBatches`). The transaction can then only be aborted
+    /// (`TransactionManager.maybeTransitionToErrorState`). Returns the number of expired records.
     pub(super) fn expire(&mut self, at: Timestamp) -> u64 {
         let mut records = 0;
         for batch in self.batches.iter_mut().filter(|batch| batch.is_open() && batch.made_at <= at) {
@@ -116,24 +114,24 @@ impl Transaction {
         records
     }
 
-    /// Whether every batch is written or given up. A batch that was sent is sent again until its
-    /// outcome is known, also where the transaction is to be aborted
+    /// Returns `true` if every batch is written or abandoned. A sent batch is retried until its
+    /// outcome is known, even if the transaction will be aborted
     /// (`Sender.maybeSendAndPollTransactionalRequest`).
     pub(super) fn is_settled(&self) -> bool {
         !self.batches.iter().any(Batch::is_open)
     }
 
-    /// Whether every batch was sent at least once.
+    /// Returns `true` if every batch was sent at least once.
     pub(super) fn all_sent(&self) -> bool {
         self.batches.iter().all(|batch| batch.sequence.is_some())
     }
 
-    /// Whether the coordinator may know of it.
+    /// Returns `true` if the coordinator may know about this transaction.
     pub(super) fn is_known(&self, v2: bool) -> bool {
         if v2 { self.batches.iter().any(|batch| batch.sequence.is_some()) } else { !self.added.is_empty() }
     }
 
-    /// Partitions that are due and that the coordinator was not told of.
+    /// Returns the partitions that have a batch due and are not yet added to the transaction.
     pub(super) fn to_add(&self, now: Timestamp) -> Vec<i32> {
         let due = self.batches.iter().filter(|batch| batch.due <= now && !batch.given_up);
         let due = due.map(|batch| batch.partition);
@@ -143,7 +141,7 @@ impl Transaction {
 }
 
 impl Transactional {
-    /// Sends each partition's next batch, in order.
+    /// Sends the next batch of each partition, in order.
     pub(super) fn send_batches(&mut self, ctx: &mut ClientCtx<'_>) {
         let Some(mut transaction) = self.transaction.take() else { return };
         let mut busy = SortedSet::new();
@@ -181,7 +179,7 @@ impl Transactional {
                 .with_acks(-1)
                 .with_timeout_ms(30_000)
                 .with_topic_data(vec![topic]);
-            // From 12 on the leader adds its partition to the transaction.
+            // Since version 12, the leader adds its partition to the transaction.
             let version = if self.spec.v2 { 12 } else { 11 };
             batch.asked = Some(ctx.ask(leader, ApiKey::Produce, version, Request::Produce(request)));
         }
@@ -212,7 +210,7 @@ impl Transactional {
     }
 }
 
-/// The error of the one partition in a Produce response.
+/// Returns the error of the only partition in a Produce response.
 fn error_of(response: &Response) -> ErrorCode {
     let Response::Other(kind) = response else { return ErrorCode::UnknownServerError };
     let ResponseKind::Produce(answer) = &**kind else { return ErrorCode::UnknownServerError };
@@ -221,8 +219,8 @@ fn error_of(response: &Response) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
 
-/// Reads the key of a record of a simulated transaction: the client, the number of its
-/// transaction, and the partition that the record was read from, or -1. `None` for another key.
+/// Parses the key of a record written by a transactional load producer into the client id, the
+/// transaction number and the input partition (or -1). Returns `None` for any other key.
 pub fn read_key(key: &[u8]) -> Option<(u32, u64, i32)> {
     let key: &[u8; 16] = key.try_into().ok()?;
     let (client, rest) = key.split_first_chunk::<4>()?;
@@ -237,8 +235,8 @@ mod tests {
 
     use super::*;
 
-    /// Three batches of two records, one each second, in three partitions, the first two of which
-    /// were sent.
+    /// Returns a transaction with three batches of two records, one second apart, in three
+    /// partitions. The first two were sent.
     fn transaction() -> Transaction {
         let spec = TransactionalSpec {
             id: "id".into(),
@@ -267,11 +265,14 @@ mod tests {
         let mut open = transaction();
         assert!(open.deadlines().any(|at| at == Timestamp::ZERO + DELIVERY_TIMEOUT));
         open.batches[0].written = true;
-        assert_eq!((open.expire(second(0)), open.failed), (0, false), "that is written");
+        assert_eq!((open.expire(second(0)), open.failed), (0, false), "a written batch does not expire");
         open.batches[0].written = false;
         assert_eq!((open.expire(second(0)), open.failed), (2, true));
-        assert!(!open.is_settled(), "whether the second is written is not known");
-        assert!(open.to_add(second(9)).iter().all(|partition| *partition != 2), "the third was never sent");
+        assert!(!open.is_settled(), "the outcome of the second batch is unknown");
+        assert!(
+            open.to_add(second(9)).iter().all(|partition| *partition != 2),
+            "the third batch was never sent"
+        );
         assert_eq!(open.expire(second(0)), 0, "once");
         let mut written = open.clone();
         written.batches[1].written = true;

@@ -1,10 +1,10 @@
-//! A transactional producer. It writes numbered records in transactions, commits or aborts them,
-//! and retries what fails. It can read its records from another topic, and make its position there
-//! a part of the transaction (consume, transform, produce).
+//! A transactional load producer. It writes numbered records in transactions, commits or aborts
+//! them, and retries failures. It can also read its records from another topic and commit its
+//! position in the transaction (consume-transform-produce).
 //!
-//! One request to a coordinator is under way at a time. Batches are sent beside it, one per
-//! partition at a time. A producer that is fenced rests, and comes back as a new instance would:
-//! with InitProducerId and nothing else.
+//! At most one coordinator request is in flight, alongside at most one batch per partition. A
+//! fenced producer pauses, then restarts like a new instance: with InitProducerId and no previous
+//! state.
 
 mod answer;
 mod batches;
@@ -23,92 +23,92 @@ use super::leaders::Leaders;
 use crate::address::ClientId;
 use crate::ctx::{Answer, ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
-/// How a transactional producer behaves.
+/// The configuration of a transactional load producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransactionalSpec {
-    /// `transactional.id`; two producers with the same one fence each other.
+    /// `transactional.id`. Two producers with the same id fence each other.
     pub id: StrBytes,
-    /// The topic that it writes, which must exist.
+    /// The output topic, which must exist.
     pub topic: StrBytes,
-    /// The topic that it reads, committed records only; `None` for one that makes its records up.
+    /// The input topic, read with `read_committed`. If `None`, the producer generates its records.
     pub reads: Option<StrBytes>,
-    /// `transaction.timeout.ms`
+    /// `transaction.timeout.ms`.
     pub timeout: Duration,
-    /// How many transactions it begins; then it rests.
+    /// The total number of transactions to start.
     pub transactions: u64,
-    /// How many batches a transaction has, at most.
+    /// The maximum number of batches per transaction.
     pub batches: u32,
-    /// How many records a batch has, at most.
+    /// The maximum number of records per batch.
     pub batch: u32,
-    /// The time from one batch to the next, and from one transaction to the next.
+    /// The interval between batches, and between transactions.
     pub interval: Duration,
-    /// How many transactions in a hundred are aborted.
+    /// The percentage of transactions that are aborted.
     pub aborts: u32,
-    /// How long it rests once it is fenced.
+    /// How long the producer pauses after it is fenced.
     pub rest: Duration,
-    /// Whether it works at `transaction.version` 2. There, leaders add their partitions to the
-    /// transaction, and each transaction has its own epoch (KIP-890).
+    /// Whether to use `transaction.version` 2, in which leaders add their partitions to the
+    /// transaction and each transaction has its own epoch (KIP-890).
     pub v2: bool,
-    /// Whether it aborts without waiting for what it has sent, and goes on with the sequences
-    /// after that, as older clients did.
+    /// Whether to abort without waiting for in-flight batches and then continue with the following
+    /// sequence numbers, as older clients did.
     pub hasty: bool,
 }
 
 impl TransactionalSpec {
-    /// How many records a transaction has, at most.
+    /// Returns the maximum number of records per transaction.
     fn size(&self) -> u64 {
-        /// More than that would be one step's work for too long.
+        /// Limits the work done in a single step.
         const MOST: u32 = 10_000;
         u64::from(self.batches.max(1).saturating_mul(self.batch.max(1)).min(MOST))
     }
 }
 
-/// What became of a transaction, as far as its producer knows.
+/// The outcome of a transaction, as far as its producer knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TransactionOutcome {
-    /// It was never asked to be committed, so it never is.
+    /// No commit was requested, so the transaction cannot be committed.
     Aborted,
-    /// The coordinator said that it is committed.
+    /// The coordinator confirmed the commit.
     Committed {
-        /// How many records it has.
+        /// The number of records in the transaction.
         records: u64,
     },
-    /// It was asked to be committed, and whether it is was not told.
+    /// A commit was requested, but its result is unknown.
     Unknown {
-        /// How many records it has.
+        /// The number of records in the transaction.
         records: u64,
     },
 }
 
-/// What a transactional producer has done.
+/// The results of a transactional load producer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TransactionalReport {
-    /// The transactions that are over for it, by number.
+    /// The outcomes of finished transactions, by transaction number.
     pub outcomes: BTreeMap<u64, TransactionOutcome>,
-    /// How often it was fenced.
+    /// The number of times that the producer was fenced.
     pub fenced: u64,
-    /// Records given up, because their `delivery.timeout.ms` had passed; their transactions were
+    /// The number of records that expired after `delivery.timeout.ms`. Their transactions were
     /// aborted.
     pub expired: u64,
 }
 
-/// What it is at.
+/// The state of the producer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// It asks for its producer id and epoch. With `recover` it names those that it has, because
-    /// its sequences have a hole.
+    /// Requesting a producer id and epoch. With `recover`, the request includes the current ones,
+    /// because a sequence has a gap.
     Init { recover: bool },
-    /// Between two transactions.
+    /// Between transactions.
     Rest,
-    /// It asks where its group was in the topic that it reads.
+    /// Fetching the group's committed offsets for the input topic.
     Position,
-    /// It reads what it will write.
+    /// Fetching input records.
     Read,
-    /// It sends its batches.
+    /// Sending batches.
     Send,
-    /// It makes its position a part of the transaction.
+    /// Adding the input position to the transaction.
     Offsets,
-    /// It ends the transaction.
+    /// Committing or aborting the transaction.
     End { commit: bool },
 }
 
@@ -122,16 +122,16 @@ pub(crate) struct Transactional {
     group_coordinator: Option<NodeId>,
     /// Producer id and epoch.
     identity: Option<(i64, i16)>,
-    /// The next sequence in each partition.
+    /// The next sequence number for each partition.
     sequences: BTreeMap<i32, i32>,
-    /// Where to read on in each partition; empty when that is to be asked.
+    /// The next input offset for each partition. Empty if the offsets must be fetched.
     positions: BTreeMap<i32, i64>,
-    /// The partition of the topic that it reads from now.
+    /// The input partition to read next.
     reading: usize,
     phase: Phase,
-    /// When the phase began, by which a lack of progress is seen.
+    /// The start of the current phase, used to detect a lack of progress.
     since: Timestamp,
-    /// When it does the next thing of its own.
+    /// The time of the next scheduled action.
     next_at: Timestamp,
     retry_at: Timestamp,
     asked: Option<(i32, Asked)>,
@@ -139,8 +139,7 @@ pub(crate) struct Transactional {
     next_transaction: u64,
     next_number: u64,
     report: TransactionalReport,
-    /// How many records were given up because of their age, and when, over the last
-    /// `delivery.timeout.ms`.
+    /// The time and record count of each expiry within the last `delivery.timeout.ms`.
     expired: VecDeque<(Timestamp, u64)>,
 }
 
@@ -174,9 +173,9 @@ impl Transactional {
         &self.report
     }
 
-    /// How many records are undecided since `at`: those of a transaction that has not moved on, or
-    /// 1 if the producer has none and cannot go on, and those that were given up since then
-    /// because of their age.
+    /// Returns the number of records that are undecided since `at`: those of a transaction without
+    /// progress (1 if the producer is stuck outside a transaction), plus those that expired after
+    /// `at`.
     pub(crate) fn undecided_since(&self, at: Timestamp) -> u64 {
         let expired = self.expired.iter().filter(|(when, _)| *when > at).map(|(_, records)| records);
         let expired = expired.sum::<u64>();
@@ -238,7 +237,7 @@ impl Transactional {
         self.retry_at = Timestamp::ZERO;
     }
 
-    /// Begins the next transaction, if there is one.
+    /// Starts the next transaction, if any remain.
     fn begin(&mut self, now: Timestamp) {
         if self.next_transaction >= self.spec.transactions {
             return;
@@ -257,13 +256,12 @@ impl Transactional {
         self.begin_with(now, numbers, None);
     }
 
-    /// Begins a transaction of these numbers, which were read from `read`: a partition, and where
-    /// to read on in it.
+    /// Starts a transaction with the given record numbers. `read` is the input partition that they
+    /// came from and its next offset.
     fn begin_with(&mut self, now: Timestamp, numbers: Vec<u64>, read: Option<(i32, i64)>) {
         let number = self.next_transaction;
         self.next_transaction += 1;
-        // Each transaction has its own random stream, so that what becomes of one changes nothing
-        // for the others.
+        // Each transaction has its own random stream, so its outcome does not affect the others.
         let mut rng = Rng::stream(u64::from(self.client.0), &format!("transaction {number}"));
         let commit = rng.below(100) >= u64::from(self.spec.aborts);
         let partitions = self.to.partitions();
@@ -272,7 +270,7 @@ impl Transactional {
         self.enter(now, Phase::Send);
     }
 
-    /// Gives up what is too old.
+    /// Expires the batches that are older than `delivery.timeout.ms`.
     fn expire(&mut self, now: Timestamp) {
         let Some(at) = now.0.checked_sub(DELIVERY_TIMEOUT.as_nanos() as u64).map(Timestamp) else { return };
         while self.expired.pop_front_if(|(when, _)| *when <= at).is_some() {}
@@ -283,8 +281,8 @@ impl Transactional {
         }
     }
 
-    /// Goes on once every batch is written or given up. A hasty producer that aborts goes on once
-    /// every batch is sent.
+    /// Leaves the send phase once every batch is written or abandoned. A `hasty` producer that
+    /// aborts leaves it once every batch is sent.
     fn sent(&mut self, now: Timestamp) {
         let Some(transaction) = &self.transaction else { return };
         let over = match transaction.commit {
@@ -302,7 +300,7 @@ impl Transactional {
         self.enter(now, if with_offsets { Phase::Offsets } else { Phase::End { commit } });
     }
 
-    /// The transaction is over, committed or not, or nobody said which.
+    /// Records the outcome of the transaction. `committed` is `None` if it is unknown.
     fn finish(&mut self, now: Timestamp, committed: Option<bool>) {
         if let Some(transaction) = self.transaction.take() {
             let records = transaction.records();
@@ -323,7 +321,7 @@ impl Transactional {
         self.enter(now, Phase::Rest);
     }
 
-    /// Gives the transaction up: it has to be aborted.
+    /// Marks the transaction as failed and starts to abort it.
     fn abort(&mut self, now: Timestamp) {
         if let Some(transaction) = &mut self.transaction {
             transaction.failed = true;
@@ -331,7 +329,8 @@ impl Transactional {
         }
     }
 
-    /// Another instance has its id, or the coordinator took the epoch away.
+    /// Handles fencing: another instance has the transactional id, or the coordinator bumped the
+    /// epoch.
     fn fenced(&mut self, now: Timestamp) {
         self.finish(now, None);
         self.report.fenced += 1;
@@ -343,13 +342,13 @@ impl Transactional {
         self.enter(self.next_at, Phase::Init { recover: false });
     }
 
-    /// Tries again after a while.
+    /// Schedules a retry after the backoff.
     fn again(&mut self, now: Timestamp) {
         self.retry_at = now + RETRY_BACKOFF;
     }
 }
 
-/// Whether an error says that this producer is its id's no more.
+/// Returns `true` if the error means that this producer has been fenced.
 const fn fences(error: ErrorCode) -> bool {
     matches!(
         error,

@@ -1,4 +1,5 @@
-//! What a transactional producer asks of coordinators, and of the leaders that it reads from.
+//! Requests from the transactional load producer to coordinators and to the leaders of its input
+//! topic.
 
 use klamm_node::NodeId;
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
@@ -17,10 +18,10 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 use super::{Phase, Transactional};
 use crate::ctx::ClientCtx;
 
-/// What was asked, and what has to be known of it when the answer comes.
+/// An in-flight request, with the context needed to handle its response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Asked {
-    /// Who coordinates the transactional id (`true`), or the group.
+    /// FindCoordinator for the transactional id (`true`) or the group (`false`).
     Coordinator(bool),
     Init,
     Positions,
@@ -34,12 +35,13 @@ pub(super) enum Asked {
 }
 
 impl Transactional {
-    /// The group whose offsets are part of the transactions.
+    /// Returns the group whose offsets are committed in the transactions.
     fn group(&self) -> StrBytes {
         StrBytes::from(format!("of-{}", self.spec.id))
     }
 
-    /// A coordinator, which is asked for where it is not known.
+    /// Returns the transaction or group coordinator. If it is unknown, sends FindCoordinator and
+    /// returns `None`.
     fn coordinator(&mut self, ctx: &mut ClientCtx<'_>, of_transactions: bool) -> Option<NodeId> {
         let known = if of_transactions { self.coordinator } else { self.group_coordinator };
         if known.is_none() {
@@ -65,7 +67,7 @@ impl Transactional {
         self.asked = Some((ctx.ask(to, key, version, request), asked));
     }
 
-    /// Asks the next thing that the phase is about.
+    /// Sends the next request of the current phase.
     pub(super) fn ask_coordinators(&mut self, ctx: &mut ClientCtx<'_>) {
         match self.phase {
             Phase::Init { recover } => self.ask_init(ctx, recover),
@@ -180,7 +182,7 @@ impl Transactional {
             .with_group_id(GroupId(self.group()))
             .with_generation_id_or_member_epoch(-1)
             .with_topics(vec![topic]);
-        // From 5 on the group's partition is added to the transaction on the way.
+        // Since version 5, the group's offsets partition is added to the transaction implicitly.
         let version = if self.spec.v2 { 5 } else { 4 };
         self.ask(
             ctx,
@@ -206,7 +208,7 @@ impl Transactional {
             .with_producer_id(ProducerId(identity.0))
             .with_producer_epoch(identity.1)
             .with_committed(commit);
-        // From 5 on the answer brings the next transaction's epoch.
+        // Since version 5, the response carries the epoch for the next transaction.
         let version = if self.spec.v2 { 5 } else { 4 };
         self.ask(ctx, to, ApiKey::EndTxn, version, Request::EndTxn(request), Asked::End { commit });
     }

@@ -1,5 +1,5 @@
-//! One assigned partition: where the consumer is in it, and whether it knows that place to be
-//! right (`SubscriptionState.TopicPartitionState`).
+//! The state of one assigned partition: its position, and whether that position is validated
+//! (`SubscriptionState.TopicPartitionState`).
 
 use std::collections::VecDeque;
 
@@ -8,26 +8,26 @@ use klamm_node::{NodeId, Timestamp};
 use crate::scripted::metadata::KnownLeader;
 use crate::scripted::op::ConsumedRecord;
 
-/// The offset to read next, and what is known of the log there (`FetchPosition`).
+/// The next offset to read, with the epochs needed to validate it (`FetchPosition`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
     pub(super) offset: i64,
-    /// The leader epoch of the record before it; `None` when unknown.
+    /// The leader epoch of the previous record, if known.
     pub(super) epoch: Option<i32>,
-    /// The leader under which it was last found right.
+    /// The leader that the position was last validated against.
     pub(super) leader: Option<KnownLeader>,
 }
 
-/// What has to happen before the partition can be read.
+/// The fetch state of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
-    /// Nobody has said where to begin.
+    /// There is no position yet.
     Unset,
-    /// The log's beginning or end (a ListOffsets timestamp) is asked for.
+    /// Waiting for the earliest or latest offset (a ListOffsets timestamp).
     AwaitReset(i64),
-    /// A new leader has to say whether the position is still in its log (KIP-320).
+    /// Waiting for a new leader to confirm that the position is still in its log (KIP-320).
     AwaitValidation,
-    /// Nothing.
+    /// Ready to fetch.
     Fetching,
 }
 
@@ -35,16 +35,16 @@ pub(super) enum State {
 pub(super) struct Assigned {
     pub(super) state: State,
     pub(super) position: Option<Position>,
-    /// What was fetched and not handed out yet, and the position behind it.
+    /// The buffered records, and the position after them.
     pub(super) fetched: VecDeque<ConsumedRecord>,
     pub(super) behind_fetched: Option<Position>,
-    /// The broker and the end that `fetched` was read up to.
+    /// The broker that `fetched` came from, and the end offset visible in that response.
     pub(super) fetched_from: (NodeId, i64),
-    /// Nothing is asked about it before this.
+    /// No request is sent for this partition before this time.
     pub(super) retry_at: Timestamp,
-    /// A request about it is under way.
+    /// Whether a request for this partition is in flight.
     pub(super) asked: bool,
-    /// The replica to read from instead of the leader, and until when (KIP-392).
+    /// The preferred read replica and its expiry time (KIP-392).
     pub(super) preferred: Option<(NodeId, Timestamp)>,
 }
 
@@ -62,7 +62,7 @@ impl Assigned {
         }
     }
 
-    /// Goes to a position and forgets what was fetched elsewhere.
+    /// Sets the position and discards the buffered records.
     pub(super) fn seek(&mut self, position: Position, state: State) {
         self.position = Some(position);
         self.state = state;
@@ -72,7 +72,7 @@ impl Assigned {
         self.retry_at = Timestamp::ZERO;
     }
 
-    /// Goes wherever the log begins or ends.
+    /// Requests a reset to the earliest or latest offset.
     pub(super) fn reset(&mut self, timestamp: i64) {
         self.state = State::AwaitReset(timestamp);
         self.fetched.clear();
@@ -81,8 +81,8 @@ impl Assigned {
         self.retry_at = Timestamp::ZERO;
     }
 
-    /// Compares the leader that metadata knows with the one under which the position was found
-    /// right (`maybeValidatePosition`).
+    /// Requires validation of the position if the leader in the metadata differs from the one that
+    /// it was validated against (`maybeValidatePosition`).
     pub(super) fn saw_leader(&mut self, leader: KnownLeader) {
         if !matches!(self.state, State::Fetching | State::AwaitValidation) || leader.leader.is_none() {
             return;

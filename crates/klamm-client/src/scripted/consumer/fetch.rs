@@ -1,4 +1,4 @@
-//! Reading: a fetch to each broker that has something to say (`AbstractFetch`, `FetchCollector`).
+//! Sends Fetch requests and handles their responses (`AbstractFetch`, `FetchCollector`).
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_wire::messages::fetch_request::{FetchPartition as Asked, FetchTopic};
@@ -12,11 +12,11 @@ use crate::scripted::base::Base;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::Member;
 
-/// The newest version, and the newest that names topics by their names.
+/// The highest Fetch version, and the highest that identifies topics by name.
 const VERSION: i16 = 18;
 const BY_NAME: i16 = 12;
 
-/// A fetch under way.
+/// An in-flight Fetch request.
 #[derive(Debug, Clone)]
 pub(super) struct Fetch {
     pub(super) to: NodeId,
@@ -24,7 +24,7 @@ pub(super) struct Fetch {
 }
 
 impl Consumer {
-    /// Fetches from the leader of every partition that has no records buffered.
+    /// Fetches every partition that has no buffered records.
     pub(super) fn fetch_all(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         let mut wanted: klamm_sorted::SortedMap<NodeId, Vec<(TopicPartition, Uuid, Position)>> =
             klamm_sorted::SortedMap::new();
@@ -104,8 +104,8 @@ impl Consumer {
         self.fetches.insert(correlation_id, Fetch { to, partitions });
     }
 
-    /// A connection broke or could not be opened. The fetches over it have failed, and go to the
-    /// leader again (`AbstractFetch.handleFetchFailure`).
+    /// Handles a connection that was lost or could not be established. Its fetches have failed and
+    /// are retried at the leader (`AbstractFetch.handleFetchFailure`).
     pub(in crate::scripted) fn on_lost(&mut self, broker: NodeId) {
         for assigned in self.assigned.values_mut() {
             assigned.preferred.take_if(|(replica, _)| *replica == broker);
@@ -115,7 +115,7 @@ impl Consumer {
         }
     }
 
-    /// Takes the answer to a fetch.
+    /// Handles a Fetch response.
     pub(super) fn on_fetched(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -130,7 +130,7 @@ impl Consumer {
         let failed = response.as_ref().is_none_or(|response| response.error_code != ErrorCode::None);
         for (name, _, position) in &fetch.partitions {
             let Some(assigned) = self.assigned.get_mut(name) else { continue };
-            // What was sought or reset since does not wait for this answer.
+            // Ignore the response for partitions that had a seek or reset in the meantime.
             if assigned.position == Some(*position) && assigned.state == State::Fetching {
                 assigned.asked = false;
                 if failed {
@@ -194,7 +194,7 @@ impl Consumer {
             }
             ErrorCode::OffsetOutOfRange => {
                 match (assigned.preferred.take(), self.spec.auto_offset_reset.timestamp()) {
-                    // A follower may be behind, or ahead: ask the leader.
+                    // A follower may be behind or ahead: retry at the leader.
                     (Some(_), _) => {}
                     (None, Some(timestamp)) => assigned.reset(timestamp),
                     (None, None) => {
@@ -204,7 +204,7 @@ impl Consumer {
                     }
                 }
             }
-            // The broker is behind the client's metadata: ask again.
+            // The broker's metadata is older than the client's: retry.
             ErrorCode::UnknownLeaderEpoch | ErrorCode::UnknownServerError => assigned.retry_at = retry_at,
             error if error.is_retriable() => {
                 assigned.retry_at = retry_at;

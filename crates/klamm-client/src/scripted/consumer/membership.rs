@@ -1,4 +1,4 @@
-//! A consumer in a group: it takes over what it is assigned, and begins where the group left off.
+//! Applies a consumer's group assignment and initializes its positions from the committed offsets.
 
 use klamm_node::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
@@ -13,7 +13,7 @@ use crate::scripted::history::HistoryEvent;
 use crate::scripted::op::CommittedOffset;
 
 impl Consumer {
-    /// What has to happen in the group before records are read (`ConsumerCoordinator.poll`).
+    /// Drives the group protocol before records are fetched (`ConsumerCoordinator.poll`).
     pub(super) fn poll_group(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         let Some(member) = &mut self.member else { return };
         if !member.is_subscribed() {
@@ -31,7 +31,7 @@ impl Consumer {
                 } else if let Some(share) = member.reconcile(base) {
                     self.take_over(ctx, base, share, false);
                 }
-                // It joins, or says what it has now, at once.
+                // Join, or acknowledge the new assignment, immediately.
                 if let Some(member) = &mut self.member {
                     member.go_on(ctx, base);
                 }
@@ -57,7 +57,7 @@ impl Consumer {
         }
     }
 
-    /// What a member of the consumer protocol has lost is read no further, polled or not.
+    /// Drops the partitions that a member of the consumer protocol has lost, even between polls.
     pub(super) fn give_up_lost(&mut self, ctx: &mut ClientCtx<'_>) {
         if let Some(Member::Modern(member)) = &mut self.member
             && member.take_lost()
@@ -67,7 +67,7 @@ impl Consumer {
         }
     }
 
-    /// Gives up what it has, as far as it must, before it joins (`onJoinPrepare`).
+    /// Revokes partitions as required before a join (`onJoinPrepare`).
     fn prepare(&mut self, ctx: &mut ClientCtx<'_>, prepare: Prepare) {
         let topics = self.member.as_ref().map_or(&[][..], |member| member.topics());
         let keeps =
@@ -85,7 +85,7 @@ impl Consumer {
         ctx.happened(self.op(), HistoryEvent::Revoked { partitions, lost });
     }
 
-    /// Takes its share over (`onJoinComplete`).
+    /// Applies a new assignment (`onJoinComplete`).
     fn take_over(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -99,7 +99,7 @@ impl Consumer {
             && cooperative
             && !given_up.is_empty()
         {
-            // Whoever is to have them gets them in the next rebalance.
+            // The new owners get the revoked partitions in the next rebalance.
             member.request_rejoin();
         }
         self.give_up(ctx, &given_up, false);
@@ -112,7 +112,7 @@ impl Consumer {
         ctx.happened(self.op(), HistoryEvent::Assigned { generation, partitions });
     }
 
-    /// Asks what the group has committed for partitions without a position
+    /// Fetches the committed offsets of partitions without a position
     /// (`refreshCommittedOffsetsIfNeeded`).
     pub(super) fn ask_committed(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         let Some(member) = &mut self.member else { return };
@@ -130,7 +130,7 @@ impl Consumer {
         }
     }
 
-    /// Goes where the group left off.
+    /// Initializes the positions from the committed offsets.
     pub(super) fn on_refreshed(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -163,7 +163,7 @@ impl Consumer {
         }
     }
 
-    /// The offsets that a commit without any is about: where the consumer is.
+    /// Returns the current positions, for a commit without explicit offsets.
     pub(super) fn offsets_to_commit(&self) -> klamm_sorted::SortedMap<TopicPartition, CommittedOffset> {
         let valid = |assigned: &&Assigned| matches!(assigned.state, State::Fetching | State::AwaitValidation);
         let position = |assigned: &Assigned| {

@@ -1,9 +1,9 @@
-//! A scripted consumer, with the rules of Kafka's (`ClassicKafkaConsumer`). It does one operation
-//! at a time, in the order in which they were asked for.
+//! A scripted consumer that follows the rules of `ClassicKafkaConsumer`. It runs one operation at a
+//! time, in submission order.
 //!
-//! It fetches only while it is polled. What was fetched and not handed out waits for the next
-//! poll. Unlike Java's consumer, it fetches without a session, does not fetch ahead between polls,
-//! and waits `retry.backoff.ms` after a failed fetch, unless a new leader is known.
+//! It fetches only during a poll. Fetched records that were not returned stay buffered for the next
+//! poll. Unlike the Java consumer, it uses no fetch session, does not prefetch between polls, and
+//! waits `retry.backoff.ms` after a failed fetch unless a new leader is known.
 
 mod assigned;
 mod fetch;
@@ -30,7 +30,7 @@ use super::op::{ConsumedRecord, ConsumerOp, Offsets, OpId, OpResult, OpValue, Se
 use super::settings::ScriptedConsumerSpec;
 use crate::ctx::{Answer, ClientCtx};
 
-/// The timestamps of a log's beginning and end (`ListOffsetsRequest`).
+/// The special timestamps for the earliest and latest offsets (`ListOffsetsRequest`).
 const EARLIEST: i64 = -2;
 const LATEST: i64 = -1;
 /// `default.api.timeout.ms`.
@@ -40,23 +40,23 @@ const API_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Consumer {
     spec: ScriptedConsumerSpec,
     assigned: SortedMap<TopicPartition, Assigned>,
-    /// What is under way, by correlation id.
+    /// In-flight requests, by correlation id.
     fetches: SortedMap<i32, Fetch>,
     resets: SortedMap<i32, (TopicPartition, i64)>,
     validations: SortedMap<i32, (TopicPartition, Position)>,
-    /// Reads from this broker, whoever leads.
+    /// Overrides the broker to fetch from, regardless of the leader.
     fetch_from: Option<NodeId>,
-    /// Its place in a group, if it has a group id.
+    /// The group membership, if there is a group id.
     member: Option<Member>,
-    /// What the group has committed is asked for, to begin there.
+    /// The pending fetch of committed offsets that initializes the positions.
     refresh: Option<Committed>,
     queue: VecDeque<(OpId, ConsumerOp)>,
     current: Option<(OpId, Job)>,
-    /// An error for the poll that is under way, or the next.
+    /// An error to return from the current or next poll.
     error: Option<ClientError>,
 }
 
-/// An operation that takes time.
+/// An operation that does not complete immediately.
 #[derive(Debug, Clone)]
 enum Job {
     Poll(Poll),
@@ -69,7 +69,7 @@ enum Job {
 struct Poll {
     at_least: u64,
     until: Timestamp,
-    /// What was read; `None` to count only.
+    /// The records read so far, or `None` if they are only counted.
     records: Option<Vec<ConsumedRecord>>,
     count: u64,
 }
@@ -91,7 +91,7 @@ impl Consumer {
         }
     }
 
-    /// Where it is in each assigned partition; `None` where it is not known yet.
+    /// Returns the position in each assigned partition, or `None` where it is not yet known.
     pub(super) fn positions(&self) -> impl Iterator<Item = (&TopicPartition, Option<i64>)> {
         let offset = |assigned: &Assigned| match assigned.state {
             State::Unset | State::AwaitReset(_) => None,
@@ -100,7 +100,7 @@ impl Consumer {
         self.assigned.iter().map(move |(name, assigned)| (name, offset(assigned)))
     }
 
-    /// Its place in a group.
+    /// Returns the status of the group membership.
     pub(super) fn member(&self) -> Option<MemberStatus> {
         self.member.as_ref().map(Member::status)
     }
@@ -109,7 +109,7 @@ impl Consumer {
         self.spec.group.as_ref().map(|group| &group.group_id)
     }
 
-    /// The topics that it wants to be in its group for; nothing once it has given up.
+    /// Returns the subscribed topics. Empty after a fatal error.
     pub(super) fn subscribed(&self) -> &[StrBytes] {
         self.member.as_ref().filter(|member| member.failure().is_none()).map_or(&[], Member::topics)
     }
@@ -118,7 +118,7 @@ impl Consumer {
         self.queue.push_back((id, op));
     }
 
-    /// The operation that is under way.
+    /// Returns the id of the current operation.
     fn op(&self) -> Option<OpId> {
         self.current.as_ref().map(|(id, _)| *id)
     }
@@ -145,14 +145,15 @@ impl Consumer {
         }
     }
 
-    /// Begins an operation; those that take no time end at once.
+    /// Starts an operation. Operations that need no request complete immediately.
     fn begin(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, id: OpId, op: ConsumerOp) {
         let mut done = Ok(OpValue::Done);
         match op {
             ConsumerOp::Assign(partitions) => {
                 if self.member.as_ref().is_some_and(Member::is_subscribed) {
-                    done =
-                        Err(ClientError::Unsupported("a consumer that subscribes cannot assign".to_owned()));
+                    done = Err(ClientError::Unsupported(
+                        "cannot assign partitions to a consumer that is subscribed to topics".to_owned(),
+                    ));
                 } else {
                     self.assign(base, partitions);
                 }
@@ -165,7 +166,9 @@ impl Consumer {
                     member.subscribe(base, topics);
                 }
                 Some(_) => {
-                    done = Err(ClientError::Unsupported("there is no topic to subscribe to".to_owned()))
+                    done = Err(ClientError::Unsupported(
+                        "cannot subscribe to an empty list of topics".to_owned(),
+                    ))
                 }
                 None => done = Err(without_group()),
             },
@@ -253,8 +256,8 @@ impl Consumer {
             SeekTo::End => assigned.reset(LATEST),
             SeekTo::Offset { offset, leader_epoch } => {
                 let from = assigned.position.map(|position| position.offset);
-                // While no leader is known, the first one that is seen is asked whether it has the
-                // position.
+                // If no leader is known yet, the position is validated against the first one that
+                // appears.
                 let position = Position { offset, epoch: leader_epoch, leader: None };
                 assigned.seek(position, State::Fetching);
                 if let Some(leader) = base.metadata.leader(name) {
@@ -267,7 +270,7 @@ impl Consumer {
         Ok(OpValue::Done)
     }
 
-    /// Goes on with the operation that is under way; its result, once it has one.
+    /// Advances the current operation. Returns its result once it is complete.
     fn advance(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<OpResult> {
         match &mut self.current {
             None => None,
@@ -303,7 +306,7 @@ impl Consumer {
         self.hand_out(ctx);
         let Some((_, Job::Poll(poll))) = &mut self.current else { return None };
         let ended = poll.count >= poll.at_least || poll.until <= ctx.now;
-        // An error is told once there is nothing else to tell (`Fetcher.collectFetch`).
+        // Return an error only when there are no records to return (`Fetcher.collectFetch`).
         let error = if poll.count == 0 || poll.records.is_none() { self.error.take() } else { None };
         if let Some(error) = error {
             return Some(Err(error));
@@ -326,9 +329,9 @@ impl Consumer {
         None
     }
 
-    /// Finds a place to begin where there is none.
+    /// Applies `auto.offset.reset` to the partitions without a position.
     fn set_positions(&mut self) {
-        // A group is asked first.
+        // A consumer with a group fetches the committed offsets first.
         if self.member.is_some() {
             return;
         }
@@ -347,13 +350,12 @@ impl Consumer {
         }
     }
 
-    /// Hands what was fetched to the poll that is under way, `max.poll.records` at most.
+    /// Moves up to `max.poll.records` buffered records to the current poll.
     fn hand_out(&mut self, ctx: &mut ClientCtx<'_>) {
         let Some((id, Job::Poll(poll))) = &mut self.current else { return };
         let mut room = self.spec.max_poll_records;
         for assigned in self.assigned.values_mut() {
-            // What was fetched under another leader counts only once the position is known to be
-            // right.
+            // Discard records fetched under another leader while the position is not validated.
             if assigned.state != State::Fetching {
                 assigned.fetched.clear();
                 assigned.behind_fetched = None;
@@ -417,8 +419,8 @@ impl Consumer {
         }
     }
 
-    /// Takes an answer that the operation under way, or the group, waits for. Returns the
-    /// operation's result if this ends it.
+    /// Handles a response for the current operation or the group membership. Returns the
+    /// operation's result if it is now complete.
     fn on_job_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -476,7 +478,7 @@ impl Consumer {
         }
     }
 
-    /// Ends the operation that is under way; whether there is one.
+    /// Fails the current operation. Returns `false` if there is none.
     pub(super) fn refuse(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let is_busy = self.current.is_some();
         self.end(ctx, Err(error.clone()));
@@ -507,5 +509,5 @@ impl Consumer {
 }
 
 fn without_group() -> ClientError {
-    ClientError::Unsupported("a consumer without a group id is in no group".to_owned())
+    ClientError::Unsupported("this operation requires a consumer with a group id".to_owned())
 }

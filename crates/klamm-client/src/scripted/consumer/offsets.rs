@@ -1,5 +1,4 @@
-//! Where a log begins and ends, or which offset has a time (ListOffsets): for resets, and for
-//! callers that ask (`OffsetFetcher`).
+//! ListOffsets requests, for position resets and explicit offset lookups (`OffsetFetcher`).
 
 use klamm_node::{Timestamp, TopicPartition};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -17,8 +16,8 @@ use crate::scripted::op::FoundOffset;
 
 const VERSION: i16 = 10;
 
-/// Asks a partition's leader for the offset of a timestamp. `None` when there is no leader, or no
-/// connection yet.
+/// Sends ListOffsets to a partition's leader. Returns `None` if the leader is unknown or not yet
+/// connected.
 pub(super) fn ask(
     ctx: &mut ClientCtx<'_>,
     base: &mut Base,
@@ -50,8 +49,8 @@ pub(super) fn ask(
     }))
 }
 
-/// What the answer says: the offset (`None` when no record is that young), or an error, `None` for
-/// a broken connection.
+/// Returns the offset from a response (`None` if no record has that timestamp or a later one), or
+/// the error (`None` for a lost connection).
 pub(super) fn outcome(answer: &Answer) -> Result<Option<FoundOffset>, Option<ErrorCode>> {
     let Answer::Response(Response::Other(response)) = answer else { return Err(None) };
     let ResponseKind::ListOffsets(response) = &**response else { return Err(None) };
@@ -71,7 +70,7 @@ pub(super) fn outcome(answer: &Answer) -> Result<Option<FoundOffset>, Option<Err
 }
 
 impl Consumer {
-    /// Asks for the beginnings and ends that partitions wait for.
+    /// Sends ListOffsets for the partitions that await a reset.
     pub(super) fn ask_resets(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         for (name, assigned) in &mut self.assigned {
             let State::AwaitReset(timestamp) = assigned.state else { continue };
@@ -85,7 +84,7 @@ impl Consumer {
         }
     }
 
-    /// Takes an answer that a partition waits for to begin.
+    /// Handles the ListOffsets response for a reset.
     pub(super) fn on_reset(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -105,7 +104,7 @@ impl Consumer {
             return;
         };
         let from = assigned.position.map(|position| position.offset);
-        // Without the epoch of the record before it there is nothing to validate.
+        // The epoch of the previous record is unknown, so there is nothing to validate.
         let leader = base.metadata.leader(name);
         assigned.seek(Position { offset: found.offset, epoch: None, leader }, State::Fetching);
         ctx.happened(
@@ -120,7 +119,7 @@ impl Consumer {
     }
 }
 
-/// A question that somebody asked, until it is answered.
+/// A pending offset lookup.
 #[derive(Debug, Clone)]
 pub(super) struct Query {
     pub(super) partition: TopicPartition,

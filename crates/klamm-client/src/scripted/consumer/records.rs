@@ -1,4 +1,4 @@
-//! The records of a fetch answer, as a consumer sees them (`CompletedFetch`).
+//! Decodes the records of a Fetch response for a consumer (`CompletedFetch`).
 
 use std::collections::VecDeque;
 
@@ -10,13 +10,14 @@ use super::assigned::Position;
 use crate::aborted::Aborted;
 use crate::scripted::op::ConsumedRecord;
 
-/// What a client decompresses a batch to at most.
+/// Maximum decompressed size of a batch, in bytes.
 const LIMIT: usize = 64 << 20;
 
-/// What an answer holds, from `position` on: the records to show, and the position behind them.
+/// Returns the visible records from `position` on, and the position after them.
 ///
 /// # Errors
-/// What is wrong with its bytes, for a person.
+///
+/// Returns a description of the problem if the data is corrupt.
 pub(super) fn read(
     name: &TopicPartition,
     answer: FetchPartition,
@@ -30,7 +31,7 @@ pub(super) fn read(
     };
     let (mut records, mut behind) = (VecDeque::new(), position);
     while !rest.is_empty() {
-        // A batch that is cut off at the end of an answer comes whole with the next one.
+        // A partial batch at the end of a response is fetched again in full.
         let Some(batch) = RecordBatch::read(&rest).map_err(|error| error.to_string())? else { break };
         rest = rest.slice(batch.size()..);
         if !batch.crc_holds() {

@@ -1,5 +1,5 @@
-//! Whether a position is still in the log after the leader has changed. If the log was truncated
-//! below the position, the consumer is told, or goes to where the logs parted (KIP-320,
+//! Validates positions after a leader change. If the log was truncated below a position, the
+//! consumer returns an error or seeks to the divergence offset (KIP-320,
 //! `SubscriptionState.maybeCompleteValidation`).
 
 use klamm_node::TopicPartition;
@@ -20,7 +20,7 @@ const VERSION: i16 = 4;
 const UNDEFINED: i64 = -1;
 
 impl Consumer {
-    /// Has partitions look at the leader that metadata knows now.
+    /// Checks each partition's position against the leader in the current metadata.
     pub(super) fn see_leaders(&mut self, base: &Base) {
         for (name, assigned) in &mut self.assigned {
             if let Some(leader) = base.metadata.leader(name) {
@@ -29,7 +29,7 @@ impl Consumer {
         }
     }
 
-    /// Asks leaders about the positions that have to be validated.
+    /// Sends OffsetForLeaderEpoch for the positions that await validation.
     pub(super) fn ask_validations(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         for (name, assigned) in &mut self.assigned {
             if assigned.state != State::AwaitValidation || assigned.asked || assigned.retry_at > ctx.now {
@@ -57,7 +57,7 @@ impl Consumer {
         }
     }
 
-    /// Takes a leader's word on a position.
+    /// Handles an OffsetForLeaderEpoch response.
     pub(super) fn on_validated(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -78,8 +78,8 @@ impl Consumer {
         };
         let reset = self.spec.auto_offset_reset.timestamp();
         if end.end_offset == UNDEFINED || end.leader_epoch == -1 {
-            // The leader has nothing of that epoch or an older one: nobody knows where the logs
-            // parted.
+            // The leader has neither this epoch nor an older one, so the divergence offset is
+            // unknown.
             match reset {
                 Some(timestamp) => assigned.reset(timestamp),
                 None => self.truncated(ctx, name, position, None),
@@ -106,7 +106,7 @@ impl Consumer {
         }
     }
 
-    /// Tells of a truncation (`LogTruncationException`); the partition waits for a seek.
+    /// Reports a truncation (`LogTruncationException`). The partition then needs a seek.
     fn truncated(
         &mut self,
         ctx: &mut ClientCtx<'_>,

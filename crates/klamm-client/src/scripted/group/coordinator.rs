@@ -1,5 +1,4 @@
-//! Finding the group's coordinator, and forgetting it when it turns out to be another
-//! (`AbstractCoordinator.lookupCoordinator`).
+//! Group coordinator discovery (`AbstractCoordinator.lookupCoordinator`).
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_wire::messages::{FindCoordinatorRequest, ResponseKind};
@@ -21,13 +20,13 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    /// The broker that is believed to be it.
+    /// Returns the coordinator, if known.
     pub(super) const fn broker(&self) -> Option<NodeId> {
         self.node
     }
 
-    /// The coordinator's address, if a request can be sent there now. The coordinator has a
-    /// connection of its own, so that a JoinGroup that waits holds up no fetch.
+    /// Returns the coordinator's address if a request can be sent now. The coordinator has its own
+    /// connection, so that a pending JoinGroup does not block fetches.
     pub(super) fn ready(&self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<NodeId> {
         let address = second_connection(self.node?);
         base.channels.ready(ctx, address).then_some(address)
@@ -37,7 +36,7 @@ impl Coordinator {
         self.node = None;
     }
 
-    /// Asks for it when it is not known.
+    /// Sends FindCoordinator if the coordinator is unknown.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, group: &StrBytes) {
         if self.node.is_some() || self.asked.is_some() || self.ask_at > ctx.now {
             return;
@@ -53,7 +52,8 @@ impl Coordinator {
         }));
     }
 
-    /// Takes an answer that is this one's: `Some(Err(_))` when the group cannot have one.
+    /// Handles the FindCoordinator response. Returns `None` for any other response, and
+    /// `Some(Err(_))` for a non-retriable error.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,

@@ -1,10 +1,8 @@
-//! A member of a group, with the rules of Java's. Consumers speak one of two protocols: in
-//! [`classic`] the members share the partitions out among themselves, in [`modern`] the
-//! coordinator does (KIP-848).
+//! Group membership, following the rules of the Java client. In the [`classic`] protocol the group
+//! leader computes the assignment; in the [`modern`] one the coordinator does (KIP-848).
 //!
-//! A member joins while its consumer polls. Between polls it keeps its place with heartbeats,
-//! until `max.poll.interval.ms` is over. It commits nothing by itself
-//! (`enable.auto.commit=false`).
+//! A member joins during a poll. Between polls it sends heartbeats until `max.poll.interval.ms`
+//! expires. It never commits automatically (`enable.auto.commit=false`).
 
 mod classic;
 mod coordinator;
@@ -25,61 +23,61 @@ use super::error::ClientError;
 use super::settings::{GroupProtocol, GroupSettings};
 use crate::ctx::{Answer, ClientCtx};
 
-/// Where a member stands.
+/// The state of a group member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MemberState {
     /// Not in the group.
     Unjoined,
-    /// Classic protocol: it has asked to join.
+    /// Classic protocol: waiting for the JoinGroup response.
     PreparingRebalance,
-    /// Classic protocol: it has joined, and has asked for its share.
+    /// Classic protocol: waiting for the SyncGroup response.
     CompletingRebalance,
-    /// Consumer protocol: it has asked to join, or is about to.
+    /// Consumer protocol: joining, or about to join.
     Joining,
-    /// Consumer protocol: it was told of another share, and does not have it yet.
+    /// Consumer protocol: received a new target assignment and has not applied it yet.
     Reconciling,
-    /// Consumer protocol: it has another share, and is about to tell the coordinator.
+    /// Consumer protocol: applied a new assignment and is about to acknowledge it.
     Acknowledging,
-    /// It has its share.
+    /// The member owns its assignment.
     Stable,
-    /// Consumer protocol: it left because it was not polled in time, and joins again at the next
-    /// poll.
+    /// Consumer protocol: left the group because `max.poll.interval.ms` expired, and rejoins at the
+    /// next poll.
     Stale,
 }
 
-/// A member, as it sees itself.
+/// A member's own view of its group membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// Where it stands.
+    /// The member's state.
     pub state: MemberState,
-    /// Its id: the coordinator gives it one in the classic protocol, the member itself in the
-    /// consumer protocol. Empty for none.
+    /// The member id, or empty if there is none. The coordinator generates it in the classic
+    /// protocol, and the member in the consumer protocol.
     pub member_id: StrBytes,
-    /// The generation, or member epoch, it is in; -1 for none.
+    /// The generation or member epoch, or -1.
     pub generation: i32,
-    /// Whether it leads the group; nobody does in the consumer protocol.
+    /// Whether the member is the group leader. Always `false` in the consumer protocol.
     pub leads: bool,
-    /// The broker that it believes to be the coordinator.
+    /// The group coordinator, as far as the member knows.
     pub coordinator: Option<NodeId>,
 }
 
-/// Under which name a member commits.
+/// The member fields of an OffsetCommit request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Identity {
-    /// Its generation, or member epoch; -1 for who is no member.
+    /// The generation or member epoch, or -1 for a non-member.
     generation: i32,
     member_id: StrBytes,
     instance: Option<StrBytes>,
 }
 
-/// What a member does with what it has before it joins.
+/// The partitions that a member gives up before it joins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Prepare {
-    /// It is out of the group: others may have it by now.
+    /// All partitions are lost: the member is out of the group, so others may already own them.
     LoseAll,
-    /// It gives everything up.
+    /// Revoke all partitions.
     RevokeAll,
-    /// It gives up what it no longer subscribes to.
+    /// Revoke only the partitions of topics that are no longer subscribed.
     KeepSubscribed,
 }
 
@@ -87,15 +85,15 @@ fn group_id(settings: &GroupSettings) -> GroupId {
     GroupId(settings.group_id.clone())
 }
 
-/// A member of either protocol.
+/// A member that uses either group protocol.
 #[derive(Debug, Clone)]
-#[expect(clippy::large_enum_variant, reason = "a client has one of them, and keeps it")]
+#[expect(clippy::large_enum_variant, reason = "each client has one, and never moves it")]
 pub(super) enum Member {
     Classic(Classic),
     Modern(Modern),
 }
 
-/// The same of a member, whichever protocol it speaks.
+/// Evaluates an expression on the member, regardless of its protocol.
 macro_rules! either {
     ($self:expr, $member:ident => $what:expr) => {
         match $self {
@@ -117,27 +115,27 @@ impl Member {
         either!(self, member => member.status())
     }
 
-    /// Its generation, or member epoch; -1 for none.
+    /// Returns the generation or member epoch, or -1.
     pub(super) const fn generation(&self) -> i32 {
         either!(self, member => member.generation())
     }
 
-    /// Whether it is, or wants to be, in the group.
+    /// Returns `true` if the member is in the group or wants to join it.
     pub(super) const fn is_subscribed(&self) -> bool {
         either!(self, member => member.is_subscribed())
     }
 
-    /// Why it can do nothing more.
+    /// Returns the fatal error, if any.
     pub(super) const fn failure(&self) -> Option<&ClientError> {
         either!(self, member => member.failure())
     }
 
-    /// What it subscribes to.
+    /// Returns the subscribed topics.
     pub(super) fn topics(&self) -> &[StrBytes] {
         either!(self, member => member.topics())
     }
 
-    /// Subscribes to these topics instead of what it was subscribed to.
+    /// Replaces the subscription.
     pub(super) fn subscribe(&mut self, base: &mut Base, topics: Vec<StrBytes>) {
         for topic in &topics {
             base.metadata.want(topic);
@@ -145,17 +143,17 @@ impl Member {
         either!(self, member => member.subscribe(topics));
     }
 
-    /// Leaves the group, and wants nothing any more.
+    /// Leaves the group and clears the subscription.
     pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         either!(self, member => member.unsubscribe(ctx, base));
     }
 
-    /// The application polls.
+    /// Resets the poll timer.
     pub(super) fn polled(&mut self, now: Timestamp) {
         either!(self, member => member.polled(now));
     }
 
-    /// Heartbeats, and whatever else goes on between polls.
+    /// Runs the background work between polls, such as heartbeats.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         either!(self, member => member.go_on(ctx, base));
     }
@@ -164,7 +162,7 @@ impl Member {
         either!(self, member => member.find_coordinator(ctx, base));
     }
 
-    /// Takes an answer to something that the member asked; false when it is another's.
+    /// Handles a response to one of the member's requests. Returns `false` for any other response.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -187,7 +185,7 @@ impl Member {
         either!(self, member => &mut member.coordinator)
     }
 
-    /// Why it may not commit now.
+    /// Returns the error that prevents a commit now, if any.
     fn objects_to_commit(&self) -> Option<ClientError> {
         match self {
             Self::Classic(member) => member.objects_to_commit(),
@@ -196,12 +194,12 @@ impl Member {
         }
     }
 
-    /// Under which name it commits.
+    /// Returns the member fields to commit with.
     fn identity(&self) -> Identity {
         either!(self, member => member.identity())
     }
 
-    /// The coordinator refused what was committed under a name, for good.
+    /// Handles a non-retriable error for a commit that was sent as `sent`.
     fn commit_refused(&mut self, error: ErrorCode, sent: &Identity) -> ClientError {
         match self {
             Self::Classic(member) => member.commit_refused(error, sent),

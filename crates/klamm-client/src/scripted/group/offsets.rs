@@ -1,4 +1,4 @@
-//! A group's offsets: committing them, and asking for what was committed (`ConsumerCoordinator`).
+//! Committing and fetching a group's offsets (`ConsumerCoordinator`).
 
 use klamm_node::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
@@ -18,18 +18,18 @@ use crate::scripted::op::{CommittedOffset, Offsets};
 const COMMIT_VERSION: i16 = 9;
 const FETCH_VERSION: i16 = 9;
 
-/// Offsets to commit.
+/// A pending OffsetCommit.
 #[derive(Debug, Clone)]
 pub(in super::super) struct Commit {
     pub(in super::super) offsets: SortedMap<TopicPartition, CommittedOffset>,
     pub(in super::super) gives_up: Timestamp,
     pub(in super::super) retry_at: Timestamp,
     asked: Option<i32>,
-    /// Under which name they were sent.
+    /// The member fields that the request was sent with.
     sent: Identity,
 }
 
-/// Offsets to be told.
+/// A pending OffsetFetch.
 #[derive(Debug, Clone)]
 pub(in super::super) struct Committed {
     pub(in super::super) partitions: Vec<TopicPartition>,
@@ -38,14 +38,14 @@ pub(in super::super) struct Committed {
     asked: Option<i32>,
 }
 
-/// What has become of a request for offsets.
+/// The result of handling an OffsetCommit or OffsetFetch response.
 #[derive(Debug, Clone, PartialEq)]
 pub(in super::super) enum OffsetsAnswer<T> {
-    /// The answer is to another request.
+    /// The response belongs to another request.
     NotMine,
-    /// It is asked again.
+    /// The request will be retried.
     Retry,
-    /// It ended.
+    /// The request is complete.
     Ended(Result<T, ClientError>),
 }
 
@@ -57,7 +57,8 @@ impl Commit {
         Self { offsets, gives_up, retry_at: Timestamp::ZERO, asked: None, sent: Identity::default() }
     }
 
-    /// Sends it when that is possible; an error when the member has no right to commit.
+    /// Sends the request when possible. Returns an error if the member's state does not allow a
+    /// commit.
     pub(in super::super) fn go_on(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -133,7 +134,7 @@ impl Commit {
     }
 }
 
-/// The first error of any partition.
+/// Returns the first error of any partition.
 fn commit_error(answer: &Answer) -> Option<ErrorCode> {
     let Answer::Response(Response::Other(response)) = answer else { return None };
     let ResponseKind::OffsetCommit(response) = &**response else { return None };
@@ -207,7 +208,7 @@ impl Committed {
         self.asked = None;
         match fetched(answer) {
             Ok(offsets) => OffsetsAnswer::Ended(Ok(offsets)),
-            // Whoever is in the group still asks again under its new epoch.
+            // A member that is still in the group retries with its new epoch.
             Err(Some(ErrorCode::StaleMemberEpoch)) if member.generation() >= 0 => {
                 self.retry_at = ctx.now + base.settings.retry_backoff;
                 OffsetsAnswer::Retry

@@ -1,4 +1,4 @@
-//! One batch on its way (`ProducerBatch`).
+//! A batch that is queued or in flight (`ProducerBatch`).
 
 use std::sync::Arc;
 
@@ -10,7 +10,6 @@ use klamm_wire::{Request, Uuid};
 
 use crate::scripted::op::{NewRecord, OpId};
 
-/// Producer id and epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Identity {
     pub(super) id: i64,
@@ -21,31 +20,31 @@ pub(super) struct Identity {
 pub(super) struct Batch {
     pub(super) op: OpId,
     pub(super) records: Arc<[NewRecord]>,
-    /// The wall clock when it was made, for records without a time of their own.
+    /// The wall-clock time at submission, used for records without a timestamp.
     pub(super) wall: i64,
-    /// The broker it was addressed to.
+    /// The broker that the batch is explicitly addressed to.
     pub(super) to: Option<NodeId>,
-    /// When it was asked for, and when its partition was found in the metadata.
-    /// `delivery.timeout.ms` runs from then on.
+    /// The time of submission, and the time at which the partition was found in the metadata.
+    /// `delivery.timeout.ms` counts from the latter.
     pub(super) asked_at: Timestamp,
     pub(super) created_at: Option<Timestamp>,
     pub(super) attempts: u32,
     pub(super) last_attempt_at: Timestamp,
-    /// The wait before the next attempt, drawn when the last one failed.
+    /// The end of the randomized backoff after the last failed attempt.
     pub(super) not_before: Timestamp,
-    /// It was sent, and put back into the queue.
+    /// Whether the batch was sent and then re-enqueued.
     pub(super) in_retry: bool,
-    /// Identity and base sequence, once it was sent by an idempotent producer.
+    /// The producer id, epoch and base sequence, once an idempotent producer has sent the batch.
     pub(super) sequence: Option<(Identity, i32)>,
-    /// Its sequence was given anew after it had been sent (`sequenceHasBeenReset`).
+    /// Whether the sequence was reassigned after the batch was sent (`sequenceHasBeenReset`).
     pub(super) sequence_was_reset: bool,
-    /// The newest leader epoch that it saw, and after how many attempts (KIP-951's skipped
-    /// backoff).
+    /// The latest leader epoch seen, and the attempt count at that time. Used to skip the backoff
+    /// (KIP-951).
     pub(super) leader_epoch: i32,
     pub(super) attempts_at_leader_change: u32,
-    /// Some attempt may have appended it although no acknowledgement came.
+    /// Whether an unacknowledged attempt may have appended the batch.
     pub(super) maybe_appended: bool,
-    /// Its operation has ended while a request with it is still under way.
+    /// Whether the operation has completed while the request is still in flight.
     pub(super) done: bool,
 }
 
@@ -59,7 +58,7 @@ impl Batch {
         Some(increment(base, self.len() - 1))
     }
 
-    /// Notes the leader's epoch as metadata has it (`maybeUpdateLeaderEpoch`).
+    /// Records the leader epoch from the metadata (`maybeUpdateLeaderEpoch`).
     pub(super) const fn saw_leader_epoch(&mut self, epoch: i32) {
         if epoch > self.leader_epoch {
             self.leader_epoch = epoch;
@@ -67,17 +66,17 @@ impl Batch {
         }
     }
 
-    /// Whether the leader changed since the last attempt, so that there is no reason to wait.
+    /// Returns `true` if the leader changed since the last attempt, so the backoff can be skipped.
     pub(super) const fn has_new_leader(&self) -> bool {
         self.attempts > 0 && self.attempts == self.attempts_at_leader_change
     }
 
-    /// The first record's time, in milliseconds.
+    /// Returns the first record's timestamp, in milliseconds.
     pub(super) fn timestamp(&self) -> i64 {
         self.records.first().and_then(|record| record.timestamp).unwrap_or(self.wall)
     }
 
-    /// The Produce request that carries it.
+    /// Builds the Produce request for the batch.
     pub(super) fn request(
         &self,
         partition: &TopicPartition,
@@ -112,7 +111,7 @@ impl Batch {
     }
 }
 
-/// `sequence` and `count` more; sequences wrap from `i32::MAX` to 0
+/// Adds `count` to `sequence`, wrapping from `i32::MAX` to 0
 /// (`DefaultRecordBatch.incrementSequence`).
 pub(super) const fn increment(sequence: i32, count: i32) -> i32 {
     ((sequence as i64 + count as i64) % (i32::MAX as i64 + 1)) as i32

@@ -1,5 +1,5 @@
-//! The producer id and epoch of an idempotent producer. It asks for them once, and raises the
-//! epoch itself (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`).
+//! The producer id and epoch of an idempotent producer. It requests them once and bumps the epoch
+//! locally (`TransactionManager.bumpIdempotentEpochAndResetIdIfNeeded`).
 
 use klamm_node::{Timestamp, TopicPartition};
 use klamm_sorted::SortedSet;
@@ -19,33 +19,34 @@ pub(super) struct Identities {
     asked: Option<i32>,
     ask_at: Timestamp,
     failures: u32,
-    /// The epoch must grow before anything is sent. The unacknowledged batches of the partitions
-    /// in `rewrite` then get sequences from 0.
+    /// Whether the epoch must be bumped before the next send. The unacknowledged batches of the
+    /// partitions in `rewrite` are then renumbered from 0.
     bump: bool,
     rewrite: SortedSet<TopicPartition>,
 }
 
 impl Identities {
-    /// A gap was found in a partition's sequences (`requestIdempotentEpochBumpForPartition`).
+    /// Requests an epoch bump because of a sequence gap in a partition
+    /// (`requestIdempotentEpochBumpForPartition`).
     pub(super) fn request_bump(&mut self, partition: &TopicPartition) {
         self.bump = true;
         self.rewrite.insert(partition.clone());
     }
 
-    /// Raises the epoch if that was asked for. Returns the partitions whose sequences begin anew.
+    /// Bumps the epoch if requested. Returns the partitions whose sequences restart.
     pub(super) fn bump_if_requested(&mut self) -> SortedSet<TopicPartition> {
         if !std::mem::take(&mut self.bump) {
             return SortedSet::new();
         }
         self.current = match self.current {
             Some(Identity { id, epoch }) if epoch < i16::MAX => Some(Identity { id, epoch: epoch + 1 }),
-            // The epochs of this id are used up: ask for another.
+            // The epoch is exhausted: request a new producer id.
             _ => None,
         };
         std::mem::take(&mut self.rewrite)
     }
 
-    /// Asks for an identity when there is none.
+    /// Sends InitProducerId if there is no producer id.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         if self.current.is_some() || self.asked.is_some() || self.ask_at > ctx.now {
             return;
@@ -62,7 +63,8 @@ impl Identities {
         self.asked = Some(base.ask(ctx, broker, ApiKey::InitProducerId, VERSION, request));
     }
 
-    /// Takes an answer that is this one's: `Some(Err(_))` when the producer can do nothing more.
+    /// Handles the InitProducerId response. Returns `None` for any other response, and
+    /// `Some(Err(_))` for a fatal error.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,

@@ -1,10 +1,11 @@
-//! A scripted producer, with the rules of Kafka's (`Sender`, `RecordAccumulator`,
+//! A scripted producer that follows the rules of the Java client (`Sender`, `RecordAccumulator`,
 //! `TransactionManager`).
 //!
-//! One [`SendOp`] is one batch, in a request of its own. A batch goes to the leader that metadata
-//! names, or to the broker that it is addressed to, as soon as the connection is ready and has
-//! room. An error that a retry may heal is retried after a backoff, or at once if a new leader is
-//! known. Any other error, and one that comes too late, fails the batch.
+//! Each [`SendOp`] is one batch in its own request. The batch is sent to the leader in the
+//! metadata, or to the broker that it is addressed to, as soon as the connection is ready and below
+//! its in-flight limit. A retriable error is retried after a backoff, or immediately if a new
+//! leader is known. A non-retriable error, or any error after the delivery timeout, fails the
+//! batch.
 
 mod batch;
 mod identity;
@@ -36,16 +37,16 @@ pub(super) struct Producer {
     spec: ScriptedProducerSpec,
     identities: Identities,
     queues: SortedMap<TopicPartition, Queue>,
-    /// Batches in requests under way, by correlation id.
+    /// In-flight batches, by correlation id.
     in_flight: SortedMap<i32, InFlight>,
     flushes: Vec<OpId>,
-    /// An error after which nothing is sent any more.
+    /// The fatal error that stopped the producer.
     fatal: Option<ClientError>,
 }
 
 #[derive(Debug, Clone, Default)]
 struct Queue {
-    /// Batches to send, those to be sent again in front.
+    /// The batches to send. Retries are at the front.
     waiting: VecDeque<Batch>,
     sequences: Sequences,
 }
@@ -75,7 +76,7 @@ impl Producer {
             return ctx.refuse(op, contradiction);
         }
         if records.is_empty() {
-            return ctx.refuse(op, "a batch holds at least one record");
+            return ctx.refuse(op, "a batch must contain at least one record");
         }
         base.metadata.want(&partition.topic);
         let batch = Batch {
@@ -113,7 +114,7 @@ impl Producer {
         self.end_flushes(ctx);
     }
 
-    /// Does whatever can be done now (`Sender.runOnce`, until there is nothing more).
+    /// Makes as much progress as is possible now (`Sender.runOnce`, repeated until idle).
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         if self.fatal.is_none() {
             self.admit(ctx, base);
@@ -147,7 +148,7 @@ impl Producer {
         }
     }
 
-    /// A send waits until the metadata knows its partition (`KafkaProducer.waitOnMetadata`).
+    /// Holds each send until its partition is in the metadata (`KafkaProducer.waitOnMetadata`).
     fn admit(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         for (partition, queue) in &mut self.queues {
             let known = base.metadata.leader(partition).is_some();
@@ -177,8 +178,8 @@ impl Producer {
         }
     }
 
-    /// Gives a partition's unacknowledged batches sequences from 0 under the current identity
-    /// (`TxnPartitionEntry.startSequencesAtBeginning`).
+    /// Renumbers a partition's unacknowledged batches from sequence 0 under the current producer id
+    /// and epoch (`TxnPartitionEntry.startSequencesAtBeginning`).
     fn start_sequences_at_beginning(&mut self, partition: &TopicPartition) {
         let identity = self.identities.current;
         let Some(queue) = self.queues.get_mut(partition) else { return };
@@ -190,17 +191,17 @@ impl Producer {
         queue.sequences = Sequences { identity, ..Sequences::default() };
         for batch in batches {
             let sequence = queue.sequences.take(batch.len());
-            // Without an identity (the epochs are used up) the next one is filled in when the
-            // batch is sent.
+            // If the epoch is exhausted there is no producer id yet. The new one is filled in when
+            // the batch is sent.
             let identity = identity.unwrap_or(batch::Identity { id: -1, epoch: -1 });
             batch.sequence = Some((identity, sequence));
             batch.sequence_was_reset = true;
         }
     }
 
-    /// Looks at partitions where batches expired, nobody knows whether they were written, and all
-    /// others are through. Either they had arrived after all, or the epoch must grow
-    /// (`TransactionManager.maybeResolveSequences`).
+    /// Resolves partitions whose expired batches have an unknown outcome, once all their other
+    /// batches have completed. Either the expired batches were written after all, or the epoch must
+    /// be bumped (`TransactionManager.maybeResolveSequences`).
     fn resolve_sequences(&mut self) {
         for (partition, queue) in &mut self.queues {
             if queue.sequences.unresolved.is_none() || has_sequenced(&self.in_flight, partition, queue) {
@@ -213,7 +214,7 @@ impl Producer {
         }
     }
 
-    /// Sends what can be sent; whether anything was.
+    /// Sends all batches that are ready. Returns `true` if any was sent.
     fn drain(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> bool {
         let mut sent = false;
         let partitions: Vec<_> = self.queues.keys().cloned().collect();
@@ -226,7 +227,7 @@ impl Producer {
         sent
     }
 
-    /// The broker that a partition's first batch can be sent to now
+    /// Returns the broker that a partition's first batch can be sent to now, if any
     /// (`RecordAccumulator.drainBatchesForOneNode`).
     fn next_of(
         &mut self,
@@ -276,7 +277,7 @@ impl Producer {
                 }
             }
         }
-        // It leaves with the sequence that it has now (`ProducerBatch.close`).
+        // The batch is sent with its current sequence (`ProducerBatch.close`).
         batch.sequence_was_reset = false;
         batch.attempts += 1;
         batch.last_attempt_at = ctx.now;
@@ -291,7 +292,7 @@ impl Producer {
             },
         );
         let topic_id = base.metadata.topic_id(&partition.topic);
-        // By id once the metadata has told it (KIP-516), as `ProduceRequest.builder` does.
+        // Use the topic id once it is in the metadata (KIP-516), as `ProduceRequest.builder` does.
         let newest = if topic_id.is_nil() { VERSION - 1 } else { VERSION };
         let version = base.channels.version(to, ApiKey::Produce, newest);
         let acks = self.spec.acks;
@@ -307,8 +308,8 @@ impl Producer {
         self.in_flight.insert(correlation_id, InFlight { partition: partition.clone(), to, batch });
     }
 
-    /// Fails batches that were not delivered in time. Returns whether there were any. A producer
-    /// that waits for its id does not look for such batches
+    /// Fails the batches that were not delivered in time. Returns `true` if there were any. A
+    /// producer that is waiting for its producer id skips this check
     /// (`Sender.maybeSendAndPollTransactionalRequest`).
     fn expire(&mut self, ctx: &mut ClientCtx<'_>) -> bool {
         let mut expired = Vec::new();
@@ -320,8 +321,8 @@ impl Producer {
             None => batch.asked_at + block <= now,
         };
         for (partition, queue) in &mut self.queues {
-            // Only the front can be late: batches wait in the order in which they were asked for,
-            // or were in flight before.
+            // Only the front can be expired: batches are queued in submission order, or were in
+            // flight before.
             while let Some(batch) = queue.waiting.pop_front_if(|batch| is_late(batch)) {
                 expired.push((partition.clone(), batch));
             }
@@ -381,7 +382,7 @@ impl Producer {
         }
     }
 
-    /// Fails whatever has not left; whether there was anything.
+    /// Fails all queued batches. Returns `true` if there were any.
     pub(super) fn refuse(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let mut any = false;
         for (partition, queue) in &mut self.queues {
@@ -393,7 +394,7 @@ impl Producer {
         any
     }
 
-    /// Fails everything, and everything to come (`TransactionManager.transitionToFatalError`).
+    /// Fails all current and future batches (`TransactionManager.transitionToFatalError`).
     fn give_up(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) {
         self.refuse(ctx, error);
         for InFlight { partition, batch, .. } in self.in_flight.values_mut().filter(|it| !it.batch.done) {

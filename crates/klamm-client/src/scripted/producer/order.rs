@@ -1,4 +1,4 @@
-//! In which order an idempotent producer's batches may leave.
+//! Ordering rules for the batches of an idempotent producer.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
@@ -6,7 +6,7 @@ use klamm_sorted::SortedMap;
 use super::identity::Identities;
 use super::{InFlight, Queue};
 
-/// Whether an idempotent producer must not send a partition's first batch yet
+/// Returns `true` if an idempotent producer must not send a partition's first batch yet
 /// (`RecordAccumulator.shouldStopDrainBatchesForPartition`).
 pub(super) fn must_wait(
     identities: &Identities,
@@ -17,17 +17,17 @@ pub(super) fn must_wait(
     let (Some(identity), Some(first)) = (identities.current, queue.waiting.front()) else { return true };
     let Some((_, sequence)) = first.sequence else {
         let stale = queue.sequences.identity.is_some_and(|known| known != identity);
-        // A batch of a new epoch must not pass those of the old one, and no batch may follow where
-        // a gap is possible.
+        // A batch of a new epoch must not overtake those of the old one, and no batch may follow a
+        // possible gap.
         return queue.sequences.unresolved.is_some() || (stale && has_sequenced(in_flight, partition, queue));
     };
-    // A batch that is sent again waits until it is the first that is not acknowledged.
+    // A retried batch waits until it is the first unacknowledged one.
     let under_way = in_flight.values().filter(|it| it.partition == *partition && !it.batch.done);
     let sequences = under_way.map(|it| &it.batch).chain(&queue.waiting).filter_map(|batch| batch.sequence);
     sequences.map(|(_, sequence)| sequence).min() != Some(sequence)
 }
 
-/// Whether a partition has batches that have a sequence and are not through
+/// Returns `true` if a partition has incomplete batches with a sequence number
 /// (`hasInflightBatches`).
 pub(super) fn has_sequenced(
     in_flight: &SortedMap<i32, InFlight>,

@@ -1,5 +1,4 @@
-//! What an answer to a Produce request means for its batch (`Sender.completeBatch`,
-//! `TransactionManager.canRetry`).
+//! Handles Produce responses (`Sender.completeBatch`, `TransactionManager.canRetry`).
 
 use klamm_node::NodeId;
 use klamm_wire::messages::ResponseKind;
@@ -12,16 +11,16 @@ use crate::ctx::{Answer, ClientCtx};
 use crate::scripted::base::Base;
 use crate::scripted::error::ClientError;
 
-/// What the broker, or the lack of it, said of a batch.
+/// The result of one send attempt, from a response, a disconnect or a timeout.
 #[derive(Debug, Clone)]
 struct Outcome {
     error: ErrorCode,
-    /// What the operation ends with, if it ends with this.
+    /// The error to fail the operation with if the batch is not retried.
     client_error: ClientError,
     base_offset: i64,
     log_append_time: i64,
     log_start_offset: i64,
-    /// The leader that the broker names instead of itself (KIP-951).
+    /// The current leader and its epoch, if the broker returned a hint (KIP-951).
     leader: Option<(NodeId, i32)>,
 }
 
@@ -60,9 +59,9 @@ impl Outcome {
         }
     }
 
-    /// Whether the batch may be in the log although this is no acknowledgement. A leader that is
-    /// deposed while it waits for its followers also answers so. It has appended the batch, and
-    /// its followers may have it too.
+    /// Returns `true` if the batch may be in the log despite the error. This includes the errors of
+    /// a leader that loses leadership while it waits for its followers: it has appended the batch,
+    /// and they may have it too.
     const fn leaves_doubt(&self) -> bool {
         matches!(
             self.error,
@@ -85,7 +84,7 @@ fn partition(response: &Response) -> Option<&PartitionProduceResponse> {
 }
 
 impl Producer {
-    /// Ends a batch, or puts it back.
+    /// Completes a batch, or re-enqueues it for a retry.
     pub(super) fn complete(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -120,7 +119,7 @@ impl Producer {
         if !late && batch.attempts <= self.spec.retries && self.can_retry(&partition, &batch, &outcome) {
             batch.in_retry = true;
             batch.not_before = ctx.now + base.backoff.wait(ctx.rng, batch.attempts - 1);
-            // Batches with a sequence go back in the order of their sequences, others to the front
+            // Batches with a sequence are re-enqueued in sequence order, others at the front
             // (`RecordAccumulator.reenqueue`).
             if let Some(queue) = self.queues.get_mut(&partition) {
                 let at = match batch.sequence {
@@ -138,12 +137,11 @@ impl Producer {
         if is_fatal(error) {
             self.give_up(ctx, &outcome.client_error);
         } else if self.spec.idempotent {
-            // After the last attempt nobody knows whether the sequence was accepted: it must not
-            // be given again.
+            // After the last attempt it is unknown whether the sequence was accepted, so it must
+            // not be reused.
             let exhausted = batch.attempts > self.spec.retries;
             if error == ErrorCode::UnknownProducerId {
-                // The leader knows nothing of this producer, and takes a batch with the first
-                // sequence.
+                // The leader has no state for this producer and accepts a batch with sequence 0.
                 if let Some(queue) = self.queues.get_mut(&partition) {
                     queue.sequences = Sequences::default();
                 }
@@ -162,7 +160,7 @@ impl Producer {
         }
     }
 
-    /// Whether the producer may try again, as far as the error goes.
+    /// Returns `true` if the error allows a retry.
     fn can_retry(
         &mut self,
         partition: &klamm_node::TopicPartition,
@@ -173,8 +171,8 @@ impl Producer {
         let Some(sequences) = self.queues.get(partition).map(|queue| queue.sequences) else { return false };
         match outcome.error {
             ErrorCode::UnknownProducerId => {
-                // The broker lost the producer's state. Unless only the sequences of this batch
-                // are old, begin anew.
+                // The broker lost the producer's state. Bump the epoch, unless this batch's
+                // sequence was already reset.
                 if outcome.log_start_offset != -1 && !batch.sequence_was_reset {
                     self.identities.request_bump(partition);
                 }
@@ -183,8 +181,8 @@ impl Producer {
             ErrorCode::OutOfOrderSequenceNumber => {
                 let resolved = sequences.unresolved.is_none();
                 let earlier_failed = batch.sequence_was_reset || !sequences.is_next(sequence);
-                // A batch that is due next and yet out of order shows a gap. Only another epoch
-                // leads on.
+                // If the next expected batch is out of order, there is a gap. Only an epoch bump
+                // recovers from it.
                 if (resolved && !earlier_failed) || sequences.is_next_after_unresolved(sequence) {
                     self.identities.request_bump(partition);
                 }
@@ -195,7 +193,7 @@ impl Producer {
     }
 }
 
-/// Errors that show that the metadata is out of date (`InvalidMetadataException`).
+/// Returns `true` for errors that indicate stale metadata (`InvalidMetadataException`).
 const fn is_invalid_metadata(error: ErrorCode) -> bool {
     matches!(
         error,
@@ -212,7 +210,7 @@ const fn is_invalid_metadata(error: ErrorCode) -> bool {
     )
 }
 
-/// Errors after which an idempotent producer is of no use
+/// Returns `true` for errors that are fatal to an idempotent producer
 /// (`TransactionManager.maybeTransitionToErrorState`).
 const fn is_fatal(error: ErrorCode) -> bool {
     matches!(

@@ -4,14 +4,13 @@ use super::batch::{Identity, increment};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Sequences {
-    /// The identity that the sequences belong to.
+    /// The producer id and epoch that the sequences belong to.
     pub(super) identity: Option<Identity>,
     pub(super) next: i32,
     pub(super) last_acked: i32,
-    /// The largest offset that was acknowledged; -1 for none.
+    /// The highest acknowledged offset, or -1.
     pub(super) last_acked_offset: i64,
-    /// Where batches expired and nobody knows whether they were written: the sequence after the
-    /// last of them.
+    /// The sequence after the last batch that expired with an unknown outcome.
     pub(super) unresolved: Option<i32>,
 }
 
@@ -22,7 +21,7 @@ impl Default for Sequences {
 }
 
 impl Sequences {
-    /// Whether a batch with this sequence follows the last acknowledged one.
+    /// Returns `true` if this sequence directly follows the last acknowledged one.
     pub(super) const fn is_next(&self, sequence: i32) -> bool {
         sequence.wrapping_sub(self.last_acked) == 1
     }
@@ -31,7 +30,7 @@ impl Sequences {
         matches!(self.unresolved, Some(next) if next == sequence)
     }
 
-    /// Gives the next sequence to a batch of `count` records.
+    /// Allocates the base sequence for a batch of `count` records.
     pub(super) const fn take(&mut self, count: i32) -> i32 {
         let sequence = self.next;
         self.next = increment(sequence, count);

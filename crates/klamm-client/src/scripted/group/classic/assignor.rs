@@ -1,4 +1,4 @@
-//! How a group's leader shares partitions out.
+//! Client-side partition assignors, run by the group leader.
 
 use klamm_node::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
@@ -9,19 +9,19 @@ use super::protocol::Subscription;
 /// `partition.assignment.strategy`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Assignor {
-    /// Each topic's partitions in consecutive ranges (`RangeAssignor`, without racks); members
-    /// give everything up before they join.
+    /// Assigns each topic's partitions in consecutive ranges (`RangeAssignor`, without rack
+    /// awareness). Members revoke all partitions before they join.
     #[default]
     Range,
-    /// As even as possible, and each member keeps what it has as far as that goes. A partition
-    /// that moves is first given up by the member that has it, and handed on in the next rebalance
-    /// (KIP-429). The protocol is that of Kafka's `CooperativeStickyAssignor`, and the shares are
-    /// as even; among equal choices it may take another one.
+    /// Balances the partitions while moving as few as possible. A partition that moves is first
+    /// revoked by its owner and then assigned in the next rebalance (KIP-429). It uses the protocol
+    /// of Kafka's `CooperativeStickyAssignor` and is equally balanced, but may break ties
+    /// differently.
     CooperativeSticky,
 }
 
 impl Assignor {
-    /// Kafka's name for it, by which members agree on one.
+    /// Returns Kafka's name for the assignor, which members use to select a protocol.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Range => "range",
@@ -45,7 +45,7 @@ impl Assignor {
     }
 }
 
-/// A member, as it told the leader.
+/// A member's metadata, as the leader receives it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Member {
     pub(super) id: StrBytes,
@@ -53,7 +53,7 @@ pub(super) struct Member {
     pub(super) subscription: Subscription,
 }
 
-/// Who gets what, by member id.
+/// The assigned partitions, by member id.
 pub(super) type Assignment = SortedMap<StrBytes, SortedSet<TopicPartition>>;
 
 fn nothing(members: &[Member]) -> Assignment {
@@ -109,7 +109,7 @@ fn sticky(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignme
             None => {}
         }
     }
-    // Who has more than their share gives up the last.
+    // Members above their quota give up their last partitions.
     let least = total / members.len().max(1);
     let mut extra = total % members.len().max(1);
     for mine in assignment.values_mut() {
@@ -123,7 +123,7 @@ fn sticky(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignme
     for partition in free {
         let poorest = assignment.iter().filter(|(id, _)| wants(id, &partition.topic));
         let poorest = poorest.min_by_key(|(_, mine)| mine.len()).map(|(id, _)| id.clone());
-        // What somebody else still has is handed on only once it was given up.
+        // A partition that another member still owns is assigned only after it is revoked.
         let taken = owners.get(&partition).filter(|owner| Some(*owner) != poorest.as_ref());
         if let (Some(poorest), None) = (poorest, taken) {
             assignment.entry(poorest).or_default().insert(partition);
@@ -132,8 +132,8 @@ fn sticky(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignme
     assignment
 }
 
-/// Which member has which partition. Of two members that claim one, the one of the younger
-/// generation has it; if both are equally young, neither has.
+/// Returns the owner of each partition. If two members claim a partition, the one with the higher
+/// generation owns it; with equal generations, neither does.
 fn owners(members: &[Member]) -> SortedMap<TopicPartition, StrBytes> {
     let mut claims: SortedMap<TopicPartition, (i32, Option<StrBytes>)> = SortedMap::new();
     for Member { id, subscription, .. } in members {

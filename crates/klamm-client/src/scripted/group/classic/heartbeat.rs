@@ -1,4 +1,4 @@
-//! Staying in the group: heartbeats, and the time between polls (`Heartbeat`, `HeartbeatThread`).
+//! Heartbeats and the poll timer (`Heartbeat`, `HeartbeatThread`).
 
 use klamm_node::Timestamp;
 use klamm_wire::messages::{HeartbeatRequest, ResponseKind};
@@ -12,7 +12,7 @@ use crate::scripted::group::group_id;
 
 const VERSION: i16 = 4;
 
-/// When the next heartbeat is due, and what runs out without one.
+/// The heartbeat, session and poll timers.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Heartbeat {
     next_at: Timestamp,
@@ -23,7 +23,7 @@ pub(super) struct Heartbeat {
 }
 
 impl Classic {
-    /// A generation was joined: all clocks start anew.
+    /// Resets all timers after joining a generation.
     pub(super) fn reset_heartbeat(&mut self, now: Timestamp) {
         self.heartbeat = Heartbeat {
             next_at: now + self.settings.heartbeat_interval,
@@ -34,7 +34,7 @@ impl Classic {
         };
     }
 
-    /// The application polls.
+    /// Resets the poll timer.
     pub(in super::super) fn polled(&mut self, now: Timestamp) {
         self.heartbeat.poll_until = now + self.settings.max_poll_interval;
     }
@@ -45,7 +45,7 @@ impl Classic {
             return;
         }
         if self.heartbeat.session_until <= ctx.now {
-            // Perhaps the coordinator is another by now.
+            // The coordinator may have moved.
             self.coordinator.forget();
             self.heartbeat.session_until = ctx.now + self.settings.session_timeout;
         }
@@ -70,7 +70,7 @@ impl Classic {
         self.heartbeat.next_at = ctx.now + self.settings.heartbeat_interval;
     }
 
-    /// Takes an answer to a heartbeat; false when it is another's.
+    /// Handles a Heartbeat response. Returns `false` for any other response.
     pub(super) fn on_heartbeat(
         &mut self,
         ctx: &mut ClientCtx<'_>,

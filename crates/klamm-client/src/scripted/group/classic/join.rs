@@ -1,5 +1,5 @@
-//! Joining: JoinGroup, then SyncGroup, with the shares of all if this member leads
-//! (`AbstractCoordinator.joinGroupIfNeeded`, `ConsumerCoordinator.onLeaderElected`).
+//! Joining a group: JoinGroup, then SyncGroup, which carries the assignment if this member is the
+//! leader (`AbstractCoordinator.joinGroupIfNeeded`, `ConsumerCoordinator.onLeaderElected`).
 
 use std::time::Duration;
 
@@ -21,12 +21,12 @@ use crate::scripted::group::group_id;
 
 const JOIN_VERSION: i16 = 9;
 const SYNC_VERSION: i16 = 5;
-/// How much longer a member waits for the answer than the rebalance may take
+/// Added to the rebalance timeout to get the JoinGroup request timeout
 /// (`JOIN_GROUP_TIMEOUT_LAPSE`).
 const LAPSE: Duration = Duration::from_secs(5);
 
 impl Classic {
-    /// Joins when that is needed and possible. `owned` is what the member has.
+    /// Sends JoinGroup if it is needed and possible. `owned` is the member's current assignment.
     pub(super) fn go_on_join(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -106,7 +106,7 @@ impl Classic {
         }
     }
 
-    /// Shares the partitions of all that members want out among them.
+    /// Assigns the partitions of all subscribed topics to the members.
     fn share(&mut self, base: &mut Base, response: &JoinGroupResponse) -> assignor::Assignment {
         let members: Vec<_> = response
             .members
@@ -132,11 +132,11 @@ impl Classic {
         self.generation.protocol.unwrap_or_default().assign(&members, &self.counted)
     }
 
-    /// Sends the shares, if this member leads, and asks for its own.
+    /// Sends SyncGroup, with the group's assignment if this member is the leader.
     pub(super) fn sync(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         let Some(to) = self.coordinator.ready(ctx, base) else {
-            // The connection broke just now. The coordinator begins again with the members that
-            // come.
+            // The connection was just lost. The coordinator restarts the rebalance with the members
+            // that rejoin.
             self.rejoin();
             return;
         };
@@ -200,7 +200,7 @@ impl Classic {
         }
     }
 
-    /// Joins again after a while.
+    /// Rejoins after the retry backoff.
     fn retry_join(&mut self, ctx: &mut ClientCtx<'_>, base: &Base) {
         self.rejoin();
         self.rejoin_at = ctx.now + base.settings.retry_backoff;

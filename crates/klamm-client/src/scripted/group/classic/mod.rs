@@ -1,4 +1,4 @@
-//! A member that speaks the classic protocol, with the rules of Java's (`AbstractCoordinator`,
+//! A member that uses the classic group protocol, following the Java client (`AbstractCoordinator`,
 //! `ConsumerCoordinator`).
 
 mod assignor;
@@ -41,25 +41,26 @@ impl Generation {
 #[derive(Debug, Clone)]
 pub(in super::super) struct Classic {
     settings: GroupSettings,
-    /// What it subscribes to; nothing for a consumer that only commits.
+    /// The subscribed topics. Empty for a consumer that only commits.
     topics: Vec<StrBytes>,
     pub(super) coordinator: Coordinator,
     state: MemberState,
     generation: Generation,
-    /// The JoinGroup or SyncGroup under way.
+    /// The correlation id of the in-flight JoinGroup or SyncGroup request.
     asked: Option<i32>,
     rejoin_needed: bool,
     rejoin_at: Timestamp,
-    /// What it has must be given up before it joins.
+    /// Whether partitions must be revoked before the next join.
     needs_prepare: bool,
     heartbeat: Heartbeat,
     leads: bool,
-    /// The leader's shares for all, and the partitions that there were when it shared them out.
+    /// The assignment that this member computed as the leader, and the partition counts that it
+    /// used.
     shares: Assignment,
     counted: SortedMap<StrBytes, i32>,
-    /// The share that was assigned and not taken over yet.
+    /// The assignment that was received but not yet applied.
     joined: Option<SortedSet<TopicPartition>>,
-    /// An error after which it does nothing more.
+    /// The fatal error that stopped the member.
     failure: Option<ClientError>,
 }
 
@@ -94,7 +95,7 @@ impl Classic {
         }
     }
 
-    /// Whether it is, or wants to be, in the group.
+    /// Returns `true` if the member is in the group or wants to join it.
     pub(super) const fn is_subscribed(&self) -> bool {
         !self.topics.is_empty()
     }
@@ -103,19 +104,19 @@ impl Classic {
         self.generation.id
     }
 
-    /// Why it can do nothing more.
+    /// Returns the fatal error, if any.
     pub(super) const fn failure(&self) -> Option<&ClientError> {
         self.failure.as_ref()
     }
 
-    /// Subscribes to these topics instead of what it was subscribed to.
+    /// Replaces the subscription.
     pub(super) fn subscribe(&mut self, topics: Vec<StrBytes>) {
         self.topics = topics;
         self.failure = None;
         self.request_rejoin();
     }
 
-    /// Leaves the group, and wants nothing any more.
+    /// Leaves the group and clears the subscription.
     pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         self.leave(ctx, base, "the consumer unsubscribed from all topics");
         self.topics.clear();
@@ -123,7 +124,7 @@ impl Classic {
         self.failure = None;
     }
 
-    /// Heartbeats, and whatever else goes on between polls.
+    /// Runs the background work between polls, such as heartbeats.
     pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         if self.failure.is_some() || !self.is_subscribed() {
             return;
@@ -139,8 +140,8 @@ impl Classic {
         self.coordinator.go_on(ctx, base, &group);
     }
 
-    /// Whether the member must give up partitions now because it is about to join, and which: all
-    /// of them are lost, or its protocol says so.
+    /// Returns the partitions to give up if the member is about to join: all if they are lost,
+    /// otherwise as the rebalance protocol requires.
     pub(in super::super) fn must_prepare(&self) -> Option<Prepare> {
         let due = self.rejoin_needed && self.needs_prepare && self.asked.is_none() && self.failure.is_none();
         if !due || self.coordinator.broker().is_none() {
@@ -161,8 +162,8 @@ impl Classic {
         &self.topics
     }
 
-    /// The share that was assigned since the last poll. The flag says that partitions outside of
-    /// it must be given up, and the group joined again.
+    /// Takes the assignment received since the last poll. The flag is `true` for a cooperative
+    /// assignor: partitions outside the assignment must then be revoked, followed by a rejoin.
     pub(in super::super) fn take_joined(&mut self) -> Option<(SortedSet<TopicPartition>, bool)> {
         if self.state != MemberState::Stable {
             return None;
@@ -172,7 +173,7 @@ impl Classic {
         Some((joined, self.generation.protocol.is_some_and(Assignor::is_cooperative)))
     }
 
-    /// Joins as long as its consumer polls.
+    /// Drives the join. Called only during a poll.
     pub(in super::super) fn go_on_polled(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -183,7 +184,7 @@ impl Classic {
             return;
         }
         self.find_coordinator(ctx, base);
-        // The leader looks after topics that grow.
+        // The leader triggers a rebalance when a topic's partition count changes.
         let grown = |(topic, count): (&StrBytes, &i32)| base.metadata.partitions(topic) != *count;
         if self.leads && self.state == MemberState::Stable && self.counted.iter().any(grown) {
             self.request_rejoin();
@@ -191,7 +192,7 @@ impl Classic {
         self.go_on_join(ctx, base, owned);
     }
 
-    /// Takes an answer to something that the member asked; false when it is another's.
+    /// Handles a response to one of the member's requests. Returns `false` for any other response.
     pub(super) fn on_answer(
         &mut self,
         ctx: &mut ClientCtx<'_>,
@@ -221,8 +222,8 @@ impl Classic {
         &self.settings
     }
 
-    /// What keeps the member from committing. A consumer that subscribes must be in the group; one
-    /// that assigns for itself commits without being a member.
+    /// Returns the error that prevents a commit. A subscribed consumer must be in the group; one
+    /// with a manual assignment commits as a non-member.
     pub(super) fn objects_to_commit(&self) -> Option<ClientError> {
         match self.state {
             _ if !self.is_subscribed() => None,
@@ -240,7 +241,7 @@ impl Classic {
         }
     }
 
-    /// Takes a commit's error that no retry heals (`OffsetCommitResponseHandler`).
+    /// Handles a non-retriable commit error (`OffsetCommitResponseHandler`).
     pub(super) fn commit_refused(&mut self, error: ErrorCode, sent: &Identity) -> ClientError {
         let unchanged =
             (sent.generation, &sent.member_id) == (self.generation.id, &self.generation.member_id);
@@ -263,12 +264,12 @@ impl Classic {
         }
     }
 
-    /// Wants to join again, and keeps its place until then (`requestRejoin`).
+    /// Requests a rejoin but remains a member until then (`requestRejoin`).
     pub(in super::super) const fn request_rejoin(&mut self) {
         self.rejoin_needed = true;
     }
 
-    /// Is out of the group, and wants to join again.
+    /// Marks the member as unjoined and requests a rejoin.
     fn rejoin(&mut self) {
         self.state = MemberState::Unjoined;
         self.asked = None;
@@ -276,7 +277,7 @@ impl Classic {
         self.rejoin_needed = true;
     }
 
-    /// Forgets its generation (`resetStateAndGeneration`).
+    /// Resets the generation (`resetStateAndGeneration`).
     fn reset_generation(&mut self, member_id_too: bool) {
         let member_id = std::mem::take(&mut self.generation.member_id);
         self.generation = Generation::none();
@@ -293,7 +294,7 @@ impl Classic {
         self.failure = Some(error);
     }
 
-    /// Leaves the group: tells the coordinator, unless this is a static member, and forgets its
+    /// Leaves the group: sends LeaveGroup, unless this is a static member, and resets the
     /// generation (`maybeLeaveGroup`).
     fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, why: &'static str) {
         let tells = self.settings.instance_id.is_none()

@@ -1,7 +1,7 @@
-//! What members tell each other through the coordinator: subscriptions and assignments
+//! The subscriptions and assignments that members exchange through the coordinator
 //! (`ConsumerProtocol`, version 3).
 //!
-//! Both come from other members, so nothing is reserved for a count before its elements are there.
+//! Both come from other members, so the decoder never preallocates from a declared count.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use klamm_node::TopicPartition;
@@ -10,12 +10,12 @@ use klamm_wire::StrBytes;
 
 const VERSION: i16 = 3;
 
-/// What a member wants, and has.
+/// A member's subscribed topics and owned partitions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Subscription {
     pub(super) topics: Vec<StrBytes>,
     pub(super) owned: SortedSet<TopicPartition>,
-    /// The generation that `owned` is of; -1 when unknown.
+    /// The generation in which `owned` was assigned, or -1 if unknown.
     pub(super) generation: i32,
 }
 
@@ -34,7 +34,7 @@ impl Subscription {
         out.freeze()
     }
 
-    /// Reads what any version holds; `None` for nonsense.
+    /// Decodes any version. Returns `None` for malformed data.
     pub(super) fn decode(mut bytes: Bytes) -> Option<Self> {
         let version = bytes.try_get_i16().ok()?;
         let mut topics = Vec::new();
@@ -61,7 +61,7 @@ pub(super) fn encode_assignment(partitions: &SortedSet<TopicPartition>) -> Bytes
     out.freeze()
 }
 
-/// The partitions of an assignment; none in empty bytes, `None` for nonsense.
+/// Decodes an assignment. Empty bytes are an empty assignment. Returns `None` for malformed data.
 pub(super) fn decode_assignment(mut bytes: Bytes) -> Option<SortedSet<TopicPartition>> {
     if bytes.is_empty() {
         return Some(SortedSet::new());

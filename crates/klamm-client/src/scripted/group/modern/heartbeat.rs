@@ -17,19 +17,18 @@ use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
 
 const VERSION: i16 = 1;
-/// The member epochs that say that a member leaves, and that a static member leaves and will be
-/// back (`ConsumerGroupHeartbeatRequest`).
+/// The member epochs that signal a leave, and a temporary leave of a static member
+/// (`ConsumerGroupHeartbeatRequest`).
 pub(super) const LEAVE: i32 = -1;
 pub(super) const LEAVE_FOR_A_WHILE: i32 = -2;
 
-/// When the next heartbeat is due, and what the coordinator was told.
+/// The heartbeat timers, and the fields last sent to the coordinator.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Heartbeat {
-    /// `group.consumer.heartbeat.interval.ms`, as the coordinator has it; zero before the first
-    /// answer.
+    /// The coordinator's `group.consumer.heartbeat.interval.ms`. Zero until the first response.
     interval: Duration,
     next_at: Timestamp,
-    /// None is sent before this, after one that failed.
+    /// The end of the backoff after a failed heartbeat.
     retry_at: Timestamp,
     failures: u32,
     asked: Option<i32>,
@@ -37,7 +36,7 @@ pub(super) struct Heartbeat {
     pub(super) poll_until: Timestamp,
 }
 
-/// What was sent last; it is not sent again while it stays the same.
+/// The last sent values. Unchanged fields are omitted from later heartbeats.
 #[derive(Debug, Clone, Default)]
 struct Sent {
     rebalance_timeout_ms: Option<i32>,
@@ -47,7 +46,7 @@ struct Sent {
 }
 
 impl Heartbeat {
-    /// The next is the first of a membership.
+    /// Resets the state for a new membership.
     pub(super) fn begin_anew(&mut self) {
         let Self { interval, poll_until, .. } = *self;
         *self = Self { interval, poll_until, ..Self::default() };
@@ -55,12 +54,12 @@ impl Heartbeat {
 }
 
 impl Modern {
-    /// Sends a heartbeat when one is due: at once if the coordinator has to hear something.
+    /// Sends a heartbeat when one is due, or immediately when joining or acknowledging.
     pub(super) fn go_on_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
         let Heartbeat { next_at, retry_at, asked, .. } = self.heartbeat;
         let urgent = matches!(self.state, MemberState::Joining | MemberState::Acknowledging);
-        // Java's client does not wait when it is urgent. Without latency that would go on without
-        // end at one moment.
+        // The Java client does not back off for urgent heartbeats. With zero latency, that would
+        // loop forever at one instant.
         if asked.is_some() || retry_at > ctx.now || !urgent && next_at > ctx.now {
             return;
         }
@@ -75,7 +74,7 @@ impl Modern {
         }
     }
 
-    /// Sends a heartbeat now, if the coordinator is known and can be asked.
+    /// Sends a heartbeat now, if the coordinator is known and connected.
     pub(super) fn send_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<i32> {
         let to = self.coordinator.ready(ctx, base)?;
         if !base.channels.serves(to, ApiKey::ConsumerGroupHeartbeat) {
@@ -91,7 +90,7 @@ impl Modern {
         }))
     }
 
-    /// All that the coordinator has not heard yet; everything when it joins
+    /// Builds a request with the changed fields, or all fields when joining
     /// (`HeartbeatState.buildRequestData`).
     fn heartbeat_request(&mut self) -> ConsumerGroupHeartbeatRequest {
         let joins = self.state == MemberState::Joining;
@@ -133,7 +132,7 @@ impl Modern {
         request
     }
 
-    /// Takes an answer to a heartbeat; false when it is another's.
+    /// Handles a ConsumerGroupHeartbeat response. Returns `false` for any other response.
     pub(super) fn on_heartbeat(
         &mut self,
         ctx: &mut ClientCtx<'_>,

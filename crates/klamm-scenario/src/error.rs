@@ -1,4 +1,4 @@
-//! What is wrong with a scenario's text, and how a person is told.
+//! Scenario validation errors and their rendering.
 
 use std::fmt;
 
@@ -6,19 +6,19 @@ use miette::{Diagnostic, LabeledSpan, NamedSource, SourceCode};
 
 use crate::line::Span;
 
-/// Lines longer than this, in bytes, are not shown.
+/// Source lines are not shown if one is longer than this many bytes.
 const MAX_SHOWN: usize = 1_000;
 
-/// One thing that is wrong with a text.
+/// One error in a scenario's source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mistake {
-    /// What is wrong.
+    /// The error message.
     pub message: String,
-    /// Where.
+    /// The location in the source.
     pub span: Span,
-    /// What is said at that place.
+    /// The label shown at the location.
     pub label: String,
-    /// What would be right.
+    /// A suggested fix.
     pub help: Option<String>,
 }
 
@@ -32,19 +32,19 @@ impl Mistake {
         self
     }
 
-    /// The help that the nearest known word is, or the list of all of them.
+    /// Adds a help text with the closest known name, or else the list of known names.
     pub(crate) fn suggest<'a>(self, word: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
         let known: Vec<_> = known.into_iter().collect();
         match crate::syntax::nearest::nearest(word, known.iter().copied()) {
             Some(nearest) => self.help(format!("did you mean `{nearest}`?")),
-            // A list that nobody reads helps nobody.
+            // A list this long would not be read.
             None if known.is_empty() || known.len() > 40 => {
                 match known.iter().find(|known| known.starts_with(word) && !word.is_empty()) {
                     Some(longer) => self.help(format!("did you mean `{longer}`?")),
                     None => self,
                 }
             }
-            None => self.help(format!("known here: {}", known.join(", "))),
+            None => self.help(format!("expected one of: {}", known.join(", "))),
         }
     }
 }
@@ -55,10 +55,9 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// Everything that is wrong with one text. It is shown with the lines it is about; nothing of the
-/// text was carried out.
+/// All errors in one scenario, rendered with their source lines. Nothing in the scenario was run.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("{name} is no scenario that can be run: {} {}", .mistakes.len(), if .mistakes.len() == 1 { "mistake" } else { "mistakes" })]
+#[error("{name} is not a valid scenario: {} {}", .mistakes.len(), if .mistakes.len() == 1 { "error" } else { "errors" })]
 pub struct Mistakes {
     name: String,
     source_code: NamedSource<String>,
@@ -69,7 +68,7 @@ pub struct Mistakes {
 struct Shown {
     mistake: Mistake,
     source_code: NamedSource<String>,
-    /// The place in words, where the text is not shown.
+    /// `file:line:column`, used if the source is not shown.
     place: Option<String>,
 }
 
@@ -91,17 +90,17 @@ impl Mistakes {
         Self { name: name.to_owned(), source_code, mistakes }
     }
 
-    /// Each of them, in the order of their places.
+    /// Returns the errors in source order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = &Mistake> {
         self.mistakes.iter().map(|shown| &shown.mistake)
     }
 
-    /// The text's name.
+    /// Returns the name of the source.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Each of them with its line and its column, both from 1.
+    /// Returns each error with its 1-based line and column.
     pub fn places(&self) -> impl Iterator<Item = (usize, usize, &Mistake)> {
         let text = self.source_code.inner();
         self.iter().map(move |mistake| {
@@ -110,8 +109,7 @@ impl Mistakes {
         })
     }
 
-    /// The whole message for a person, with the lines it is about; with colours when `colour` says
-    /// so.
+    /// Renders all errors with their source lines, in color if `colour` is set.
     pub fn render(&self, colour: bool) -> String {
         let theme = if colour {
             miette::GraphicalTheme::unicode()
@@ -121,7 +119,7 @@ impl Mistakes {
         let handler = miette::GraphicalReportHandler::new_themed(theme).with_width(120).with_links(false);
         let mut out = String::new();
         for shown in &self.mistakes {
-            // Writing to a string does not fail.
+            // Writing to a `String` cannot fail.
             let _ = handler.render_report(&mut out, shown);
             out.push('\n');
         }
@@ -129,7 +127,7 @@ impl Mistakes {
     }
 }
 
-/// Line and column, both from 1.
+/// Returns the 1-based line and column of a byte offset.
 fn place(text: &str, at: usize) -> (usize, usize) {
     let before = text.get(..at).unwrap_or(text);
     let line = 1 + before.matches('\n').count();

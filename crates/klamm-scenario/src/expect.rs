@@ -1,10 +1,9 @@
-//! What may be expected of a cluster.
+//! The expectations that a scenario can check.
 
 use std::time::Duration;
 
 use klamm_node::{NodeId, TopicPartition, TracePattern};
 
-/// One expectation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Expectation {
     Partition {
@@ -103,7 +102,7 @@ pub(crate) enum Expectation {
     },
 }
 
-/// What the controller says of a partition.
+/// A property of a partition, according to the controller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PartitionFact {
     Leader(Option<NodeId>),
@@ -121,7 +120,7 @@ pub(crate) enum PartitionFact {
     LastStableOffset(i64),
 }
 
-/// What a broker says of its replica.
+/// A property of a replica, according to its broker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ReplicaFact {
     LogStart(i64),
@@ -133,7 +132,7 @@ pub(crate) enum ReplicaFact {
     Hosted(bool),
 }
 
-/// How a broker is.
+/// A property of a broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BrokerFact {
     Up(bool),
@@ -142,7 +141,7 @@ pub(crate) enum BrokerFact {
     ShuttingDown(bool),
 }
 
-/// What a controller says of itself and of the quorum.
+/// A property of a controller or of the quorum, according to that controller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ControllerFact {
     Up(bool),
@@ -154,7 +153,7 @@ pub(crate) enum ControllerFact {
     HighWatermark(i64),
 }
 
-/// How a group is.
+/// A property of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum GroupFact {
     State(String),
@@ -163,7 +162,7 @@ pub(crate) enum GroupFact {
     Coordinator(NodeId),
 }
 
-/// How a member is.
+/// A property of a group member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum MemberFact {
     Generation(i64),
@@ -172,7 +171,7 @@ pub(crate) enum MemberFact {
     Assigned(Vec<TopicPartition>),
 }
 
-/// A record in a log: its value, and the epoch of its batch if that matters.
+/// An expected record in a log: its value, and optionally the leader epoch of its batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RecordPattern {
     pub(crate) value: String,

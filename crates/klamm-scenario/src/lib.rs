@@ -1,9 +1,9 @@
-//! Scenarios: text files that say what happens to a cluster and what must hold, and the runner that
-//! finds out.
+//! The scenario language and its runner. A scenario is a text file of steps to run against a
+//! cluster, and expectations to check.
 //!
-//! [`parse`] reads a text into a [`Scenario`], which can as well be put together by a program and
-//! written back with [`Scenario::to_kdl`]. [`run()`] checks the whole of it first, so that a wrong
-//! file has no effect at all, and then carries it out in virtual time.
+//! [`parse`] turns source text into a [`Scenario`]. A program can also build one and serialize it
+//! with [`Scenario::to_kdl`]. [`run()`] validates the whole scenario first, so an invalid file has
+//! no effect, and then runs it in virtual time.
 
 mod chronicle;
 mod error;
@@ -24,30 +24,33 @@ pub use report::Report;
 pub use run::{Asked, Opening, Options, Rehearsal, Session, Setting, Stage, Unopened};
 pub use syntax::parse;
 
-/// Checks a scenario's text without running it.
+/// Validates a scenario without running it.
 ///
 /// # Errors
-/// Everything that is wrong with it.
+///
+/// Returns all errors in the scenario.
 pub fn check(name: &str, text: &str) -> Result<(), Mistakes> {
     let scenario = parse(name, text)?;
     plan::plan(name, text, &scenario).map(drop)
 }
 
-/// Checks whether a scenario's text can be run against a cluster that klamm does not own: nothing
-/// in it may need more than a client's requests.
+/// Checks that a scenario can run against an external cluster, which requires that it needs only
+/// client requests.
 ///
 /// # Errors
-/// Everything that is wrong with it, and every line that needs more.
+///
+/// Returns all errors in the scenario, and every line that needs more than client access.
 pub fn check_portable(name: &str, text: &str) -> Result<(), Mistakes> {
     let scenario = parse(name, text)?;
     plan::plan(name, text, &scenario)?;
     plan::portable::check(name, text, &scenario, plan::portable::Reach::Direct)
 }
 
-/// Runs a scenario's text, each of its runs in a theatre of the caller's.
+/// Runs a scenario, calling `open` to create the backend for each run.
 ///
 /// # Errors
-/// Everything that is wrong with the text; nothing of it was run then.
+///
+/// Returns all errors in the scenario. In that case nothing was run.
 pub fn run_in<T: theatre::Theatre>(
     name: &str,
     text: &str,
@@ -59,10 +62,11 @@ pub fn run_in<T: theatre::Theatre>(
     Ok(run::run_in(name, text, &plan, options, open))
 }
 
-/// Runs a scenario's text, once for each release and variant that it names.
+/// Runs a scenario once for each Kafka version and variant that it lists.
 ///
 /// # Errors
-/// Everything that is wrong with the text; nothing of it was run then.
+///
+/// Returns all errors in the scenario. In that case nothing was run.
 pub fn run(name: &str, text: &str, options: Options) -> Result<Vec<Report>, Mistakes> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;

@@ -1,69 +1,68 @@
-//! A scenario as text means it: lines of a word, its arguments, its properties, and the lines in
-//! its block.
+//! The syntax tree of a scenario. Each line has a keyword, arguments, properties and a block of
+//! child lines.
 //!
-//! A scenario can be read from text, and as well be put together by a program; either way
-//! [`Scenario::to_kdl`] gives the text, and reading that gives an equal scenario.
+//! A scenario can be parsed or built by a program. [`Scenario::to_kdl`] serializes it, and parsing
+//! the result gives an equal scenario.
 
 use std::fmt;
 use std::time::Duration;
 
-/// A whole scenario.
+/// A parsed scenario.
 #[derive(Debug, Clone, Default)]
 pub struct Scenario {
-    /// Its lines, in order.
+    /// The top-level lines, in order.
     pub lines: Vec<Line>,
 }
 
-/// Where something stands in the text: bytes from its beginning.
+/// A byte range in the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Span {
-    /// The first byte.
+    /// The offset of the first byte.
     pub start: usize,
-    /// How many bytes.
+    /// The length in bytes.
     pub len: usize,
 }
 
-/// One line.
+/// One line of a scenario (a KDL node).
 #[derive(Debug, Clone)]
 pub struct Line {
-    /// What it is about: `crash`, `expect`, `topic`.
+    /// The keyword, such as `crash`, `expect` or `topic`.
     pub word: String,
-    /// Where the word stands.
+    /// The location of the keyword.
     pub span: Span,
-    /// Its arguments, in order.
+    /// The arguments, in order.
     pub args: Vec<Spanned>,
-    /// Its properties, in order.
+    /// The properties, in order.
     pub props: Vec<(String, Spanned)>,
-    /// The lines of its block, in order.
+    /// The child lines, in order.
     pub block: Vec<Self>,
 }
 
-/// A value, and where it stands.
+/// A value with its location.
 #[derive(Debug, Clone)]
 pub struct Spanned {
-    /// The value.
     pub value: Value,
-    /// Where it stands; for a property, its name included.
+    /// The location. For a property, it includes the name.
     pub span: Span,
 }
 
-/// A value.
+/// The value of an argument or property.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
-    /// Text: `t-0`, `"two words"`.
+    /// A string: `t-0`, `"two words"`.
     Text(String),
-    /// A whole number: `3`.
+    /// An integer: `3`.
     Int(i64),
-    /// A number with a fraction: `0.5`.
+    /// A floating-point number: `0.5`.
     Real(f64),
     /// `#true` or `#false`.
     Flag(bool),
-    /// A time: `30s`, `250ms`.
+    /// A duration: `30s`, `250ms`.
     Time(Duration),
 }
 
 impl PartialEq for Scenario {
-    /// Where things stand in the text makes no difference.
+    /// Ignores source locations.
     fn eq(&self, other: &Self) -> bool {
         self.lines == other.lines
     }
@@ -83,7 +82,7 @@ impl PartialEq for Spanned {
 }
 
 impl Line {
-    /// A line of nothing but a word.
+    /// Creates a line with only a keyword.
     pub fn new(word: impl Into<String>) -> Self {
         Self {
             word: word.into(),
@@ -94,21 +93,21 @@ impl Line {
         }
     }
 
-    /// The line with one more argument.
+    /// Appends an argument.
     #[must_use]
     pub fn arg(mut self, value: impl Into<Value>) -> Self {
         self.args.push(Spanned { value: value.into(), span: Span::default() });
         self
     }
 
-    /// The line with one more property.
+    /// Appends a property.
     #[must_use]
     pub fn prop(mut self, name: impl Into<String>, value: impl Into<Value>) -> Self {
         self.props.push((name.into(), Spanned { value: value.into(), span: Span::default() }));
         self
     }
 
-    /// The line with one more line in its block.
+    /// Appends a child line.
     #[must_use]
     pub fn child(mut self, line: Self) -> Self {
         self.block.push(line);
@@ -159,7 +158,7 @@ impl From<Duration> for Value {
 }
 
 impl fmt::Display for Value {
-    /// The value as it reads in a line.
+    /// Formats the value in scenario syntax.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Text(text) => f.write_str(&crate::syntax::render::text(text)),

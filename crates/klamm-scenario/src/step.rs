@@ -1,4 +1,4 @@
-//! What a scenario does, step by step: every name resolved, every value checked.
+//! Planned steps, with all names resolved and all values validated.
 
 use std::time::Duration;
 
@@ -12,85 +12,85 @@ use klamm_world::scripted::{ConsumerOp, GroupSettings, OffsetReset};
 
 use crate::expect::Expectation;
 
-/// One step.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Step {
-    /// Prose.
+    /// A note for the reader.
     Note(String),
-    /// Declares a client.
+    /// Declares a producer.
     Producer(ProducerSpec),
-    /// Declares a client.
+    /// Declares a consumer.
     Consumer(ConsumerSpec),
-    /// Sends records; with `wait`, waits for their results.
+    /// Sends records. With `wait`, also waits for their results.
     Send { send: Send, wait: Option<Wait> },
-    /// Waits for the results of records; of all that are pending, when there are none.
+    /// Waits for the results of these records, or of all pending records if the list is empty.
     Await { client: String, records: Vec<String>, wait: Wait },
-    /// A producer begins or ends a transaction.
+    /// Runs a transaction operation.
     Transaction(TransactionStep),
     /// Reads a partition.
     Consume(Consume),
-    /// Asks for an offset of a partition.
+    /// Looks up an offset of a partition.
     ListOffsets(ListOffsets),
-    /// A producer begins to send in the background.
+    /// Starts a background load.
     Load { client: String, load: LoadSpec },
-    /// It sends nothing more there, and its results are waited for.
+    /// Stops a background load and waits for its results.
     EndLoad { client: String, within: Option<Duration> },
-    /// Has a consumer of the world do something.
+    /// Runs an operation on a simulated consumer.
     Member { client: String, op: ConsumerOp, error: String, wait: bool, patience: Duration },
-    /// Something is asked in a member's name.
+    /// Sends a raw request with a member's identity.
     Claim(Claim),
-    /// A consumer's process dies.
+    /// Kills a consumer's process.
     EndMember(String),
-    /// Declares a client.
+    /// Declares a share consumer.
     ShareConsumer { name: String, group: String, login: Option<Credentials> },
-    /// A consumer of a share group does something.
+    /// Runs an operation on a share consumer.
     Share(ShareStep),
-    /// Lets time pass.
+    /// Advances time by a duration.
     Advance(Duration),
-    /// Lets time pass until this long after the first step.
+    /// Advances time until this long after the first step.
     AdvanceTo(Duration),
-    /// Lets time pass until all is in sync.
+    /// Advances time until all replicas are in sync.
     Settle(Duration),
-    /// Makes things go wrong, one after another.
+    /// Injects faults, in order.
     Inject(Vec<Inject>),
-    /// Stops nodes in order, and waits until they have.
+    /// Shuts nodes down gracefully and waits until they have stopped.
     Stop(Vec<NodeId>),
-    /// Ends faults with a name; all of them, when there are none.
+    /// Heals the named faults, or all faults if the list is empty.
     Heal(Vec<String>),
-    /// Lets time pass until a fault has fired so often.
+    /// Advances time until a fault has fired this many times.
     AwaitFired { name: String, times: u64, within: Duration },
-    /// Changes a link.
+    /// Sets the latency of a link.
     Link { from: NodeId, to: NodeId, latency: Duration, jitter: Duration, one_way: bool },
-    /// Asks the cluster for something as an administrator does.
+    /// Sends an admin request.
     Admin { ask: Admin, error: String, wait: bool },
-    /// Aborts by hand what is open in a partition, from an offset on.
+    /// Manually aborts an open transaction in a partition, optionally the one that starts at
+    /// `start`.
     AbortTransaction { partition: TopicPartition, start: Option<i64>, error: String },
-    /// States what must hold.
+    /// Checks expectations.
     Expect { when: When, all: Vec<Expectation> },
 }
 
-/// Something that goes wrong.
+/// A fault to inject.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Inject {
-    /// What `heal` and `fired` know it by.
+    /// The name that `heal` and `fired` refer to.
     pub(crate) name: Option<String>,
     pub(crate) fault: Fault,
-    /// Whether it may be that it never fires.
+    /// Whether the fault is allowed to never fire.
     pub(crate) may_not_fire: bool,
 }
 
-/// When expectations must hold.
+/// The time at which expectations must pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum When {
-    /// Now.
+    /// Immediately.
     Now,
-    /// At some moment within the time, and none before.
+    /// At some point within `within`, but not earlier than `not_before`.
     Eventually { within: Duration, not_before: Duration },
-    /// At every moment of the time.
+    /// Continuously for the duration.
     Always(Duration),
 }
 
-/// A simulated producer.
+/// The declaration of a producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ProducerSpec {
     pub(crate) name: String,
@@ -104,21 +104,21 @@ pub(crate) struct ProducerSpec {
     pub(crate) login: Option<Credentials>,
 }
 
-/// How a producer sends in transactions.
+/// The transaction settings of a producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionalSpec {
     /// `transactional.id`
     pub(crate) id: String,
     /// `transaction.timeout.ms`
     pub(crate) timeout: Duration,
-    /// Whether leaders add its partitions to its transactions, and each transaction has an epoch of
-    /// its own (KIP-890).
+    /// Whether leaders add their partitions to the transaction, and each transaction has its own
+    /// epoch (KIP-890).
     pub(crate) v2: bool,
-    /// The release of the cluster, which bounds the versions it speaks.
+    /// The cluster's Kafka version, which limits the API versions used.
     pub(crate) release: KafkaVersion,
 }
 
-/// What a transactional producer does.
+/// An operation of a transactional producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Transaction {
     Init,
@@ -132,22 +132,22 @@ pub(crate) enum Transaction {
         offset: i64,
         of: Metadata,
     },
-    /// The coordinator's record is written with this producer epoch.
+    /// Writes this producer epoch to the transaction log.
     WriteEpoch(i16),
 }
 
-/// For which member of a group a position is committed (`ConsumerGroupMetadata`).
+/// The group member on whose behalf an offset is committed (`ConsumerGroupMetadata`).
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Metadata {
-    /// The consumer that it is asked of.
+    /// The consumer to take the metadata from.
     pub(crate) consumer: Option<String>,
-    /// Instead of the consumer's.
+    /// Overrides for the consumer's values.
     pub(crate) generation: Option<i32>,
     pub(crate) member: Option<String>,
     pub(crate) instance: Option<String>,
 }
 
-/// A simulated consumer.
+/// The declaration of a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConsumerSpec {
     pub(crate) name: String,
@@ -158,26 +158,26 @@ pub(crate) struct ConsumerSpec {
     pub(crate) login: Option<Credentials>,
 }
 
-/// What a consumer is beyond one that only fetches.
+/// The offset reset policy and group settings of a consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct MemberSpec {
     pub(crate) reset: OffsetReset,
     pub(crate) group: Option<GroupSettings>,
 }
 
-/// A request in a member's name, which its own client has no part in.
+/// A raw request with a member's identity, sent without involving the member's own client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Claim {
     pub(crate) client: String,
-    /// Instead of the one that it is in.
+    /// Overrides the member's generation.
     pub(crate) generation: Option<i32>,
-    /// What it commits; else it is a heartbeat.
+    /// The offset to commit. If `None`, the request is a heartbeat.
     pub(crate) offset: Option<(TopicPartition, i64)>,
     pub(crate) error: String,
     pub(crate) wait: bool,
 }
 
-/// What a consumer of a share group does, and how that must end.
+/// An operation of a share consumer, and its expected error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ShareStep {
     pub(crate) client: String,
@@ -186,16 +186,16 @@ pub(crate) struct ShareStep {
     pub(crate) within: Duration,
 }
 
-/// What a consumer of a share group says of a record that it keeps (`AcknowledgeType.RENEW`).
+/// The acknowledgement type that renews a record's lock (`AcknowledgeType.RENEW`).
 pub(crate) const RENEW: i8 = 4;
 
-/// What a consumer of a share group does.
+/// An operation of a share consumer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ShareWhat {
     Join(Vec<String>),
     Leave,
     Poll(TopicPartition),
-    /// Says so of these records; of all that it has, when there are none.
+    /// Acknowledges these records, or all acquired records if the list is empty.
     Acknowledge {
         kind: i8,
         records: Vec<String>,
@@ -211,18 +211,18 @@ pub(crate) struct Send {
     pub(crate) acks: Option<i16>,
     pub(crate) broker: Option<NodeId>,
     pub(crate) one_batch: bool,
-    /// Every record's key.
+    /// The key of all records.
     pub(crate) key: Option<String>,
-    /// How long ago the records were made, in milliseconds; negative for the future.
+    /// The age of the records' timestamps in milliseconds. Negative for the future.
     pub(crate) age_ms: i64,
-    /// They have no value.
+    /// Whether the records have null values.
     pub(crate) tombstone: bool,
-    /// The first sequence and the epoch that they claim, instead of the producer's own.
+    /// Overrides for the base sequence and the producer epoch.
     pub(crate) sequence: Option<i32>,
     pub(crate) epoch: Option<i16>,
 }
 
-/// What a producer does with its transaction, and how that must end.
+/// A transaction operation and its expected error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionStep {
     pub(crate) client: String,
@@ -231,11 +231,11 @@ pub(crate) struct TransactionStep {
     pub(crate) retry: bool,
     pub(crate) wait: bool,
     pub(crate) within: Duration,
-    /// The epoch that it claims, instead of its own.
+    /// Overrides the producer epoch.
     pub(crate) epoch: Option<i16>,
 }
 
-/// Results to wait for, and what they must be.
+/// The expected results of sent records, and the time to wait for them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Wait {
     pub(crate) error: String,
@@ -251,26 +251,26 @@ pub(crate) struct Consume {
     pub(crate) from: Option<i64>,
     pub(crate) broker: Option<NodeId>,
     pub(crate) epoch: Option<i32>,
-    /// The epoch of the record before the first one that is wanted.
+    /// The leader epoch of the record before the fetch offset.
     pub(crate) last_epoch: Option<i32>,
     pub(crate) max_wait: Duration,
     pub(crate) wait: bool,
     pub(crate) error: String,
 }
 
-/// What a producer sends in the background.
+/// The parameters of a background load.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LoadSpec {
     pub(crate) to: TopicPartition,
-    /// How long from one record to the next.
+    /// The interval between records.
     pub(crate) every: Duration,
-    /// For how long; until it is ended, when there is none.
+    /// The duration of the load. If `None`, it runs until it is stopped.
     pub(crate) during: Option<Duration>,
-    /// What the records' values begin with.
+    /// The prefix of the record values.
     pub(crate) prefix: String,
 }
 
-/// An offset to ask for, and what it must be.
+/// An offset lookup and its expected result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ListOffsets {
     pub(crate) client: String,
@@ -282,17 +282,17 @@ pub(crate) struct ListOffsets {
     pub(crate) error: String,
 }
 
-/// Which offset is asked for.
+/// The offset to look up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Moment {
     Earliest,
     Latest,
     MaxTimestamp,
-    /// That of the first record that is at most so old.
+    /// The first record that is at most this old.
     Ago(Duration),
 }
 
-/// What an administrator asks for.
+/// An admin operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Admin {
     CreateTopic(TopicSpec),
@@ -309,19 +309,20 @@ pub(crate) enum Admin {
         unclean: bool,
         partition: TopicPartition,
     },
-    /// With `None`, cancels.
+    /// If `to` is `None`, cancels the reassignment.
     Reassign {
         partition: TopicPartition,
         to: Option<Vec<NodeId>>,
     },
     Unregister(NodeId),
-    /// Asks for a topic's metadata, and with `create` for the topic itself where there is none.
+    /// Requests a topic's metadata. With `create`, auto-creates a missing topic.
     Metadata {
         topic: String,
         create: bool,
         broker: Option<NodeId>,
     },
-    /// Names by type, `None` for the default; bounds by key, 0 for none.
+    /// The entity names by type (`None` for the default), and the quota values by key (0 removes
+    /// the quota).
     AlterQuota {
         entity: Vec<(&'static str, Option<String>)>,
         values: Vec<(&'static str, i64)>,
@@ -330,7 +331,7 @@ pub(crate) enum Admin {
         resource: Resource,
         configs: Vec<(String, String)>,
     },
-    /// Gives a user a password; with `None`, takes it away.
+    /// Sets a user's password, or deletes it if `None`.
     AlterUser {
         user: String,
         password: Option<String>,
@@ -339,11 +340,11 @@ pub(crate) enum Admin {
     DeleteAcls(Vec<Acl>),
 }
 
-/// What is configured.
+/// The resource whose configuration is altered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Resource {
     Topic(String),
-    /// One broker, or with `None` all of them.
+    /// One broker, or all brokers if `None`.
     Broker(Option<NodeId>),
     Group(String),
 }
@@ -354,16 +355,16 @@ pub(crate) struct TopicSpec {
     pub(crate) name: String,
     pub(crate) placement: Placement,
     pub(crate) configs: Vec<(String, String)>,
-    /// The version of the request, where it is not the newest.
+    /// Overrides the CreateTopics version.
     pub(crate) api_version: Option<i16>,
 }
 
-/// Where a topic's replicas go.
+/// The replica placement of a topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Placement {
-    /// Each partition's replicas.
+    /// An explicit replica list for each partition.
     Manual(Vec<Vec<NodeId>>),
-    /// As the controller sees fit.
+    /// Chosen by the controller.
     Controller { partitions: i32, replication_factor: i16 },
 }
 

@@ -1,5 +1,5 @@
-//! Where a scenario happens: a world in virtual time, klamm's own listeners, or somebody else's
-//! cluster.
+//! The backend that a scenario runs on: a world in virtual time, klamm's own listeners, or an
+//! external cluster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,54 +15,51 @@ use klamm_world::{
     QuorumView, StoredLog, World,
 };
 
-/// A request that was sent, by which its answer is known.
+/// A handle to a sent request, used to get its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// What came of a request.
+/// The outcome of a request.
 #[derive(Debug)]
 pub enum Answer {
-    /// The response.
+    /// The broker responded.
     Response(Box<Response>),
-    /// It was handled, and has no response.
+    /// The request was handled and has no response.
     Nothing,
-    /// The connection broke before an answer came, or was never made.
+    /// The connection was lost before the response arrived, or was never established.
     Closed,
 }
 
-/// What can be seen in one place and not in another.
+/// A kind of state that only some backends can observe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sight {
-    /// What nodes decided, event by event.
+    /// The trace events.
     Trace,
-    /// Which leader epoch a broker believes to be its replica's.
+    /// The leader epoch that a broker knows for its replica.
     EpochOfReplica,
-    /// Whether a controller runs, decides, and whom it takes for the quorum's leader in which
-    /// epoch.
+    /// Whether a controller is running and active, and its view of the quorum's leader and epoch.
     Quorum,
-    /// What a controller takes itself for, and its high watermark.
+    /// A controller's Raft state and high watermark.
     RoleOfController,
-    /// What coordinators have of groups.
+    /// The coordinators' group state.
     Groups,
 }
 
-/// Requests to the brokers of a cluster.
+/// Sends requests to the brokers of a cluster.
 pub trait Wire {
-    /// The time on the cluster's clock.
+    /// Returns the time on the cluster's clock.
     fn now(&self) -> Timestamp;
-    /// What a wall clock without skew shows, in milliseconds.
+    /// Returns the unskewed wall-clock time, in milliseconds.
     fn wall_millis(&self) -> i64;
-    /// Sends a request over the connection that `client` has to `broker`, which is made where there
-    /// is none.
+    /// Sends a request on the connection from `client` to `broker`, opening it if necessary.
     fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket;
-    /// Takes the answer to a request, if there is one.
+    /// Takes the outcome of a request, if it has completed.
     fn answer(&mut self, ticket: Ticket) -> Option<Answer>;
-    /// Gives up waiting: the connection is closed, as a client does whose request timed out.
+    /// Cancels a request by closing its connection, as a client does on a request timeout.
     fn give_up(&mut self, ticket: Ticket);
-    /// The connection that a client has to a broker, by a number that no other has; `None` where
-    /// there is none.
+    /// Returns a unique number for the client's current connection to a broker, if there is one.
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64>;
-    /// The brokers that a client knows from its `bootstrap.servers`.
+    /// Returns the brokers in the clients' `bootstrap.servers`.
     fn brokers(&self) -> Vec<NodeId>;
 }
 
@@ -70,182 +67,184 @@ fn state(world: &World, node: NodeId) -> Option<NodeState> {
     world.nodes().into_iter().find(|status| status.node == node).map(|status| status.state)
 }
 
-/// A cluster that a scenario happens to.
+/// A cluster that scenarios can run on.
 pub trait Theatre: Wire {
-    /// Looks at the world, where there is one to look at.
+    /// Calls `f` with the world, if the backend has access to one.
     fn look<R>(&self, f: impl FnOnce(&World) -> R) -> Option<R>;
-    /// Starts every node, and lets time pass until all of them do their work.
+    /// Starts all nodes and waits until they are ready.
     ///
     /// # Errors
-    /// Why the cluster did not come up, for a person.
+    ///
+    /// Returns a message if the cluster does not start.
     fn boot(&mut self) -> Result<(), String>;
-    /// Lets the next thing happen that is due by `end`; false when nothing is, and the time is
-    /// `end` now.
+    /// Runs the next event that is due by `end`. If there is none, advances the time to `end` and
+    /// returns `false`.
     fn step(&mut self, end: Timestamp) -> bool;
-    /// Passes over the time until something happens, at most until `end`, where that time is idle
-    /// and can be passed over. What happens at the moment that it ends at has not happened yet.
+    /// Skips idle time, if possible, up to the next event or `end`. Events at the new time have not
+    /// run yet.
     fn skip(&mut self, _end: Timestamp) {}
-    /// Moves the time to `to` at once, and lets everything happen that is due by then. False where
-    /// time passes step by step: nothing has happened then.
+    /// Jumps the clock to `to` and runs everything that is due by then. Returns `false`, without
+    /// any effect, if the backend can only advance step by step.
     fn leap(&mut self, _to: Timestamp) -> bool {
         false
     }
-    /// Whether nobody waits for the steps any more. Then the time is `until` at once, and nothing
-    /// happens meanwhile.
+    /// Returns `true` if the steps were cancelled. The time then jumps to `until` without running
+    /// any events.
     fn is_over(&mut self, _until: Timestamp) -> bool {
         false
     }
-    /// Closes every client's connections.
+    /// Closes the connections of all clients.
     fn hang_up(&mut self) {}
-    /// Does something to the cluster, as its owner.
+    /// Applies a command to the cluster.
     fn command(&mut self, command: Command);
-    /// Has a client come by a listener where clients log in. False where there is none such.
+    /// Routes a client to a SASL listener. Returns `false` if there is none.
     fn let_log_in(&mut self, _client: u32) -> bool {
         false
     }
-    /// As whom a client logs in that is nobody in particular, where everybody has to.
+    /// Returns the credentials for clients that have none, if the cluster requires authentication.
     fn anybody(&self) -> Option<Credentials> {
         None
     }
-    /// Gives a client its `client.id`.
+    /// Sets a client's `client.id`.
     fn name_client(&mut self, client: u32, name: &str);
-    /// What went wrong since this was last asked that no scenario asks for: a node that could not
-    /// start.
+    /// Takes the unexpected problems since the last call, such as a node that failed to start.
     fn take_trouble(&mut self) -> Vec<String>;
-    /// Why a fault was refused since this was last asked.
+    /// Takes the errors of the faults that were rejected since the last call.
     fn take_refusals(&mut self) -> Vec<String>;
 
-    /// Whether the cluster is somebody else's, with a proxy before it: then nothing can be done but
-    /// what clients do, and what goes wrong with their messages.
+    /// Returns `true` for an external cluster reached through a proxy. It supports only client
+    /// steps and faults on client traffic.
     fn is_proxied(&self) -> bool {
         false
     }
 
-    /// Whether something can be seen here. What cannot is not checked, and counted in the report.
+    /// Returns `true` if the backend can observe this state. Other expectations are skipped and
+    /// counted in the report.
     fn sees(&self, _sight: Sight) -> bool {
         true
     }
 
-    /// How much later than a file says something may come to be: real time is not exact. What must
-    /// hold at a moment is given so much time to come to hold, too.
+    /// Returns the timing tolerance, because real time is inexact. An immediate expectation also
+    /// gets this long to pass.
     fn leeway(&self) -> Duration {
         Duration::ZERO
     }
 
-    /// Looks at what the active controller's log says.
+    /// Calls `f` with the active controller's metadata image.
     fn metadata<R>(&self, f: impl FnOnce(&MetadataImage) -> R) -> Option<R> {
         self.look(|world| world.metadata().map(f)).flatten()
     }
 
-    /// The log of a partition's replica, record by record.
+    /// Returns the records of a replica's log.
     fn stored_log(&self, broker: NodeId, topic: &str, partition: i32) -> Option<StoredLog> {
         self.look(|world| world.stored_log(broker, topic, partition)).flatten()
     }
 
-    /// Every group, as its coordinator has it.
+    /// Returns all groups, as their coordinators see them.
     fn groups(&self) -> BTreeMap<StrBytes, GroupStatus> {
         self.look(World::groups).unwrap_or_default()
     }
 
-    /// A controller's part in the quorum.
+    /// Returns a controller's view of the quorum.
     fn quorum(&self, controller: NodeId) -> Option<QuorumView> {
         self.look(|world| world.quorum().remove(&controller)).flatten()
     }
 
-    /// The controller that decides for the cluster.
+    /// Returns the active controller.
     fn active_controller(&self) -> Option<NodeId> {
         self.look(World::active_controller).flatten()
     }
 
-    /// The name that the next fault has; `None` where nothing can go wrong on purpose.
+    /// Returns the id for the next fault, or `None` if the backend cannot inject faults.
     fn next_fault_id(&self) -> Option<FaultId> {
         self.look(World::next_fault_id)
     }
 
-    /// Whether a fault can be.
+    /// Validates a fault.
     ///
     /// # Errors
-    /// Why not, for a person.
+    ///
+    /// Returns a message if the fault is invalid.
     fn check_fault(&self, fault: &Fault) -> Result<(), String> {
         let checked = self.look(|world| world.check_fault(fault).map_err(|error| error.to_string()));
         checked.unwrap_or(Ok(()))
     }
 
-    /// How a fault is doing.
+    /// Returns the status of a fault.
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         self.look(|world| world.fault(id)).flatten()
     }
 
-    /// Adds a client that behaves as Kafka's own. The first is [`ClientId`] 0, the next 1.
+    /// Adds a simulated client that behaves like Kafka's own. Clients are numbered with a
+    /// [`ClientId`] from 0.
     fn add_client(&mut self, spec: ClientSpec) {
         self.command(Command::AddClient(spec));
     }
 
-    /// Asks such a client to do something; `None` when there is none such.
+    /// Submits an operation to a simulated client. Returns `None` if the client does not exist.
     fn ask_client(&mut self, client: ClientId, op: ClientOp) -> Option<OpId> {
         let id = self.look(|world| world.next_client_op(client)).flatten()?;
         self.command(Command::Client { client, op: Box::new(op) });
         Some(id)
     }
 
-    /// Ends such a client.
+    /// Stops a simulated client.
     fn end_client(&mut self, client: ClientId) {
         self.command(Command::StopClient(client));
     }
 
-    /// How an operation of such a client ended, if it has.
+    /// Returns the result of a simulated client's operation, if it has completed.
     fn client_op(&self, client: ClientId, id: OpId) -> Option<OpResult> {
         self.look(|world| Some(world.client_op(client, id)?.ended.as_ref()?.1.clone())).flatten()
     }
 
-    /// Such a client's place in its group, as it sees itself.
+    /// Returns a simulated client's own view of its group membership.
     fn client_member(&self, client: ClientId) -> Option<MemberStatus> {
         self.look(|world| world.client_member(client)).flatten()
     }
 
-    /// The partitions that such a client reads, and the offset that it reads next in each, where it
-    /// has one.
+    /// Returns a simulated client's assigned partitions with their positions, where known.
     fn client_positions(&self, client: ClientId) -> BTreeMap<TopicPartition, Option<i64>> {
         self.look(|world| world.client_positions(client)).unwrap_or_default()
     }
 
-    /// The value of every record of a partition that such a client has read, in order.
+    /// Returns the values that a simulated client has read from a partition, in order.
     fn client_reads(&self, client: ClientId, partition: &TopicPartition) -> Vec<Option<Bytes>> {
         self.look(|world| world.client_history().reads(client, partition)).unwrap_or_default()
     }
 
-    /// One partition.
+    /// Returns the status of a partition.
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
         self.look(|world| world.partition(topic, partition)).flatten()
     }
 
-    /// Every topic with its number of partitions, by name.
+    /// Returns the partition count of each topic.
     fn topics(&self) -> BTreeMap<StrBytes, i32> {
         self.look(World::topics).unwrap_or_default()
     }
 
-    /// Whether a topic that was just created can be used.
+    /// Returns `true` if a newly created topic is ready for use.
     fn is_topic_ready(&self, topic: &str) -> bool {
         self.look(|world| world.is_topic_ready(topic)).unwrap_or(false)
     }
 
-    /// Whether a node's process runs.
+    /// Returns `true` if a node's process is running.
     fn is_up(&self, node: NodeId) -> bool {
         self.look(|world| world.is_up(node)).unwrap_or(true)
     }
 
-    /// Whether a node's process is stopped, as by `SIGSTOP`.
+    /// Returns `true` if a node's process is suspended, as by `SIGSTOP`.
     fn is_paused(&self, node: NodeId) -> bool {
         self.look(|world| state(world, node)).flatten() == Some(NodeState::Paused)
     }
 
-    /// Whether a broker's process runs, and the controller has not let it in since it started.
+    /// Returns `true` if a broker is running but has not been admitted by the controller since it
+    /// started.
     fn is_waiting(&self, broker: NodeId) -> bool {
         self.look(|world| state(world, broker)).flatten() == Some(NodeState::Waiting)
     }
 
-    /// How much time a scenario leaves between its set-up and its first step, and after what an
-    /// administrator asked.
+    /// Returns the pause between the setup and the first step, and after an admin request.
     fn breath(&self) -> Duration {
         Duration::from_millis(100)
     }

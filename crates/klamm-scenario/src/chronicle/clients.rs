@@ -1,4 +1,4 @@
-//! What clients did between two rows, in a few words.
+//! Summarizes client activity between two timeline entries.
 
 use bytes::Bytes;
 use klamm_node::{ClientDid, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
@@ -7,10 +7,10 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};
 use klamm_world::{ClientRequest, Output, World};
 
-/// How many lines tell of clients.
+/// Maximum number of lines about clients per entry.
 const LINES: usize = 20;
 
-/// Who did what with which partition.
+/// A client id, an activity and a partition.
 type Deed = (String, Did, String);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,7 +19,7 @@ enum Did {
     Read,
 }
 
-/// A request that is not answered yet: who asks, and the records that are to be written.
+/// An in-flight request: its client id, and for Produce the record count of each partition.
 #[derive(Debug)]
 struct Asked {
     client: String,
@@ -31,16 +31,16 @@ pub(super) struct Clients {
     open: SortedMap<(ConnectionId, i32), Asked>,
     did: SortedMap<Deed, u64>,
     errors: SortedMap<String, u64>,
-    /// The errors that the last row has told.
+    /// The errors that the previous entry reported.
     known: SortedSet<String>,
     last: Timestamp,
-    /// Where logs end. Whose records they are is not known of clients whose requests nobody hears.
+    /// The log end offsets. Used to count produced records when client requests are not observed.
     ends: SortedMap<TopicPartition, i64>,
     hears_requests: bool,
 }
 
 impl Clients {
-    /// When a client last did something.
+    /// Returns the time of the last client activity.
     pub(super) const fn last(&self) -> Timestamp {
         self.last
     }
@@ -49,11 +49,11 @@ impl Clients {
         !self.did.is_empty() || !self.errors.is_empty()
     }
 
-    /// Hears of records that were written, and of clients that the cluster itself has.
+    /// Records appends, and the activity of simulated clients.
     pub(super) fn hear(&mut self, event: &TraceEvent) {
         match &event.kind {
             TraceKind::Appended { partition, from, to } if !self.hears_requests => {
-                // The leader writes first, and the others write the same.
+                // The leader appends first; followers append the same offsets.
                 let end = self.ends.entry(partition.clone()).or_insert(*from);
                 let written = u64::try_from(*to - (*end).max(*from)).unwrap_or_default();
                 *end = (*end).max(*to);
@@ -98,7 +98,7 @@ impl Clients {
         self.open.insert((request.connection, request.correlation_id), asked);
     }
 
-    /// Hears what clients are told. Returns the errors that are news.
+    /// Records the responses to clients. Returns the errors that are new.
     pub(super) fn answer(&mut self, outputs: &[Output], world: &World) -> Vec<String> {
         let mut news = Vec::new();
         for output in outputs {
@@ -169,7 +169,7 @@ impl Clients {
                     for topic in &commit.topics {
                         for part in topic.partitions.iter().filter(|part| part.error_code != 0) {
                             let partition = name_of(world, &topic.name, topic.topic_id, part.partition_index);
-                            told(self, "commits an offset of", &partition, part.error_code);
+                            told(self, "commits an offset for", &partition, part.error_code);
                         }
                     }
                 }
@@ -178,20 +178,20 @@ impl Clients {
         }
     }
 
-    /// What clients did, as what a row is about; `None` when they did nothing.
+    /// Returns a one-line summary of the client activity, or `None` if there was none.
     pub(super) fn summary(&self) -> Option<String> {
         let lines = self.lines();
         let (first, others) = lines.split_first()?;
         Some(if others.is_empty() { first.clone() } else { format!("{first}, and {} more", others.len()) })
     }
 
-    /// A line for each thing that clients did since this was last asked.
+    /// Takes the client activity since the last call, one line per item.
     pub(super) fn take(&mut self) -> Vec<String> {
         let mut lines = self.lines();
         let more = lines.len().saturating_sub(LINES);
         if more > 0 {
             lines.truncate(LINES);
-            lines.push(format!("{more} more lines about clients are left out here"));
+            lines.push(format!("{more} more lines of client activity omitted"));
         }
         self.did.clear();
         self.known = std::mem::take(&mut self.errors).into_keys().collect();
@@ -207,14 +207,14 @@ impl Clients {
             let records = if *count == 1 { "record" } else { "records" };
             match did {
                 Did::Produced => format!("{client} produced {count} {records} to {partition}"),
-                Did::Read => format!("{client} read {count} {records} of {partition}"),
+                Did::Read => format!("{client} read {count} {records} from {partition}"),
             }
         };
         self.errors.iter().map(error).chain(self.did.iter().map(deed)).collect()
     }
 }
 
-/// A partition's name. Newer requests name a topic by its id.
+/// Returns a partition's name. Newer request versions identify the topic by id.
 fn name_of(world: &World, name: &str, id: Uuid, partition: i32) -> String {
     let known = || Some(world.metadata()?.topics.by_id(id)?.name.to_string());
     let name = if name.is_empty() { known().unwrap_or_else(|| id.to_string()) } else { name.to_owned() };
@@ -225,7 +225,7 @@ fn count(header: &BatchHeader) -> u64 {
     if header.is_control() { 0 } else { u64::try_from(header.records_count).unwrap_or_default() }
 }
 
-/// How many records are in slices that together are batches. A batch's head lies in one slice.
+/// Counts the records in slices that together form batches. A batch header never spans two slices.
 fn counted(slices: &[Bytes]) -> u64 {
     let (mut records, mut rest) = (0, 0);
     for slice in slices {

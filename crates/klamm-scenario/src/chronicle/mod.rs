@@ -1,7 +1,7 @@
-//! Rows of a run that no text tells: one that was recorded, or one that goes on.
+//! Builds the timeline of a run that has no scenario: a recording or a live cluster.
 //!
-//! A row is made where something was decided that a person wants to see, and after clients have
-//! done something. Whatever else happened since the row before is told in it.
+//! An entry is created for a notable cluster event, and after client activity. It includes
+//! everything else that happened since the previous entry.
 
 mod clients;
 mod weight;
@@ -19,55 +19,54 @@ use self::weight::weight;
 pub use self::weight::weight_of;
 use crate::report::{Row, State};
 
-/// How many trace events a row has: the newest.
+/// Maximum number of trace events per entry. The latest are kept.
 const EVENTS: usize = 200;
-/// What is decided within so much time is one row.
+/// Events within this interval are merged into one entry.
 const GRAIN: Duration = Duration::from_millis(20);
-/// A long run has fewer rows for its time: with each row, this is added to the time that one has at
-/// least.
+/// Added to the minimum interval with each entry, so that long runs get coarser entries.
 const COARSER: Duration = Duration::from_micros(20);
-/// Clients have done something when they then do nothing for so long,
+/// Client activity gets an entry once the clients have been idle for this long.
 const QUIET: Duration = Duration::from_millis(250);
-/// or when they have been at it for so long.
+/// Continuous client activity gets an entry after this long.
 const BUSY: Duration = Duration::from_secs(5);
-/// A cluster that takes longer to come up is shown while it does.
+/// If the cluster takes longer than this to start, the timeline begins anyway.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// A high watermark that stood still for so long is worth a row when it moves.
+/// A high watermark that was stalled for this long gets an entry when it advances.
 const HELD: Duration = Duration::from_secs(1);
-/// How many records a row shows of a log, and of all logs together.
+/// Maximum number of records that an entry shows per log, and across all logs.
 const RECORDS: usize = 50;
 const ALL_RECORDS: usize = 1_000;
 
-/// Makes rows of what a cluster does.
+/// Turns a cluster's activity into timeline entries.
 #[derive(Debug)]
 pub struct Chronicle {
     began: Timestamp,
     is_up: bool,
-    /// When the last row was made, and how many there were.
+    /// The time of the last entry, and the number of entries so far.
     last: Timestamp,
     rows: u32,
-    /// What was decided since: the newest events, and how many there were before these.
+    /// The latest events since the last entry, and the number of older ones that were dropped.
     events: VecDeque<Arc<TraceEvent>>,
     older: usize,
     subject: Option<Subject>,
-    /// Since when replicas have records above their high watermark.
+    /// The time since which each replica has had records above its high watermark.
     held: SortedMap<(NodeId, TopicPartition), Timestamp>,
     clients: Clients,
 }
 
-/// What a row is about.
+/// The headline of an entry.
 #[derive(Debug)]
 struct Subject {
     weight: u8,
     text: String,
-    /// What is decided is of one kind; what a client was told is of none.
+    /// The kind of the trace event, or `None` for an error returned to a client.
     kind: Option<&'static str>,
-    /// How many more of that kind there were.
+    /// The number of further events of the same kind.
     more: usize,
 }
 
 impl Chronicle {
-    /// Begins with a cluster that is about to start.
+    /// Creates a timeline for a cluster that is about to start.
     pub fn new() -> Self {
         Self {
             began: Timestamp::ZERO,
@@ -82,14 +81,15 @@ impl Chronicle {
         }
     }
 
-    /// Begins with a cluster that has been there for a while. Returns the first row, too.
+    /// Creates a timeline for a cluster that is already running, and returns it with its first
+    /// entry.
     pub fn join(world: &World) -> (Self, Row) {
         let mut chronicle = Self { is_up: true, ..Self::new() };
-        let row = chronicle.make(world, "The cluster, as it was found".to_owned());
+        let row = chronicle.make(world, "Initial state".to_owned());
         (chronicle, row)
     }
 
-    /// Hears what was decided.
+    /// Records trace events.
     pub fn hear(&mut self, events: impl IntoIterator<Item = Arc<TraceEvent>>) {
         for event in events {
             let is_own = event.kind.topic().is_some_and(|topic| topic.starts_with("__"));
@@ -123,7 +123,7 @@ impl Chronicle {
         }
     }
 
-    /// The weightiest is what a row is about, and the first of these.
+    /// Makes this the headline unless an earlier one is at least as important.
     fn consider(&mut self, weight: u8, kind: Option<&'static str>, text: impl FnOnce() -> String) {
         match &mut self.subject {
             Some(subject) if subject.kind == kind => subject.more += 1,
@@ -132,26 +132,25 @@ impl Chronicle {
         }
     }
 
-    /// Hears what a client asks for.
+    /// Records a client request.
     pub fn ask(&mut self, request: &ClientRequest) {
         self.clients.ask(request);
     }
 
-    /// Hears what clients are told.
+    /// Records the responses to clients.
     pub fn answer(&mut self, outputs: &[Output], world: &World) {
         for news in self.clients.answer(outputs, world) {
             self.consider(weight::ERROR, None, || news);
         }
     }
 
-    /// A row, if it is time for one. To be asked after each moment, or at least every so often.
+    /// Returns an entry if one is due. Call it after each instant, or at least periodically.
     pub fn row(&mut self, world: &World) -> Option<Row> {
         let now = world.now();
         if !self.is_up {
             self.is_up = world.is_ready() || now.since(self.began) >= PATIENCE;
             return self.is_up.then(|| {
-                let text =
-                    if world.is_ready() { "The cluster is up" } else { "The cluster does not come up" };
+                let text = if world.is_ready() { "The cluster is up" } else { "The cluster did not start" };
                 self.make(world, text.to_owned())
             });
         }
@@ -166,7 +165,7 @@ impl Chronicle {
         if is_due { self.rest(world) } else { None }
     }
 
-    /// The last row, which begins with what is not told yet.
+    /// Returns the final entry, with any pending activity before `text`.
     pub fn end(&mut self, world: &World, text: &str) -> Row {
         let text = match self.untold() {
             Some(untold) => format!("{}. {text}", untold.trim_end_matches('.')),
@@ -175,7 +174,7 @@ impl Chronicle {
         self.make(world, text)
     }
 
-    /// What is not told yet, as a row.
+    /// Returns the pending activity as an entry, if there is any.
     pub fn rest(&mut self, world: &World) -> Option<Row> {
         let text = self.untold()?;
         Some(self.make(world, text))
@@ -195,7 +194,7 @@ impl Chronicle {
         self.rows += 1;
         let mut told = self.clients.take();
         if self.older > 0 {
-            told.push(format!("{} earlier events are left out here", self.older));
+            told.push(format!("{} earlier events omitted", self.older));
             self.older = 0;
         }
         Row {
@@ -221,11 +220,11 @@ impl Default for Chronicle {
     }
 }
 
-/// How many records of each log a row shows.
+/// Returns the number of records that an entry shows per log.
 pub fn newest(world: &World) -> usize {
     let own = world.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
     let partitions: usize = own.map(|(_, count)| usize::try_from(count).unwrap_or_default()).sum();
-    // A replica on each broker is more than most have.
+    // Most partitions have at most three replicas.
     let logs = partitions * world.settings().brokers.len().min(3);
     (ALL_RECORDS / logs.max(1)).clamp(1, RECORDS)
 }

@@ -1,22 +1,22 @@
-//! What a person wants to see who looks for what went wrong.
+//! Ranks trace events by their relevance to someone who is debugging a failure.
 
 use klamm_node::{EventKind, TraceKind};
 
-/// An error that a client is told.
+/// The importance of an error returned to a client.
 pub(super) const ERROR: u8 = 5;
 
-/// How much a decision says; `None` for what always happens.
+/// Returns the importance of an event, or `None` for routine events.
 pub(super) fn weight(event: &TraceKind) -> Option<u8> {
     match event {
-        // The topic's creation says it.
+        // Already covered by the topic's creation event.
         TraceKind::LeaderElected { cause: "topic created" | "partitions added", .. }
         | TraceKind::IsrChanged { cause: "topic created" | "partitions added", .. } => None,
         event => weight_of(event.kind()),
     }
 }
 
-/// How much an event of this kind says to a person who looks for what went wrong: the more, the
-/// higher; `None` for what always happens.
+/// Returns the importance of an event kind for debugging (higher is more important), or `None` for
+/// routine events.
 #[must_use]
 pub const fn weight_of(kind: EventKind) -> Option<u8> {
     Some(match kind {

@@ -1,4 +1,4 @@
-//! Lines that ask the cluster for something as an administrator does.
+//! Plans admin steps.
 
 use super::Planner;
 use super::read::Read;
@@ -11,11 +11,11 @@ impl Planner<'_> {
     pub(super) fn alter_config(&mut self, line: &Line) -> Option<Step> {
         let resource = match (line.prop_text("group"), line.args.first()) {
             (Some(_), Some(_)) => {
-                self.wrong("a topic and a group have no keys in common", line.span, "one of the two");
+                self.wrong("cannot alter a topic and a group in one step", line.span, "specify only one");
                 return None;
             }
             (Some(_), None) if line.get("broker").is_some() => {
-                self.wrong("a broker and a group have no keys in common", line.span, "one of the two");
+                self.wrong("cannot alter a broker and a group in one step", line.span, "specify only one");
                 return None;
             }
             (Some(group), None) => Resource::Group(group),
@@ -32,7 +32,7 @@ impl Planner<'_> {
         let configs = line.configs();
         if configs.is_empty() {
             self.wrong(
-                "there is nothing to set",
+                "`alter-config` requires at least one configuration property",
                 line.span,
                 "for example: alter-config t min.insync.replicas=1",
             );
@@ -59,14 +59,18 @@ impl Planner<'_> {
                     let before = self.names.topics.insert(topic.clone(), count);
                     if let Some(before) = before.filter(|before| *before >= count) {
                         let span = line.args.get(1).map_or(line.span, |arg| arg.span);
-                        self.wrong(format!("topic `{topic}` has {before} already"), span, "more than that");
+                        self.wrong(
+                            format!("the partition count of topic `{topic}` is already {before}"),
+                            span,
+                            "must be greater than the current count",
+                        );
                     }
                 }
                 Admin::AddPartitions { topic, count }
             }
             "delete-records" => {
                 let partition = self.partition_at(line, 0)?;
-                // -1 stands for the high watermark.
+                // -1 means the high watermark.
                 let before = line.prop_int("before").unwrap_or(-1);
                 Admin::DeleteRecords { partition, before }
             }
@@ -75,7 +79,7 @@ impl Planner<'_> {
                 let how = line.text(0);
                 if !matches!(how.as_str(), "preferred" | "unclean") {
                     let mistake =
-                        Mistake::new(format!("there is no election `{how}`"), line.args[0].span, "unknown");
+                        Mistake::new(format!("unknown election type `{how}`"), line.args[0].span, "unknown");
                     self.mistakes.push(mistake.suggest(&how, ["preferred", "unclean"]));
                 }
                 Admin::Elect { unclean: how == "unclean", partition: self.partition_at(line, 1)? }
@@ -85,9 +89,9 @@ impl Planner<'_> {
                 let to = self.brokers_prop(line, "to");
                 if to.is_some() == line.prop_flag("cancel").unwrap_or(false) {
                     self.wrong(
-                        "`reassign` needs either `to` or `cancel`",
+                        "`reassign` requires either `to` or `cancel`",
                         line.span,
-                        "for example to=\"1,2,4\"",
+                        "for example: to=\"1,2,4\"",
                     );
                     return None;
                 }

@@ -1,4 +1,4 @@
-//! Lines that declare clients, and names that must be theirs.
+//! Plans client declarations and resolves client names.
 
 use std::time::Duration;
 
@@ -17,7 +17,11 @@ impl Planner<'_> {
         let acks = acks(line).unwrap_or(-1);
         let idempotent = line.prop_flag("idempotence").unwrap_or(acks == -1);
         if idempotent && acks != -1 {
-            self.wrong("an idempotent producer has acks=all", line.span, "Kafka's producer refuses this too");
+            self.wrong(
+                "an idempotent producer requires acks=all",
+                line.span,
+                "Kafka's producer also rejects this",
+            );
         }
         ProducerSpec {
             name,
@@ -46,7 +50,7 @@ impl Planner<'_> {
         let isolation = line.prop_text("isolation").unwrap_or_else(|| "read_uncommitted".to_owned());
         if !matches!(isolation.as_str(), "read_uncommitted" | "read_committed") {
             let span = line.get("isolation").map_or(line.span, |value| value.span);
-            let mistake = Mistake::new(format!("there is no isolation level `{isolation}`"), span, "unknown");
+            let mistake = Mistake::new(format!("unknown isolation level `{isolation}`"), span, "unknown");
             self.mistakes.push(mistake.suggest(&isolation, ["read_uncommitted", "read_committed"]));
         }
         ConsumerSpec {
@@ -61,7 +65,7 @@ impl Planner<'_> {
 
     pub(super) fn new_client(&mut self, line: &Line, name: &str) {
         if self.names.producers.contains_key(name) || self.names.consumers.contains(name) {
-            self.wrong(format!("there is a client `{name}` already"), line.span, "named twice");
+            self.wrong(format!("client `{name}` is already declared"), line.span, "duplicate name");
         }
     }
 
@@ -70,13 +74,10 @@ impl Planner<'_> {
         if self.names.producers.contains_key(&name) {
             return Some(name);
         }
-        let mistake = Mistake::new(
-            format!("there is no producer `{name}`"),
-            line.args.first()?.span,
-            "unknown producer",
-        );
+        let mistake =
+            Mistake::new(format!("unknown producer `{name}`"), line.args.first()?.span, "not declared");
         self.mistakes.push(if self.names.producers.is_empty() {
-            mistake.help(format!("say `producer {name}` before"))
+            mistake.help(format!("declare it first with `producer {name}`"))
         } else {
             mistake.suggest(&name, self.names.producers.keys().map(String::as_str))
         });
@@ -88,13 +89,10 @@ impl Planner<'_> {
         if self.names.consumers.contains(&name) {
             return Some(name);
         }
-        let mistake = Mistake::new(
-            format!("there is no consumer `{name}`"),
-            line.args.first()?.span,
-            "unknown consumer",
-        );
+        let mistake =
+            Mistake::new(format!("unknown consumer `{name}`"), line.args.first()?.span, "not declared");
         self.mistakes.push(if self.names.consumers.is_empty() {
-            mistake.help(format!("say `consumer {name}` before"))
+            mistake.help(format!("declare it first with `consumer {name}`"))
         } else {
             mistake.suggest(&name, self.names.consumers.iter().map(String::as_str))
         });

@@ -1,4 +1,4 @@
-//! Whether Kafka has the configuration keys of a line, and takes their values.
+//! Validates configuration keys and values against Kafka's definitions.
 
 use klamm_node::config::{self, ConfigKey, Scope, TOPIC_KEYS};
 
@@ -8,16 +8,16 @@ use crate::error::Mistake;
 use crate::line::{Line, Span};
 
 impl Planner<'_> {
-    /// Server properties that nodes start with.
+    /// Validates static server properties.
     pub(super) fn server_configs(&mut self, line: &Line) {
         for (name, value) in line.configs() {
             if let Err(error) = config::validate_static_broker_config(&name, &value) {
-                self.wrong(error.to_string(), span_of(line, &name), "not a server property");
+                self.wrong(error.to_string(), span_of(line, &name), "invalid server property");
             }
         }
     }
 
-    /// Properties of a topic's own.
+    /// Validates topic configuration.
     pub(super) fn topic_configs(&mut self, line: &Line) {
         self.known_configs(line, "a topic", config::topic_key, || {
             TOPIC_KEYS.iter().map(|key| key.name).collect()
@@ -30,8 +30,8 @@ impl Planner<'_> {
         });
     }
 
-    /// Server properties that are set while brokers run. Kafka takes unknown ones, for plug-ins;
-    /// here they would do nothing.
+    /// Validates dynamic broker configuration. Kafka accepts unknown keys, for plugins, but here
+    /// they would have no effect.
     pub(super) fn dynamic_configs(&mut self, line: &Line) {
         self.known_configs(line, "a broker", config::broker_key, || {
             let keys = config::broker_keys().into_iter().filter(|key| key.scope != Scope::Managed);
@@ -57,7 +57,7 @@ impl Planner<'_> {
                     );
                     self.mistakes.push(mistake.suggest(&name, known()));
                 }
-                Some(Err(error)) => self.wrong(error.to_string(), span, "Kafka refuses this value"),
+                Some(Err(error)) => self.wrong(error.to_string(), span, "invalid value"),
                 Some(Ok(_)) => {}
             }
         }

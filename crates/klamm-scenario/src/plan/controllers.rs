@@ -1,4 +1,4 @@
-//! Lines of what must hold of controllers.
+//! Plans expectations about controllers.
 
 use klamm_node::NodeId;
 
@@ -7,7 +7,7 @@ use super::read::Read as _;
 use crate::expect::{ControllerFact, Expectation};
 use crate::line::{Line, Value};
 
-/// What a voter of the metadata quorum may be.
+/// The states of a voter in the metadata quorum.
 const STATES: [&str; 6] = ["Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned"];
 
 impl Planner<'_> {
@@ -30,7 +30,7 @@ impl Planner<'_> {
             let Value::Int(id) = arg.value else { continue };
             let controller = self.known_node(id, arg.span)?;
             if !self.names.controllers.contains(&controller) {
-                self.wrong(format!("node {id} is a broker"), arg.span, "a controller is expected here");
+                self.wrong(format!("node {id} is a broker"), arg.span, "expected a controller");
                 return None;
             }
             all.push(Expectation::Controller { controller, facts: facts.clone() });
@@ -44,9 +44,9 @@ impl Planner<'_> {
             return Some(state);
         }
         self.wrong(
-            format!("no controller is ever {state}"),
+            format!("unknown quorum state `{state}`"),
             line.get("state")?.span,
-            format!("one of {}", STATES.join(", ")),
+            format!("expected one of: {}", STATES.join(", ")),
         );
         None
     }

@@ -1,4 +1,4 @@
-//! Which trace events are meant.
+//! Parses trace event patterns.
 
 use klamm_node::{EventKind, TraceKind, TracePattern};
 
@@ -10,7 +10,7 @@ use crate::line::Line;
 use crate::syntax::nearest::nearest;
 
 impl Planner<'_> {
-    /// The one event that a line is about.
+    /// Parses a line that names one event.
     pub(super) fn one_event(&mut self, line: &Line) -> Option<TracePattern> {
         let mut event = TracePattern::kind(self.event_kind(line, 0)?);
         if line.args.len() > 1 {
@@ -26,7 +26,7 @@ impl Planner<'_> {
         Some(event)
     }
 
-    /// Two events: each a kind, and perhaps a text.
+    /// Parses two events, each a kind followed by an optional text.
     pub(super) fn happened_before(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let mut events: Vec<TracePattern> = Vec::new();
         let mut texts = 0;
@@ -45,15 +45,19 @@ impl Planner<'_> {
                 }
             }
             if events.len() > 2 {
-                self.wrong("`happened-before` compares two events", arg.span, "a third one");
+                self.wrong("`happened-before` takes exactly two events", arg.span, "unexpected third event");
                 return None;
             }
         }
         let [first, second] = <[TracePattern; 2]>::try_from(events)
             .map_err(|_| {
                 self.mistakes.push(
-                    Mistake::new("`happened-before` compares two events", line.span, "before what?")
-                        .help("for example: happened-before LeaderElected \"leader 2\" BecameLeader"),
+                    Mistake::new(
+                        "`happened-before` takes exactly two events",
+                        line.span,
+                        "missing the second event",
+                    )
+                    .help("for example: happened-before LeaderElected \"leader 2\" BecameLeader"),
                 );
             })
             .ok()?;
@@ -66,15 +70,15 @@ impl Planner<'_> {
             return Some(kind);
         }
         let mistake = Mistake::new(
-            format!("the trace has no events `{name}`"),
+            format!("unknown trace event `{name}`"),
             line.args.get(at)?.span,
-            "unknown kind",
+            "unknown event kind",
         );
         let near = nearest(&name, TraceKind::NAMES.iter().copied()).is_some();
         self.mistakes.push(if near {
             mistake.suggest(&name, TraceKind::NAMES.iter().copied())
         } else {
-            mistake.help(format!("its kinds are {}", TraceKind::NAMES.join(", ")))
+            mistake.help(format!("expected one of: {}", TraceKind::NAMES.join(", ")))
         });
         None
     }

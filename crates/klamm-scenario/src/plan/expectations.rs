@@ -1,4 +1,4 @@
-//! Lines of what must hold.
+//! Plans expectations.
 
 use klamm_node::{NodeId, TopicPartition};
 
@@ -10,14 +10,14 @@ use crate::expect::{
 };
 use crate::line::{Line, Value};
 
-/// The states of a classic group, by the names that Kafka gives them.
+/// The group states, by their Kafka names.
 const GROUP_STATES: &[&str] =
     &["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Assigning", "Reconciling"];
 
 impl Planner<'_> {
     pub(super) fn expectations(&mut self, line: &Line) -> Vec<Expectation> {
         if line.block.is_empty() {
-            self.wrong("nothing is expected here", line.span, "an empty block");
+            self.wrong("this block has no expectations", line.span, "empty block");
         }
         line.block.iter().flat_map(|child| self.expectation(child)).collect()
     }
@@ -78,9 +78,9 @@ impl Planner<'_> {
         };
         if empty && self.mistakes.len() == before {
             self.wrong(
-                format!("this `{}` says nothing that could be checked", line.word),
+                format!("this `{}` has nothing to check", line.word),
                 line.span,
-                "expect something of it",
+                "add a property to check",
             );
         }
         all
@@ -146,11 +146,14 @@ impl Planner<'_> {
                     let Some(epochs) = epochs(&text) else {
                         self.mistakes.push(
                             Mistake::new(
-                                format!("{text:?} is no leader-epoch cache"),
+                                format!("invalid leader epoch cache {text:?}"),
                                 value.span,
-                                "not understood",
+                                "invalid format",
                             )
-                            .help("each entry is epoch@offset, such as \"0@0 1@10\"; none for an empty one"),
+                            .help(
+                                "write each entry as epoch@offset, for example \"0@0 1@10\", or use \
+                                 none for an empty cache",
+                            ),
                         );
                         return None;
                     };
@@ -182,8 +185,12 @@ impl Planner<'_> {
                     Ok(epoch) => (values.to_owned(), Some(epoch)),
                     Err(_) => {
                         self.mistakes.push(
-                            Mistake::new(format!("`{epoch}` is no leader epoch"), arg.span, "after the @")
-                                .help("a record reads \"a@0\", several \"r0..r9@0\""),
+                            Mistake::new(
+                                format!("invalid leader epoch `{epoch}`"),
+                                arg.span,
+                                "expected an integer after the @",
+                            )
+                            .help("write one record as \"a@0\" and a range as \"r0..r9@0\""),
                         );
                         continue;
                     }
@@ -214,7 +221,7 @@ impl Planner<'_> {
         let partition = self.partition_of(line)?;
         let brokers = self.brokers(line);
         if brokers.len() < 2 {
-            self.wrong("`same-logs` compares at least two brokers", line.span, "with what?");
+            self.wrong("`same-logs` requires at least two brokers", line.span, "add another broker");
         }
         self.all_may_host(line, &brokers, &partition);
         Some(vec![Expectation::SameLogs { partition, brokers }])
@@ -272,7 +279,7 @@ impl Planner<'_> {
             return Some(state);
         }
         let mistake =
-            Mistake::new(format!("no group is ever {state}"), line.get("state")?.span, "unknown state");
+            Mistake::new(format!("unknown group state `{state}`"), line.get("state")?.span, "unknown state");
         self.mistakes.push(mistake.suggest(&state, GROUP_STATES.iter().copied()));
         None
     }
@@ -292,9 +299,9 @@ impl Planner<'_> {
                     for name in names {
                         let Some(partition) = self.known_partition(name, value.span) else {
                             self.wrong(
-                                format!("`{name}` is no partition here"),
+                                format!("unknown partition `{name}`"),
                                 value.span,
-                                "such as \"t-0 t-1\"",
+                                "for example: \"t-0 t-1\"",
                             );
                             return None;
                         };
@@ -318,7 +325,7 @@ impl Planner<'_> {
     }
 }
 
-/// Whether an expectation holds whatever happens.
+/// Returns `true` if an expectation has nothing to check, and so would always pass.
 fn says_nothing(expectation: &Expectation) -> bool {
     match expectation {
         Expectation::Partition { facts, .. } => facts.is_empty(),
@@ -338,7 +345,7 @@ fn says_nothing(expectation: &Expectation) -> bool {
     }
 }
 
-/// `"0@0 1@10"`.
+/// Parses a leader epoch cache such as `"0@0 1@10"`.
 fn epochs(text: &str) -> Option<Vec<(i32, i64)>> {
     if text == "none" {
         return Some(Vec::new());

@@ -1,4 +1,5 @@
-//! Steps that are planned text by text, for a cluster that is there and lives beside them.
+//! Plans script fragments, one at a time, for a cluster that is already running and changes
+//! independently.
 
 use std::time::Duration;
 
@@ -12,29 +13,29 @@ use super::{ClusterSpec, Names, Planned, Planner, Run, possible};
 use crate::error::Mistakes;
 use crate::syntax::parse;
 
-/// What is so in the cluster when a text is planned, whoever brought it about.
+/// The state of the cluster at the time a fragment is planned, including changes made by others.
 #[derive(Debug)]
 pub(crate) struct Present {
-    /// Whether the cluster is somebody else's, with a proxy before it.
+    /// Whether this is an external cluster reached through a proxy.
     pub(crate) is_proxied: bool,
     pub(crate) release: KafkaVersion,
     pub(crate) brokers: SortedSet<NodeId>,
     pub(crate) controllers: SortedSet<NodeId>,
     pub(crate) down: SortedSet<NodeId>,
     pub(crate) paused: SortedSet<NodeId>,
-    /// Every topic with its number of partitions.
+    /// The partition count of each topic.
     pub(crate) topics: SortedMap<String, i32>,
-    /// Every group, and whether it has members.
+    /// The groups, and whether each has members.
     pub(crate) groups: SortedMap<String, bool>,
-    /// The name of each fault, and whether that may still fire.
+    /// The named faults, and whether each can still fire.
     pub(crate) faults: SortedMap<String, bool>,
-    /// Whether any fault may still fire.
+    /// Whether any fault can still fire.
     pub(crate) broken: bool,
-    /// How much time has passed since the first step.
+    /// The time elapsed since the first step.
     pub(crate) passed: Duration,
 }
 
-/// A line at the top of a text: its steps, and what has a name after it.
+/// The steps of one top-level line, and the symbol table after it.
 #[derive(Debug)]
 pub(crate) struct Part {
     pub(crate) steps: Vec<Planned>,
@@ -48,7 +49,7 @@ impl Names {
         self.controllers.clone_from(&present.controllers);
         self.down.clone_from(&present.down);
         self.paused.clone_from(&present.paused);
-        // Where a partition may be left out, Kafka's own are not meant.
+        // Internal topics do not count when a step omits the partition.
         let own = |topic: &str| topic.starts_with("__");
         self.topics = present
             .topics
@@ -69,7 +70,7 @@ impl Names {
     }
 }
 
-/// Plans a text line by line. Nothing of it may be carried out when any line is wrong.
+/// Plans a fragment line by line. If any line is invalid, none of it may run.
 pub(crate) fn plan(name: &str, text: &str, names: &Names, present: &Present) -> Result<Vec<Part>, Mistakes> {
     let scenario = parse(name, text)?;
     if present.is_proxied {

@@ -1,4 +1,4 @@
-//! Lines about what a producer sends in the background.
+//! Plans background loads.
 
 use std::time::Duration;
 
@@ -15,14 +15,18 @@ impl Planner<'_> {
         if self.names.transactional.contains(&client) {
             let span = line.args.first()?.span;
             self.mistakes.push(
-                Mistake::new(format!("`{client}` sends in transactions"), span, "a load is in none")
-                    .help("give the load a producer of its own, without `transactional-id`"),
+                Mistake::new(
+                    format!("`{client}` is a transactional producer"),
+                    span,
+                    "a load cannot use transactions",
+                )
+                .help("use a separate producer without `transactional-id` for the load"),
             );
         }
         let every = line.prop_time("every").unwrap_or(Duration::from_millis(100));
         if every < Duration::from_millis(1) {
             let span = line.get("every").map_or(line.span, |value| value.span);
-            self.wrong("a load is at most a thousand records a second", span, "1ms or more");
+            self.wrong("a load is limited to 1000 records per second", span, "must be at least 1ms");
         }
         let during = line.prop_time("during");
         self.names.loads.insert(client.clone(), during.is_none());
@@ -43,30 +47,30 @@ impl Planner<'_> {
         Some(vec![Expectation::Load { client, at_least, failed, lost }])
     }
 
-    /// The producer in the first argument, which must have sent in the background.
+    /// Resolves the producer in the first argument, which must have started a load.
     fn with_load(&mut self, line: &Line) -> Option<String> {
         let client = self.known_producer(line)?;
         if self.names.loads.contains_key(&client) {
             return Some(client);
         }
         let span = line.args.first()?.span;
-        let mistake =
-            Mistake::new(format!("`{client}` sends nothing in the background"), span, "it has no load");
-        self.mistakes.push(mistake.help(format!("say `load {client}` before")));
+        let mistake = Mistake::new(format!("`{client}` has no background load"), span, "no load was started");
+        self.mistakes.push(mistake.help(format!("start one first with `load {client}`")));
         None
     }
 
-    /// A log that grows is never the same everywhere.
+    /// Rejects `settle` during an unbounded load, because the replicas of a growing log never
+    /// converge.
     pub(super) fn can_settle(&mut self, line: &Line) {
         let going = self.names.loads.iter().find(|(_, goes_on)| **goes_on).map(|(client, _)| client.clone());
         if let Some(client) = going {
             self.mistakes.push(
                 Mistake::new(
-                    format!("`{client}` still sends in the background"),
+                    format!("the load of `{client}` is still running"),
                     line.span,
-                    "nothing settles",
+                    "the cluster cannot settle",
                 )
-                .help(format!("say `end-load {client}` before")),
+                .help(format!("stop it first with `end-load {client}`")),
             );
         }
     }

@@ -1,4 +1,4 @@
-//! Lines for consumers that behave as Kafka's own.
+//! Plans the steps of full consumers, which behave like Kafka's own.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::line::{Line, Value};
 use crate::step::{Claim, MemberSpec, Step};
 
 impl Planner<'_> {
-    /// What a consumer is beyond one that only fetches.
+    /// Parses the offset reset policy and group settings of a consumer.
     pub(super) fn member_spec(&mut self, line: &Line) -> MemberSpec {
         let reset = match line.prop_text("reset").as_deref() {
             None | Some("latest") => OffsetReset::Latest,
@@ -20,7 +20,7 @@ impl Planner<'_> {
             Some(other) => {
                 let span = line.get("reset").map_or(line.span, |value| value.span);
                 let mistake =
-                    Mistake::new(format!("`auto.offset.reset` cannot be `{other}`"), span, "unknown");
+                    Mistake::new(format!("invalid value `{other}` for `auto.offset.reset`"), span, "unknown");
                 self.mistakes.push(mistake.suggest(other, ["latest", "earliest", "none"]));
                 OffsetReset::Latest
             }
@@ -43,7 +43,7 @@ impl Planner<'_> {
                 if let Some(value) = line.get(name) {
                     let span = value.span;
                     self.wrong(
-                        format!("`{name}` is about a group, and this consumer has none"),
+                        format!("`{name}` requires a group, but this consumer has none"),
                         span,
                         "add `group=`",
                     );
@@ -62,9 +62,9 @@ impl Planner<'_> {
                 for name in ["session-timeout", "heartbeat"] {
                     if let Some(value) = line.get(name) {
                         let mistake = Mistake::new(
-                            format!("with the consumer protocol `{name}` is the coordinator's"),
+                            format!("with the consumer protocol, `{name}` is set by the coordinator"),
                             value.span,
-                            "not the consumer's",
+                            "not a consumer setting",
                         );
                         self.mistakes.push(mistake.help(
                             "for example: config group.consumer.session.timeout.ms=45000 group.consumer.heartbeat.interval.ms=5000",
@@ -74,7 +74,7 @@ impl Planner<'_> {
                 GroupProtocol::Consumer
             }
             other => {
-                let mistake = Mistake::new(format!("there is no protocol `{other}`"), span, "unknown");
+                let mistake = Mistake::new(format!("unknown group protocol `{other}`"), span, "unknown");
                 self.mistakes.push(mistake.suggest(other, ["classic", "consumer"]));
                 GroupProtocol::Classic
             }
@@ -98,18 +98,18 @@ impl Planner<'_> {
             (GroupProtocol::Classic, _) => &["range", "cooperative-sticky"],
             (GroupProtocol::Consumer, _) => &["uniform", "range"],
         };
-        let mistake = Mistake::new(format!("there is no assignor `{name}`"), span, "unknown");
+        let mistake = Mistake::new(format!("unknown assignor `{name}`"), span, "unknown");
         self.mistakes.push(mistake.suggest(&name, known.iter().copied()));
     }
 
-    /// A request in a member's name.
+    /// Plans a raw request that is sent with a member's identity.
     pub(super) fn claim(&mut self, line: &Line) -> Option<Step> {
         let client = self.known_consumer(line)?;
         self.needs_group(line, &client);
         let offset = match (line.word.as_str(), line.prop_int("offset")) {
             ("commit", Some(offset)) => Some((self.partition_at(line, 1)?, offset)),
             ("commit", None) => {
-                self.wrong("which offset does it claim?", line.span, "add `offset=5`");
+                self.wrong("this commit requires an offset", line.span, "for example: offset=5");
                 return None;
             }
             _ => None,
@@ -183,7 +183,11 @@ impl Planner<'_> {
             (Some("end"), None) => SeekTo::End,
             (None, Some(offset)) => SeekTo::Offset { offset, leader_epoch: epoch },
             _ => {
-                self.wrong("`seek` needs `to=beginning`, `to=end` or `offset=`", line.span, "where to?");
+                self.wrong(
+                    "`seek` requires one of `to=beginning`, `to=end` and `offset=`",
+                    line.span,
+                    "missing or invalid target",
+                );
                 return None;
             }
         };
@@ -195,31 +199,33 @@ impl Planner<'_> {
             let what = format!("`{client}` has no group");
             let span = line.args.first().map_or(line.span, |arg| arg.span);
             self.mistakes.push(
-                Mistake::new(what, span, "not a member").help(format!("say `consumer {client} group=g`")),
+                Mistake::new(what, span, "not a group member")
+                    .help(format!("declare it with `consumer {client} group=g`")),
             );
         }
     }
 
-    /// The group in the first argument: one that some consumer has, for nobody else makes one.
+    /// Resolves the group in the first argument. It must be a consumer's group, because nothing
+    /// else creates one.
     pub(super) fn known_group(&mut self, line: &Line) -> Option<String> {
         let group = line.text(0);
         if self.names.groups.contains(&group) {
             return Some(group);
         }
         let mistake = Mistake::new(
-            format!("no consumer is in a group `{group}`"),
+            format!("no consumer is in group `{group}`"),
             line.args.first()?.span,
             "unknown group",
         );
         self.mistakes.push(if self.names.groups.is_empty() {
-            mistake.help(format!("say `consumer c group={group}` before"))
+            mistake.help(format!("declare one first with `consumer c group={group}`"))
         } else {
             mistake.suggest(&group, self.names.groups.iter().map(String::as_str))
         });
         None
     }
 
-    /// An offset in the third argument.
+    /// Returns the offset in the argument at index `at`.
     pub(super) fn offset_at(line: &Line, at: usize) -> Option<i64> {
         match line.args.get(at)?.value {
             Value::Int(offset) => Some(offset),

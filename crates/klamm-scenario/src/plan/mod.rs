@@ -1,5 +1,5 @@
-//! From lines to steps: names resolved, faults that cannot be and expectations that can never be
-//! checked found, before anything runs.
+//! Compiles lines into steps. Resolves names and, before anything runs, rejects impossible faults
+//! and expectations that could never be checked.
 
 mod admin;
 mod clients;
@@ -37,62 +37,62 @@ use crate::error::{Mistake, Mistakes};
 use crate::line::{Line, Scenario, Span, Value};
 use crate::step::{Admin, Step, TopicSpec};
 
-/// A scenario that can be run.
+/// A validated scenario.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
     pub(crate) id: String,
     pub(crate) title: String,
-    /// One for each release and variant.
+    /// One run per Kafka version and variant.
     pub(crate) runs: Vec<Run>,
 }
 
-/// One way through the file.
+/// One run of a scenario.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Run {
-    /// The Kafka release, when the file names any.
+    /// The Kafka version, if the file lists any.
     pub(crate) version: Option<String>,
     pub(crate) variant: Option<String>,
     pub(crate) cluster: ClusterSpec,
     pub(crate) topics: Vec<TopicSpec>,
-    /// Who there is and who may do what when the steps begin, each with what is said of it where
-    /// that cannot be.
+    /// The requests that create the users and ACLs before the first step, each with the message to
+    /// report if it fails.
     pub(crate) users: Vec<(Admin, String)>,
     pub(crate) steps: Vec<Planned>,
 }
 
-/// A step and where it stands.
+/// A step with its source.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Planned {
     pub(crate) step: Step,
-    /// The line as it reads, its block left out.
+    /// The source line, without its block.
     pub(crate) text: String,
-    /// The lines of its block, where that is not steps.
+    /// The lines of the block, unless they are steps.
     pub(crate) block: Vec<String>,
     pub(crate) span: Span,
 }
 
-/// What a cluster is made of.
+/// The topology and configuration of a scenario's cluster.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClusterSpec {
-    /// How many brokers; their node ids are 1, 2, 3 ….
+    /// The number of brokers. Their node ids are 1, 2, 3 ….
     pub brokers: i32,
-    /// How many controllers; their node ids are 100, 101 ….
+    /// The number of controllers. Their node ids are 100, 101 ….
     pub controllers: i32,
-    /// The file's seed.
+    /// The seed given in the file.
     pub seed: u64,
-    /// How long each message between nodes takes.
+    /// The latency of each message between nodes.
     pub latency: Duration,
-    /// How much longer it may take.
+    /// The maximum random addition to the latency.
     pub jitter: Duration,
     /// The racks of the brokers that have one.
     pub racks: SortedMap<NodeId, String>,
     /// Server properties of every node.
     pub configs: SortedMap<String, String>,
-    /// The Kafka release to be.
+    /// The Kafka version to emulate.
     pub release: KafkaVersion,
-    /// Which rules are those of an older Kafka.
+    /// The enabled legacy behaviors.
     pub eras: Eras,
-    /// Whether it has a listener where clients log in, beside the one where they need not.
+    /// Whether the cluster has a SASL listener in addition to the plaintext one.
     pub logins: bool,
 }
 
@@ -113,51 +113,51 @@ impl Default for ClusterSpec {
     }
 }
 
-/// What has a name at a point of the file.
+/// The symbol table: everything that is declared at some point of the file.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Names {
     brokers: SortedSet<NodeId>,
     controllers: SortedSet<NodeId>,
     topics: SortedMap<String, i32>,
     producers: SortedMap<String, Sent>,
-    /// Producers that have sent in the background, and whether each still does, without an end that
-    /// was set.
+    /// The producers that have run a background load, and whether an unbounded one is still
+    /// running.
     loads: SortedMap<String, bool>,
-    /// Producers that send in transactions.
+    /// The transactional producers.
     transactional: SortedSet<String>,
     consumers: SortedSet<String>,
-    /// Users, and their passwords.
+    /// The passwords, by user.
     users: SortedMap<String, String>,
-    /// As `users`, for PLAIN: as they were when the cluster began.
+    /// The passwords for PLAIN, which are fixed when the cluster starts.
     plain_users: SortedMap<String, String>,
-    /// The ACLs that there are.
+    /// The existing ACLs.
     acls: SortedSet<Acl>,
-    /// Consumers of share groups.
+    /// The share consumers.
     shares: SortedSet<String>,
-    /// Those that have a group.
+    /// The consumers that have a group.
     grouped: SortedSet<String>,
-    /// The groups that they have.
+    /// The groups of those consumers.
     groups: SortedSet<String>,
     down: SortedSet<NodeId>,
     paused: SortedSet<NodeId>,
-    /// The brokers that have, or may have, a replica of a partition; none that the controller
-    /// placed.
+    /// The brokers that have or may have a replica of each partition. No entry if the controller
+    /// chose the placement.
     replicas: SortedMap<TopicPartition, SortedSet<NodeId>>,
-    /// Every topic that the file creates somewhere.
+    /// Every topic that is created anywhere in the file.
     ever: SortedSet<String>,
     /// The group of each consumer that has one.
     group_of: SortedMap<String, String>,
-    /// The groups that somebody has joined or committed for, and not left.
+    /// The groups that have members or committed offsets.
     joined: SortedSet<String>,
-    /// Whether some group was ever used, so that there are coordinators.
+    /// Whether any group has been used, so that coordinators exist.
     coordinated: bool,
-    /// Whether a fault was injected that lasts, and not every one healed.
+    /// Whether a lasting fault was injected and not all faults are healed.
     broken: bool,
-    /// Every fault that was given a name.
+    /// The names of all faults.
     faults: SortedSet<String>,
-    /// Those of them that are not healed.
+    /// The named faults that are not healed.
     armed: SortedSet<String>,
-    /// Whether a name can be given to another fault once the first is over.
+    /// Whether a fault's name can be reused after that fault has ended.
     reused: bool,
 }
 
@@ -172,7 +172,7 @@ pub(crate) fn plan(name: &str, text: &str, scenario: &Scenario) -> Result<Plan, 
     plan_until(name, text, scenario, None).map(|(plan, _)| plan)
 }
 
-/// Also returns what has a name in each run after its first `until` steps.
+/// Like `plan`, but also returns the symbol table of each run after its first `until` steps.
 pub(crate) fn plan_until(
     name: &str,
     text: &str,
@@ -188,8 +188,15 @@ pub(crate) fn plan_until(
             title = line.prop_text("title").unwrap_or_default();
         }
         other => mistakes.push(
-            Mistake::new("a scenario begins with its name", other.map_or_else(Span::default, |line| line.span), "before this")
-                .help("for example: scenario \"ACK-02\" title=\"acks=1: an acknowledged record is lost on failover\""),
+            Mistake::new(
+                "a scenario must start with a `scenario` line",
+                other.map_or_else(Span::default, |line| line.span),
+                "expected `scenario` before this",
+            )
+            .help(
+                "for example: scenario \"ACK-02\" title=\"acks=1: an acknowledged record is lost on \
+                 failover\"",
+            ),
         ),
     }
     let versions = list(scenario, "versions", &mut mistakes);
@@ -199,7 +206,7 @@ pub(crate) fn plan_until(
             if let Value::Text(text) = &version.value
                 && let Err(error) = text.parse::<KafkaVersion>()
             {
-                mistakes.push(Mistake::new(error.to_string(), version.span, "unknown release"));
+                mistakes.push(Mistake::new(error.to_string(), version.span, "unknown Kafka version"));
             }
         }
     }
@@ -246,16 +253,16 @@ struct Planner<'a> {
     run: Run,
     names: Names,
     mistakes: &'a mut Vec<Mistake>,
-    /// Where the `profile` and `when` blocks stand that belong to some run.
+    /// The offsets of the `profile` and `when` blocks that apply to at least one run.
     seen: &'a mut SortedSet<usize>,
     variants: &'a [String],
-    /// Whether a step has come: the head is over.
+    /// Whether the first step has been seen, which ends the header.
     begun: bool,
-    /// How much time has passed at least since the first step.
+    /// A lower bound on the time elapsed since the first step.
     passed: Duration,
-    /// After how many steps somebody wants to know the names.
+    /// The number of steps after which to capture the symbol table.
     until: Option<usize>,
-    /// What has a name after so many steps.
+    /// The symbol table after `until` steps.
     known: Names,
 }
 
@@ -277,7 +284,7 @@ impl Planner<'_> {
         self.names.controllers = (100..100 + controllers).map(NodeId).collect();
     }
 
-    /// What the cluster is made of: read before the rest, since everything else refers to it.
+    /// Reads the cluster definition. This comes first because all other lines refer to it.
     fn head(&mut self, lines: &[Line]) {
         for line in lines {
             match line.word.as_str() {
@@ -304,7 +311,11 @@ impl Planner<'_> {
         if let Some(value) = line.get("controllers")
             && matches!(value.value, Value::Int(count) if count != 1 && count != 3)
         {
-            self.wrong("a cluster has 1 or 3 controllers", value.span, format!("this is {}", value.value));
+            self.wrong(
+                "a cluster must have 1 or 3 controllers",
+                value.span,
+                format!("found {}", value.value),
+            );
         }
         let limits = [("brokers", 1, 99), ("controllers", 1, 3)];
         for (name, least, most) in limits {
@@ -319,9 +330,9 @@ impl Planner<'_> {
                 }
             } else {
                 self.wrong(
-                    format!("`{name}` is a number from {least} to {most}"),
+                    format!("`{name}` must be between {least} and {most}"),
                     value.span,
-                    format!("this is {number}"),
+                    format!("found {number}"),
                 );
             }
         }
@@ -339,7 +350,7 @@ impl Planner<'_> {
         }
     }
 
-    /// The one partition of the file, where there is only one.
+    /// Returns the scenario's partition if it has exactly one.
     fn only_partition(&self) -> Option<TopicPartition> {
         let mut topics = self.names.topics.iter();
         match (topics.next(), topics.next()) {
@@ -357,7 +368,7 @@ impl Planner<'_> {
                 self.wrong(
                     format!("topic `{topic}` has no partition {index}"),
                     span,
-                    format!("its partitions are 0 to {}", count - 1),
+                    format!("valid partitions are 0 to {}", count - 1),
                 );
                 None
             }
@@ -369,11 +380,11 @@ impl Planner<'_> {
     }
 
     fn unknown_topic(&mut self, topic: &str, span: Span) {
-        let mistake = Mistake::new(format!("there is no topic `{topic}`"), span, "unknown topic");
+        let mistake = Mistake::new(format!("unknown topic `{topic}`"), span, "not declared");
         self.mistakes.push(mistake.suggest(topic, self.names.topics.keys().map(String::as_str)));
     }
 
-    /// The partition in an argument, else the only one of the file.
+    /// Resolves the partition in an argument, defaulting to the scenario's only partition.
     fn partition_at(&mut self, line: &Line, at: usize) -> Option<TopicPartition> {
         match line.args.get(at) {
             Some(arg) => self.known_partition(&line.text(at), arg.span),
@@ -381,7 +392,7 @@ impl Planner<'_> {
         }
     }
 
-    /// The partition in a property, else the only one of the file.
+    /// Resolves the partition in a property, defaulting to the scenario's only partition.
     fn partition_prop(&mut self, line: &Line, name: &str) -> Option<TopicPartition> {
         match (line.get(name), line.prop_text(name)) {
             (Some(value), Some(text)) => self.known_partition(&text, value.span),
@@ -392,11 +403,13 @@ impl Planner<'_> {
     fn default_partition(&mut self, line: &Line) -> Option<TopicPartition> {
         let only = self.only_partition();
         if only.is_none() {
-            // Only on a cluster that is there are names given again.
+            // Names are reused only in steps for a running cluster.
             let place = if self.names.reused { "cluster" } else { "file" };
-            let label = format!("there is not exactly one partition in this {place}");
-            self.mistakes
-                .push(Mistake::new("which partition?", line.span, label).help("name it, such as t-0"));
+            let label = format!("this {place} does not have exactly one partition");
+            self.mistakes.push(
+                Mistake::new("missing partition", line.span, label)
+                    .help("name the partition, for example t-0"),
+            );
         }
         only
     }

@@ -1,4 +1,4 @@
-//! Node ids in a line, which must be nodes of the cluster.
+//! Resolves node ids against the cluster's nodes.
 
 use klamm_node::NodeId;
 
@@ -18,7 +18,7 @@ impl Planner<'_> {
         let node = i32::try_from(id).ok().map(NodeId).filter(|node| self.names.brokers.contains(node));
         if node.is_none() {
             let brokers = self.names.brokers.len();
-            let message = format!("there is no broker {id}");
+            let message = format!("broker {id} does not exist");
             self.mistakes.push(
                 Mistake::new(message, span, "unknown broker").help(format!("the brokers are 1 to {brokers}")),
             );
@@ -34,15 +34,17 @@ impl Planner<'_> {
             let (brokers, controllers) = (self.names.brokers.len(), self.names.controllers.len());
             let help = match controllers {
                 1 => format!("the brokers are 1 to {brokers}, the controller is 100"),
-                _ => format!("the brokers are 1 to {brokers}, the controllers 100 to {}", 99 + controllers),
+                _ => {
+                    format!("the brokers are 1 to {brokers}, the controllers are 100 to {}", 99 + controllers)
+                }
             };
             self.mistakes
-                .push(Mistake::new(format!("there is no node {id}"), span, "unknown node").help(help));
+                .push(Mistake::new(format!("node {id} does not exist"), span, "unknown node").help(help));
         }
         node
     }
 
-    /// The id of a controller that the line adds. From here on it is one of the nodes.
+    /// Resolves the id of a controller that the line adds, and declares it for later lines.
     pub(super) fn new_controller(&mut self, line: &Line) -> Option<NodeId> {
         let arg = line.args.first()?;
         let Value::Int(id) = arg.value else { return None };
@@ -51,9 +53,12 @@ impl Planner<'_> {
             |node: &NodeId| !self.names.brokers.contains(node) && !self.names.controllers.contains(node);
         let Some(node) = node.filter(is_free) else {
             let next = self.names.controllers.iter().map(|node| node.0 + 1).max().unwrap_or(100);
-            let mistake =
-                Mistake::new(format!("{id} cannot be a new controller's id"), arg.span, "taken, or negative");
-            self.mistakes.push(mistake.help(format!("{next} is free")));
+            let mistake = Mistake::new(
+                format!("cannot use {id} as the id of a new controller"),
+                arg.span,
+                "already in use, or negative",
+            );
+            self.mistakes.push(mistake.help(format!("{next} is available")));
             return None;
         };
         self.names.controllers.insert(node);
@@ -65,7 +70,7 @@ impl Planner<'_> {
         self.known_broker(id, span)
     }
 
-    /// Known nodes in the arguments.
+    /// Resolves the nodes in the arguments.
     pub(super) fn nodes(&mut self, line: &Line) -> Vec<NodeId> {
         let ids = line.args.iter().filter_map(|arg| match arg.value {
             Value::Int(id) => Some((id, arg.span)),
@@ -75,7 +80,7 @@ impl Planner<'_> {
         ids.into_iter().filter_map(|(id, span)| self.known_node(id, span)).collect()
     }
 
-    /// Known brokers in the arguments.
+    /// Resolves the brokers in the arguments.
     pub(super) fn brokers(&mut self, line: &Line) -> Vec<NodeId> {
         let ids = line.args.iter().filter_map(|arg| match arg.value {
             Value::Int(id) => Some((id, arg.span)),
@@ -85,7 +90,7 @@ impl Planner<'_> {
         ids.into_iter().filter_map(|(id, span)| self.known_broker(id, span)).collect()
     }
 
-    /// Known brokers in a property: `"1,2,3"`, `2` or `none`.
+    /// Resolves the brokers in a property: `"1,2,3"`, `2` or `none`.
     pub(super) fn brokers_prop(&mut self, line: &Line, name: &str) -> Option<Vec<NodeId>> {
         let value = line.get(name)?;
         let ids = match &value.value {
@@ -96,7 +101,7 @@ impl Planner<'_> {
         let span = value.span;
         let twice = ids.iter().enumerate().find(|(at, id)| ids[..*at].contains(id));
         if let Some((_, id)) = twice {
-            self.wrong(format!("broker {id} is named twice"), span, "once is enough");
+            self.wrong(format!("broker {id} is listed twice"), span, "duplicate id");
         }
         Some(ids.into_iter().filter_map(|id| self.known_broker(id, span)).collect())
     }

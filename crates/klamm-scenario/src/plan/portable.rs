@@ -1,10 +1,10 @@
-//! Whether a scenario needs no more than a client's requests, so that it runs against any cluster,
-//! or no more than a proxy before one can do.
+//! Checks that a scenario can run against an external cluster: it may need only client requests,
+//! plus a proxy's faults if there is a proxy.
 
 use crate::error::{Mistake, Mistakes};
 use crate::line::{Line, Scenario};
 
-/// Words that stand in blocks of steps, or are steps, and need nothing but requests.
+/// The keywords that need only client requests.
 const STEPS: &[&str] = &[
     "scenario",
     "variants",
@@ -43,25 +43,25 @@ const STEPS: &[&str] = &[
     "expect-always",
 ];
 const CLIENTS: [&str; 2] = ["producer", "consumer"];
-/// What a proxy can do besides.
+/// The additional keywords that a proxy supports.
 const FAULTS: &[&str] = &["fault", "cut", "delay-link", "reset", "await-fired", "heal"];
 /// Expectations that a client can check.
 const EXPECTATIONS: &[&str] = &["partition", "topic", "result", "consumed", "disconnected", "load"];
-/// What a client learns of a partition from metadata.
+/// The partition properties that a client can read from metadata.
 const FACTS: &[&str] = &["leader", "leader-epoch", "isr", "replicas"];
-/// What it knows of its own load.
+/// The load properties that a client can observe.
 const LOAD: &[&str] = &["at-least", "failed"];
 
-/// How a cluster is reached that is not klamm's own.
+/// The way in which an external cluster is reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reach {
-    /// At its listeners.
+    /// Directly, at its listeners.
     Direct,
-    /// Through a proxy, at which messages of clients can go wrong.
+    /// Through a proxy that can inject faults into client traffic.
     Proxied,
 }
 
-/// Finds every line that needs more.
+/// Reports every line that is not supported with the given access.
 pub(crate) fn check(name: &str, text: &str, scenario: &Scenario, reach: Reach) -> Result<(), Mistakes> {
     let mut mistakes = Vec::new();
     steps(&scenario.lines, reach, &mut mistakes);
@@ -74,31 +74,34 @@ fn steps(lines: &[Line], reach: Reach, mistakes: &mut Vec<Mistake>) {
         let is_proxied = reach == Reach::Proxied;
         let can_be = STEPS.contains(&word) || is_proxied && FAULTS.contains(&word);
         if !can_be {
-            let message = format!(
-                "`{}` needs more than a client's requests, and so a cluster of klamm's own",
-                line.word
-            );
+            let message =
+                format!("`{}` needs more than client requests, so it requires a klamm cluster", line.word);
             let mistake = Mistake::new(message, line.span, "not portable");
             mistakes.push(match word {
                 _ if is_proxied => mistake.help(format!(
-                    "through a proxy, what clients do works here, and {} between clients and brokers",
+                    "a proxy supports client steps and, between clients and brokers: {}",
                     FAULTS.join(", ")
                 )),
                 "config" | "cluster" | "era" | "versions" | "profile" => mistake.help(
-                    "bring the cluster up as it should be; a topic's configuration can stand in its `topic`",
+                    "configure the external cluster before the run; topic configuration can go in the \
+                     `topic` line",
                 ),
-                "settle" => mistake.help("say `expect-eventually`"),
+                "settle" => mistake.help("use `expect-eventually` instead"),
                 _ => mistake.help(
-                    "leave this out, or run the file without --bootstrap, or against `klamm serve --control` with --control",
+                    "remove this step, run the file without --bootstrap-server, or run it against \
+                     `klamm serve --scenario-port` with --scenario-server",
                 ),
             });
         } else if let Some((_, user)) =
             line.props.iter().find(|(name, _)| name == "user" && CLIENTS.contains(&word))
         {
-            let mistake =
-                Mistake::new("clients log in to clusters of klamm's own only", user.span, "not portable");
+            let mistake = Mistake::new(
+                "scenario clients can authenticate only to a klamm cluster",
+                user.span,
+                "not portable",
+            );
             mistakes
-                .push(mistake.help("leave `user` out, and give the address of a listener without logins"));
+                .push(mistake.help("remove `user`, and connect to a listener that does not require SASL"));
         } else if line.word.starts_with("expect") {
             expectations(&line.block, reach, mistakes);
         } else {
@@ -114,8 +117,8 @@ fn expectations(lines: &[Line], reach: Reach, mistakes: &mut Vec<Mistake>) {
         }
         if !EXPECTATIONS.contains(&line.word.as_str()) {
             mistakes.push(
-                Mistake::new(format!("a client cannot see `{}`", line.word), line.span, "not portable")
-                    .help(format!("it can see: {}", EXPECTATIONS.join(", "))),
+                Mistake::new(format!("a client cannot observe `{}`", line.word), line.span, "not portable")
+                    .help(format!("portable expectations: {}", EXPECTATIONS.join(", "))),
             );
         } else {
             let (of, seen) = match line.word.as_str() {
@@ -124,9 +127,9 @@ fn expectations(lines: &[Line], reach: Reach, mistakes: &mut Vec<Mistake>) {
                 _ => continue,
             };
             for (name, value) in line.props.iter().filter(|(name, _)| !seen.contains(&name.as_str())) {
-                let message = format!("a client cannot see {of} `{name}`");
+                let message = format!("a client cannot observe {of} `{name}`");
                 let mistake = Mistake::new(message, value.span, "not portable");
-                mistakes.push(mistake.help(format!("it can see: {}", seen.join(", "))));
+                mistakes.push(mistake.help(format!("portable properties: {}", seen.join(", "))));
             }
         }
     }

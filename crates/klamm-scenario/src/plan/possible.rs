@@ -1,4 +1,4 @@
-//! What cannot be at a point of the file, as far as the file alone tells.
+//! Static checks for steps that are impossible at their position in the file.
 
 use klamm_node::pause::PausePoint;
 use klamm_node::{NodeId, TopicPartition};
@@ -12,7 +12,7 @@ use crate::error::Mistake;
 use crate::line::{Line, Span};
 use crate::step::{Placement, TopicSpec};
 
-/// Every topic that some line creates, wherever it stands.
+/// Returns every topic that is created anywhere in `lines`.
 pub(super) fn topics(lines: &[Line]) -> SortedSet<String> {
     let mut found = SortedSet::new();
     for line in lines.iter().filter(|line| !line.word.starts_with("expect")) {
@@ -25,7 +25,7 @@ pub(super) fn topics(lines: &[Line]) -> SortedSet<String> {
 }
 
 impl Planner<'_> {
-    /// A topic has the replicas that it was given, where the controller had no say.
+    /// Records the replicas of a topic that has a manual assignment.
     pub(super) fn placed(&mut self, topic: &TopicSpec) {
         self.names.replicas.retain(|partition, _| *partition.topic != *topic.name);
         let Placement::Manual(partitions) = &topic.placement else { return };
@@ -35,20 +35,20 @@ impl Planner<'_> {
         }
     }
 
-    /// Replicas are moved: at some time these have one too.
+    /// Records a reassignment: the target brokers may have a replica from now on.
     pub(super) fn moved(&mut self, partition: &TopicPartition, to: &[NodeId]) {
         if let Some(replicas) = self.names.replicas.get_mut(partition) {
             replicas.extend(to);
         }
     }
 
-    /// Whether a broker may have a replica. Where it cannot, that is a mistake.
+    /// Returns `true` if a broker may have a replica of the partition. Otherwise reports an error.
     pub(super) fn may_host(&mut self, node: NodeId, partition: &TopicPartition, span: Span) -> bool {
         if self.names.controllers.contains(&node) {
             self.wrong(
-                format!("node {node} is a controller, and has no replica of {partition}"),
+                format!("node {node} is a controller and has no replica of {partition}"),
                 span,
-                "name a broker",
+                "expected a broker",
             );
             return false;
         }
@@ -58,54 +58,57 @@ impl Planner<'_> {
         };
         let known: Vec<_> = replicas.iter().map(ToString::to_string).collect();
         self.mistakes.push(
-            Mistake::new(format!("broker {node} has no replica of {partition}"), span, "impossible")
-                .help(format!("its replicas are on {}", known.join(", "))),
+            Mistake::new(format!("broker {node} has no replica of {partition}"), span, "not a replica")
+                .help(format!("the replicas are on brokers {}", known.join(", "))),
         );
         false
     }
 
-    /// A controller has to do this: one must run.
+    /// Reports an error if no controller is running.
     pub(super) fn needs_controller(&mut self, line: &Line) {
         if self.names.controllers.iter().all(|node| self.names.down.contains(node)) {
             let first = self.names.controllers.first().map_or(100, |node| node.0);
             self.mistakes.push(
                 Mistake::new(
-                    format!("no controller runs that could do `{}`", line.word),
+                    format!("`{}` requires a running controller", line.word),
                     line.span,
-                    "impossible",
+                    "invalid at this point",
                 )
-                .help(format!("say `start {first}` before")),
+                .help(format!("start one first with `start {first}`")),
             );
         }
     }
 
-    /// A group that nobody is in has nothing to be done to.
+    /// Reports an error if the group has no members.
     pub(super) fn needs_members(&mut self, line: &Line, group: &str) {
         if self.names.joined.contains(group) {
             return;
         }
         let consumer = self.names.group_of.iter().find(|(_, of)| *of == group).map(|(name, _)| name.clone());
-        let mistake = Mistake::new(format!("nobody is in group `{group}` here"), line.span, "impossible");
+        let mistake = Mistake::new(
+            format!("group `{group}` has no members at this point"),
+            line.span,
+            "invalid at this point",
+        );
         self.mistakes.push(match consumer {
             Some(consumer) => {
-                mistake.help(format!("say `subscribe {consumer} TOPIC` and `poll {consumer}` before"))
+                mistake.help(format!("join it first with `subscribe {consumer} TOPIC` and `poll {consumer}`"))
             }
             None => mistake,
         });
     }
 
-    /// The broker that a group is moved to has a place among the coordinators only if there are
-    /// any.
+    /// Reports an error if no group coordinator exists yet, because there is then nothing to move.
     pub(super) fn needs_coordinators(&mut self, line: &Line) {
         if !self.names.coordinated {
             self.mistakes.push(
-                Mistake::new("there is no coordinator yet", line.span, "impossible")
-                    .help("the first consumer that polls with a group, or commits, brings them about"),
+                Mistake::new("there is no group coordinator yet", line.span, "invalid at this point")
+                    .help("coordinators are created when a consumer with a group first polls or commits"),
             );
         }
     }
 
-    /// A consumer has used its group.
+    /// Records that a consumer has used its group.
     pub(super) fn uses_group(&mut self, client: &str, joins: bool) {
         if let Some(group) = self.names.group_of.get(client) {
             self.names.coordinated = true;
@@ -115,25 +118,29 @@ impl Planner<'_> {
         }
     }
 
-    /// A topic that a line is about: one that the file creates somewhere, or one of Kafka's own.
+    /// Checks that a topic is internal or is created somewhere in the file.
     pub(super) fn ever_topic(&mut self, topic: &str, span: Span) {
         if !self.names.ever.contains(topic) && !topic.starts_with("__") {
-            let mistake = Mistake::new(format!("no line creates a topic `{topic}`"), span, "unknown topic");
+            let mistake = Mistake::new(format!("topic `{topic}` is never created"), span, "unknown topic");
             self.mistakes.push(mistake.suggest(topic, self.names.ever.iter().map(String::as_str)));
         }
     }
 
-    /// A point is one of a broker's doings, or of a controller's.
+    /// Checks that the breakpoint exists on this kind of node (broker or controller).
     pub(super) fn comes_to(&mut self, node: NodeId, at: PausePoint, span: Span) {
         let is_controller = self.names.controllers.contains(&node);
         if is_controller != (at == PausePoint::AfterMetadataAppendBeforeReplication) {
             let what = if is_controller { "a controller" } else { "a broker" };
-            self.wrong(format!("{what} never comes to `{}`", at.name()), span, "it would never hold");
+            self.wrong(
+                format!("{what} never reaches the breakpoint `{}`", at.name()),
+                span,
+                "it would never be hit",
+            );
         }
     }
 }
 
-/// Whether a fault lasts until it is healed or used up.
+/// Returns `true` if a fault stays active until it is healed or exhausted.
 pub(super) const fn lasts(fault: &Fault) -> bool {
     match fault {
         Fault::Node { fault, .. } => matches!(

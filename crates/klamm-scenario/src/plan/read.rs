@@ -1,24 +1,24 @@
-//! Values of a line, whose kinds have been checked.
+//! Typed accessors for the values of a line that has passed type checking.
 
 use std::time::Duration;
 
 use crate::line::{Line, Spanned, Value};
 
-/// Reads values.
+/// Accessors for a line's arguments and properties.
 pub(super) trait Read {
-    /// The property called `name`.
+    /// Returns the property called `name`.
     fn get(&self, name: &str) -> Option<&Spanned>;
-    /// An argument as text; empty when it is none.
+    /// Returns an argument as a string, or an empty string if it is missing.
     fn text(&self, at: usize) -> String;
-    /// A property as text.
+    /// Returns a property as a string.
     fn prop_text(&self, name: &str) -> Option<String>;
-    /// A property as a number.
+    /// Returns a property as an integer.
     fn prop_int(&self, name: &str) -> Option<i64>;
-    /// A property as a time.
+    /// Returns a property as a duration.
     fn prop_time(&self, name: &str) -> Option<Duration>;
-    /// A property as a flag.
+    /// Returns a property as a boolean.
     fn prop_flag(&self, name: &str) -> Option<bool>;
-    /// The properties that are configuration.
+    /// Returns the properties that are Kafka configuration keys.
     fn configs(&self) -> Vec<(String, String)>;
 }
 
@@ -70,7 +70,7 @@ fn text(value: &Value) -> Option<String> {
     }
 }
 
-/// A value as Kafka's configuration writes it.
+/// Formats a value as a Kafka configuration value.
 fn config(value: &Value) -> Option<String> {
     match value {
         Value::Flag(flag) => Some(flag.to_string()),

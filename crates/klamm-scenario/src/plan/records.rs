@@ -1,15 +1,15 @@
-//! Names of records: one each, or `r0..r9` for ten.
+//! Record names: a single name, or a range such as `r0..r9`.
 
 use super::Planner;
 use super::read::Read;
 use crate::error::Mistake;
 use crate::line::{Line, Span};
 
-/// The most records that one range names.
+/// Maximum number of records in one range.
 const MAX_RANGE: u64 = 100_000;
 
 impl Planner<'_> {
-    /// The records that the arguments from the `first`th on name, and where.
+    /// Expands the record names in the arguments from index `first` on, with their locations.
     pub(super) fn named_from(&mut self, line: &Line, first: usize) -> Vec<(String, Span)> {
         let mut records = Vec::new();
         for (at, arg) in line.args.iter().enumerate().skip(first) {
@@ -19,24 +19,25 @@ impl Planner<'_> {
         records
     }
 
-    /// The records that `text` names.
+    /// Expands a record name or range.
     pub(super) fn named(&mut self, text: &str, span: Span) -> Vec<String> {
         let Some((prefix, from, to)) = range(text) else { return vec![text.to_owned()] };
         if from > to {
-            let message = format!("the range `{text}` is upside down");
+            let message = format!("the range `{text}` is reversed");
             let right = format!("did you mean `{prefix}{to}..{prefix}{from}`?");
-            self.mistakes.push(Mistake::new(message, span, "names no record").help(right));
+            self.mistakes.push(Mistake::new(message, span, "empty range").help(right));
             return Vec::new();
         }
         if to - from >= MAX_RANGE {
-            self.wrong(format!("a range is at most {MAX_RANGE} records"), span, "too many");
+            self.wrong(format!("a range can have at most {MAX_RANGE} records"), span, "too many records");
             return Vec::new();
         }
         (from..=to).map(|number| format!("{prefix}{number}")).collect()
     }
 }
 
-/// What `r0..r9` begins with, its first and its last number; `None` for what is no range.
+/// Parses a range such as `r0..r9` into its prefix, first number and last number. Returns `None` if
+/// the string is not a range.
 fn range(text: &str) -> Option<(&str, u64, u64)> {
     let split = |name: &'_ str| name.trim_end_matches(|c: char| c.is_ascii_digit()).len();
     let (first, last) = text.split_once("..")?;

@@ -1,4 +1,4 @@
-//! Which runs a file has, and which of its blocks belong to each.
+//! Determines the runs of a file, and the blocks that apply to each run.
 
 use klamm_sorted::SortedSet;
 use klamm_wire::KafkaVersion;
@@ -8,15 +8,15 @@ use super::read::Read;
 use crate::error::Mistake;
 use crate::line::{Line, Scenario, Value};
 
-/// The arguments of the one line with this word.
+/// Returns the arguments of the line with this keyword, which may appear only once.
 pub(super) fn list(scenario: &Scenario, word: &str, mistakes: &mut Vec<Mistake>) -> Vec<String> {
     let mut lines = scenario.lines.iter().filter(|line| line.word == word);
     let list = lines.next().map(|line| (0..line.args.len()).map(|at| line.text(at)).collect());
     for again in lines {
         mistakes.push(Mistake::new(
-            format!("`{word}` is given twice"),
+            format!("`{word}` appears more than once"),
             again.span,
-            "name all of them in one line",
+            "list all values in one line",
         ));
     }
     list.unwrap_or_default()
@@ -26,17 +26,17 @@ pub(super) fn either(names: &[String]) -> Vec<Option<String>> {
     if names.is_empty() { vec![None] } else { names.iter().cloned().map(Some).collect() }
 }
 
-/// Blocks that belong to no run: what stands there would never be checked.
+/// Reports the blocks that apply to no run, because their contents would never be checked.
 pub(super) fn never_run(lines: &[Line], seen: &SortedSet<usize>, mistakes: &mut Vec<Mistake>) {
     for line in lines {
         if matches!(line.word.as_str(), "profile" | "when") && !seen.contains(&line.span.start) {
             mistakes.push(
                 Mistake::new(
-                    "this block belongs to no run, so nothing in it would ever be checked",
+                    "this block applies to no run, so it would never be checked",
                     line.span,
                     "never run",
                 )
-                .help("`versions` and `variants` say which runs there are"),
+                .help("the runs are defined by `versions` and `variants`"),
             );
         } else {
             never_run(&line.block, seen, mistakes);
@@ -44,13 +44,13 @@ pub(super) fn never_run(lines: &[Line], seen: &SortedSet<usize>, mistakes: &mut 
     }
 }
 
-/// The place of a release among all that are known.
+/// Returns the index of a Kafka version among all known versions.
 pub(super) fn release(text: &str) -> Option<usize> {
     let version: KafkaVersion = text.parse().ok()?;
     KafkaVersion::ALL.iter().position(|known| *known == version)
 }
 
-/// Whether a release fulfils a condition such as `>=3.7`; `None` for what is no condition.
+/// Evaluates a version condition such as `>=3.7`. Returns `None` if the condition is invalid.
 pub(super) fn fulfils(version: usize, condition: &str) -> Option<bool> {
     let number = condition.trim_start_matches(['<', '>', '=']);
     let operator = &condition[..condition.len() - number.len()];
@@ -66,7 +66,7 @@ pub(super) fn fulfils(version: usize, condition: &str) -> Option<bool> {
 }
 
 impl Planner<'_> {
-    /// Whether a `profile` or `when` block belongs to this run.
+    /// Returns `true` if a `profile` or `when` block applies to this run.
     pub(super) fn belongs(&mut self, line: &Line) -> bool {
         let mut belongs = false;
         for arg in &line.args {
@@ -78,18 +78,18 @@ impl Planner<'_> {
                     Some(fulfilled) => belongs |= fulfilled,
                     None => self.mistakes.push(
                         Mistake::new(
-                            format!("{text:?} is no condition on Kafka's release"),
+                            format!("invalid Kafka version condition {text:?}"),
                             arg.span,
                             "unknown",
                         )
-                        .help("for example \"3.6\", \">=3.7\" or \"<4.0\""),
+                        .help("for example: \"3.6\", \">=3.7\" or \"<4.0\""),
                     ),
                 }
             } else if self.variants.contains(text) {
                 belongs |= self.run.variant.as_ref() == Some(text);
             } else {
                 let mistake =
-                    Mistake::new(format!("there is no variant `{text}`"), arg.span, "unknown variant");
+                    Mistake::new(format!("unknown variant `{text}`"), arg.span, "not listed in `variants`");
                 self.mistakes.push(mistake.suggest(text, self.variants.iter().map(String::as_str)));
             }
         }

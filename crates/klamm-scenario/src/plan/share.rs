@@ -1,4 +1,4 @@
-//! Lines for consumers of share groups.
+//! Plans the steps of share consumers.
 
 use std::time::Duration;
 
@@ -10,18 +10,18 @@ use crate::expect::Expectation;
 use crate::line::Line;
 use crate::step::{RENEW, ShareStep, ShareWhat, Step};
 
-/// What a consumer says of a record (`AcknowledgeType`).
+/// The acknowledgement types (`AcknowledgeType`).
 const KINDS: [(&str, i8); 4] = [("accept", 1), ("release", 2), ("reject", 3), ("renew", RENEW)];
 
 impl Planner<'_> {
     pub(super) fn share_consumer(&mut self, line: &Line) -> Option<Step> {
         let name = line.text(0);
         let Some(group) = line.prop_text("group") else {
-            self.wrong("a consumer of a share group needs its group", line.span, "add `group=`");
+            self.wrong("a share consumer requires a group", line.span, "add `group=`");
             return None;
         };
         if !self.names.shares.insert(name.clone()) {
-            self.wrong(format!("there is a consumer `{name}` already"), line.span, "named twice");
+            self.wrong(format!("consumer `{name}` is already declared"), line.span, "duplicate name");
         }
         self.names.groups.insert(group.clone());
         Some(Step::ShareConsumer { name, group, login: self.login(line) })
@@ -46,7 +46,7 @@ impl Planner<'_> {
                 let how = line.text(1);
                 let Some((_, kind)) = KINDS.iter().find(|(name, _)| *name == how) else {
                     let mistake = Mistake::new(
-                        format!("a record cannot be `{how}`"),
+                        format!("unknown acknowledgement type `{how}`"),
                         line.args.get(1)?.span,
                         "unknown",
                     );
@@ -75,9 +75,9 @@ impl Planner<'_> {
             return Some(name);
         }
         let mistake =
-            Mistake::new(format!("there is no share consumer `{name}`"), line.args.first()?.span, "unknown");
+            Mistake::new(format!("unknown share consumer `{name}`"), line.args.first()?.span, "unknown");
         self.mistakes.push(if self.names.shares.is_empty() {
-            mistake.help(format!("say `share-consumer {name} group=g` before"))
+            mistake.help(format!("declare it first with `share-consumer {name} group=g`"))
         } else {
             mistake.suggest(&name, self.names.shares.iter().map(String::as_str))
         });

@@ -1,4 +1,4 @@
-//! Lines that make something happen.
+//! Plans steps.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ impl Planner<'_> {
         self.know();
     }
 
-    /// Remembers the names for whoever wants to know them after so many steps.
+    /// Captures the symbol table if no more than `until` steps have been planned.
     fn know(&mut self) {
         if self.until.is_some_and(|until| self.run.steps.len() <= until) {
             self.known = self.names.clone();
@@ -42,7 +42,7 @@ impl Planner<'_> {
         self.run.steps.push(Planned { step, text: line.shown(), block, span: line.span });
     }
 
-    /// What the cluster is made of is said before anything happens in it.
+    /// Checks that header lines come before the first step.
     fn check_order(&mut self, line: &Line) {
         let head = grammar::word(Place::Step, &line.word).is_some_and(|word| word.place == Place::Head);
         let client = matches!(line.word.as_str(), "producer" | "consumer" | "share-consumer");
@@ -50,15 +50,15 @@ impl Planner<'_> {
             self.begun |= !matches!(line.word.as_str(), "note" | "profile" | "when");
         } else if self.begun && !client {
             let mistake = Mistake::new(
-                format!("`{}` comes before the first step", line.word),
+                format!("`{}` must come before the first step", line.word),
                 line.span,
-                "too late here",
+                "not allowed after a step",
             );
             self.mistakes.push(match line.word.as_str() {
-                "topic" => mistake.help("`create-topic` creates a topic while the scenario runs"),
-                "config" => mistake.help("`alter-config` changes configuration while the scenario runs"),
-                "user" => mistake.help("`alter-user` gives a user a password while the scenario runs"),
-                "acl" => mistake.help("`create-acl` creates ACLs while the scenario runs"),
+                "topic" => mistake.help("use `create-topic` to create a topic during the run"),
+                "config" => mistake.help("use `alter-config` to change configuration during the run"),
+                "user" => mistake.help("use `alter-user` to set a user's password during the run"),
+                "acl" => mistake.help("use `create-acl` to create ACLs during the run"),
                 _ => mistake,
             });
         }
@@ -104,8 +104,8 @@ impl Planner<'_> {
             }
             "at" => {
                 if time(line) < self.passed {
-                    let message = format!("it is {} or later here", show(self.passed));
-                    self.wrong(message, line.args.first()?.span, "over already");
+                    let message = format!("at least {} has already elapsed at this point", show(self.passed));
+                    self.wrong(message, line.args.first()?.span, "this time is in the past");
                 }
                 self.passed = self.passed.max(time(line));
                 self.push(line, Step::AdvanceTo(time(line)));
@@ -128,7 +128,7 @@ impl Planner<'_> {
             }
             "delete-topic" => {
                 let topic = line.text(0);
-                // A topic whose deletion is refused is still there.
+                // If the deletion is expected to fail, the topic still exists.
                 if error(line) == "NONE" && self.names.topics.remove(&topic).is_none() {
                     self.unknown_topic(&topic, line.args[0].span);
                 }
@@ -155,19 +155,19 @@ impl Planner<'_> {
                 let within = line.prop_time("within").unwrap_or(Duration::from_secs(60));
                 let not_before = line.prop_time("not-before").unwrap_or_default();
                 if not_before > within {
-                    self.wrong("it cannot hold: `not-before` is after `within`", line.span, "never possible");
+                    self.wrong("`not-before` is later than `within`", line.span, "this can never pass");
                 }
                 Step::Expect { when: When::Eventually { within, not_before }, all: self.expectations(line) }
             }
             "expect-always" => {
                 let Some(during) = line.prop_time("during") else {
-                    self.wrong("`expect-always` needs to know how long", line.span, "add `during=10s`");
+                    self.wrong("`expect-always` requires `during`", line.span, "for example: during=10s");
                     return None;
                 };
                 self.passed = self.passed.saturating_add(during);
                 Step::Expect { when: When::Always(during), all: self.expectations(line) }
             }
-            // Faults; the rest are the head's words, which were read before.
+            // Faults, or header keywords, which were handled earlier.
             _ => return self.fault(line),
         })
     }
@@ -183,7 +183,7 @@ impl Planner<'_> {
         if let Some(count) = line.prop_int("count") {
             let span = line.get("count").map_or(line.span, |value| value.span);
             if count > MAX_RECORDS {
-                self.wrong(format!("`count` is at most {MAX_RECORDS}"), span, "too many");
+                self.wrong(format!("`count` must be at most {MAX_RECORDS}"), span, "too many records");
                 return None;
             }
             let prefix = line.prop_text("prefix").unwrap_or_else(|| "r".to_owned());
@@ -197,13 +197,13 @@ impl Planner<'_> {
             );
         }
         if records.is_empty() {
-            // A range that names none was told of.
+            // An invalid range has already been reported.
             if line.args.len() > 1 {
                 return None;
             }
             self.mistakes.push(
-                Mistake::new("there is nothing to send", line.span, "which records?")
-                    .help("for example: send p a b, or: send p count=10"),
+                Mistake::new("no records to send", line.span, "missing records")
+                    .help("for example: `send p a b` or `send p count=10`"),
             );
             return None;
         }
@@ -212,11 +212,11 @@ impl Planner<'_> {
             if !sent.records.insert(record.clone()) {
                 self.mistakes.push(
                     Mistake::new(
-                        format!("`{client}` has sent a record `{record}` before"),
+                        format!("`{client}` has already sent a record named `{record}`"),
                         *span,
-                        "its result could not be told from that one's",
+                        "results are identified by record name",
                     )
-                    .help("give each record another name; a producer's retries are not steps"),
+                    .help("give each record a unique name; to retry, set `retries=` on the producer"),
                 );
             }
         }
@@ -242,7 +242,7 @@ impl Planner<'_> {
         Some(Step::Await { client, records, wait: wait(line) })
     }
 
-    /// Records in the arguments, which must have been sent; `r0..r9` is ten.
+    /// Returns the records named in the arguments, which must have been sent. Ranges are expanded.
     pub(super) fn sent_records(&mut self, line: &Line, client: &str) -> Vec<String> {
         let mut records = Vec::new();
         for (record, span) in self.named_from(line, 1) {
@@ -251,8 +251,11 @@ impl Planner<'_> {
                 records.push(record);
             } else {
                 let known: Vec<_> = sent.iter().flat_map(|sent| sent.records.iter()).cloned().collect();
-                let mistake =
-                    Mistake::new(format!("`{client}` has sent no record `{record}`"), span, "never sent");
+                let mistake = Mistake::new(
+                    format!("`{client}` has not sent a record named `{record}`"),
+                    span,
+                    "never sent",
+                );
                 self.mistakes.push(mistake.suggest(&record, known.iter().take(20).map(String::as_str)));
             }
         }
@@ -294,15 +297,15 @@ impl Planner<'_> {
         })
     }
 
-    /// Whether the next step waits for the result of this one. Where it does not, nobody sees what
-    /// that is.
+    /// Returns whether the step waits for its result. A step that does not wait cannot check
+    /// `error`.
     pub(super) fn waits(&mut self, line: &Line) -> bool {
         let wait = line.prop_flag("wait").unwrap_or(true);
         if let Some(error) = line.get("error").filter(|_| !wait) {
             let span = error.span;
             self.mistakes.push(
-                Mistake::new("nobody waits for the result", span, "never looked at")
-                    .help("leave out `wait=#false`, or expect later what must have come of it"),
+                Mistake::new("`error` cannot be checked with `wait=#false`", span, "never checked")
+                    .help("remove `wait=#false`, or check the effect with a later expectation"),
             );
         }
         wait
@@ -312,7 +315,7 @@ impl Planner<'_> {
         let nodes = self.nodes(line);
         let [from, to] = nodes[..] else { return None };
         if from == to {
-            self.wrong(format!("node {from} has no link to itself"), line.span, "impossible");
+            self.wrong(format!("node {from} has no link to itself"), line.span, "same at both ends");
         }
         Some(Step::Link {
             from,
@@ -330,7 +333,11 @@ impl Planner<'_> {
             .map(|(kind, name)| (kind, (name != "<default>").then_some(name)))
             .collect();
         if entity.is_empty() {
-            self.wrong("a quota is somebody's", line.span, "add `client-id=` or `user=`");
+            self.wrong(
+                "`alter-quota` requires a client id or a user",
+                line.span,
+                "add `client-id=` or `user=`",
+            );
         }
         let values: Vec<_> = [PRODUCER_BYTE_RATE, CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE]
             .into_iter()
@@ -338,7 +345,7 @@ impl Planner<'_> {
             .collect();
         if values.is_empty() {
             let example = "for example: alter-quota client-id=p producer_byte_rate=1000";
-            self.wrong("there is nothing to set", line.span, example);
+            self.wrong("`alter-quota` requires at least one quota value", line.span, example);
         }
         Some(Step::Admin { ask: Admin::AlterQuota { entity, values }, error: error(line), wait: true })
     }
@@ -370,7 +377,7 @@ pub(super) fn acks(line: &Line) -> Option<i16> {
     }
 }
 
-/// A time in milliseconds, 0 for none.
+/// Converts a duration to milliseconds. `None` is 0.
 fn millis(time: Option<Duration>) -> i64 {
     i64::try_from(time.unwrap_or_default().as_millis()).unwrap_or(i64::MAX)
 }

@@ -1,4 +1,4 @@
-//! Topics: as a line creates them, who leads, and where a key belongs.
+//! Plans topic creation, replica placement and partitioning by key.
 
 use klamm_node::TopicPartition;
 
@@ -8,7 +8,7 @@ use crate::error::Mistake;
 use crate::line::Line;
 use crate::step::{Admin, Placement, TopicSpec};
 
-/// `num.partitions`, which a topic that is created by asking for it has.
+/// `num.partitions`: the partition count of an auto-created topic.
 const NUM_PARTITIONS: i32 = 1;
 
 impl Planner<'_> {
@@ -16,7 +16,7 @@ impl Planner<'_> {
         let name = line.text(0);
         let expects_error = line.prop_text("error").is_some_and(|error| error != "NONE");
         if self.names.topics.contains_key(&name) && !expects_error {
-            self.wrong(format!("there is a topic `{name}` already"), line.span, "named twice");
+            self.wrong(format!("topic `{name}` already exists"), line.span, "duplicate name");
             return None;
         }
         let placement = self.placement(line)?;
@@ -35,15 +35,16 @@ impl Planner<'_> {
         Some(topic)
     }
 
-    /// More replicas than brokers is an answer of the controller's, which a scenario may ask for,
-    /// but not by mistake.
+    /// Rejects a replication factor above the broker count. Skipped if the line expects the
+    /// controller's error.
     pub(super) fn enough_brokers(&mut self, line: &Line) {
         let Some(value) = line.get("replication-factor") else { return };
         let brokers = self.names.brokers.len();
         let factor = line.prop_int("replication-factor").and_then(|factor| usize::try_from(factor).ok());
         if factor.is_none_or(|factor| factor < 1 || factor > brokers) {
-            let message = format!("the replication factor is from 1 to {brokers}, the number of brokers");
-            self.wrong(message, value.span, "cannot be");
+            let message =
+                format!("the replication factor must be between 1 and {brokers}, the number of brokers");
+            self.wrong(message, value.span, "out of range");
         }
     }
 
@@ -56,9 +57,9 @@ impl Planner<'_> {
                 .or_else(|| line.block.first().map(|child| child.span));
             if let Some(span) = both {
                 self.wrong(
-                    "replicas are placed by hand or by the controller, not both",
+                    "an explicit replica assignment cannot be combined with `replication-factor`",
                     span,
-                    "or leave `replication-factor` out",
+                    "remove this or `replication-factor`",
                 );
             }
             return Some(Placement::Controller {
@@ -74,11 +75,11 @@ impl Planner<'_> {
             let Some(partitions) =
                 usize::try_from(partitions).ok().filter(|count| (1..=10_000).contains(count))
             else {
-                self.wrong("`partitions` is a number from 1 to 10000", line.span, "in this line");
+                self.wrong("`partitions` must be between 1 and 10000", line.span, "out of range");
                 return None;
             };
             if replicas.is_empty() {
-                self.wrong("a partition needs a replica", line.span, "no replicas");
+                self.wrong("a partition requires at least one replica", line.span, "no replicas");
                 return None;
             }
             return Some(Placement::Manual(vec![replicas; partitions]));
@@ -88,31 +89,35 @@ impl Planner<'_> {
             let replicas = self.brokers_prop(child, "replicas").unwrap_or_default();
             if child.text(0) != at.to_string() {
                 self.wrong(
-                    format!("this is partition {at}"),
+                    format!("expected partition {at}"),
                     child.span,
-                    "partitions are named in order, from 0",
+                    "partitions must be listed in order, starting at 0",
                 );
             }
             if replicas.is_empty() {
-                self.wrong("a partition needs a replica", child.span, "for example replicas=\"1,2\"");
+                self.wrong(
+                    "a partition requires at least one replica",
+                    child.span,
+                    "for example: replicas=\"1,2\"",
+                );
             }
             all.push(replicas);
         }
         Some(Placement::Manual(all))
     }
 
-    /// The partition of the file's only topic that a key belongs to, by as many partitions as it
-    /// has at this line.
+    /// Returns the partition for a key in the scenario's only topic, using the partition count at
+    /// this line.
     pub(super) fn partition_of_key(&mut self, line: &Line, key: &str) -> Option<TopicPartition> {
         let mut topics = self.names.topics.iter();
         let (Some((topic, count)), None) = (topics.next(), topics.next()) else {
             self.mistakes.push(
                 Mistake::new(
-                    "a key in which topic?",
+                    "cannot determine the topic for this key",
                     line.span,
-                    "there is not exactly one topic in this file",
+                    "this file does not have exactly one topic",
                 )
-                .help("name the partition, such as to=t-0"),
+                .help("name the partition, for example to=t-0"),
             );
             return None;
         };
@@ -121,7 +126,7 @@ impl Planner<'_> {
         Some(TopicPartition::new(topic.clone(), i32::try_from(index).ok()?))
     }
 
-    /// A topic that this asks to create is there in what follows.
+    /// Plans a Metadata request. A topic that it auto-creates is declared for later lines.
     pub(super) fn metadata(&mut self, line: &Line) -> Admin {
         let topic = line.text(0);
         let create = line.prop_flag("create").unwrap_or(false);

@@ -1,4 +1,4 @@
-//! Lines for producers that send in transactions.
+//! Plans the steps of transactional producers.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use crate::line::Line;
 use crate::step::{Metadata, Transaction, TransactionStep, TransactionalSpec};
 
 impl Planner<'_> {
-    /// How a producer sends in transactions, if it does.
+    /// Returns a producer's transaction settings, if it has a transactional id.
     pub(super) fn transactional(&mut self, line: &Line, idempotent: bool) -> Option<TransactionalSpec> {
         let Some(id) = line.prop_text("transactional-id") else {
             for name in ["transaction-timeout", "transaction-version"] {
                 if let Some(value) = line.get(name) {
                     let span = value.span;
-                    let message = format!("`{name}` is about transactions, and this producer has none");
+                    let message = format!("`{name}` requires a transactional producer");
                     self.wrong(message, span, "add `transactional-id=`");
                 }
             }
@@ -26,16 +26,16 @@ impl Planner<'_> {
         };
         if !idempotent {
             self.wrong(
-                "a transactional producer is idempotent",
+                "a transactional producer must be idempotent",
                 line.span,
-                "Kafka's producer refuses this too",
+                "Kafka's producer also rejects this",
             );
         }
         let release = self.run.cluster.release;
         let version =
             line.prop_int("transaction-version").unwrap_or(if release >= KafkaVersion::V4_0 { 2 } else { 1 });
         if !matches!(version, 1 | 2) {
-            self.wrong("`transaction-version` is 1 or 2", line.span, "there is no other protocol");
+            self.wrong("`transaction-version` must be 1 or 2", line.span, "unsupported version");
         }
         self.names.transactional.insert(line.text(0));
         Some(TransactionalSpec {
@@ -52,7 +52,8 @@ impl Planner<'_> {
         if let Some(consumer) = line.prop_text("as") {
             let span = line.get("as").map_or(line.span, |value| value.span);
             if !self.names.grouped.contains(&consumer) {
-                let mistake = Mistake::new(format!("no consumer `{consumer}` has a group"), span, "unknown");
+                let mistake =
+                    Mistake::new(format!("`{consumer}` is not a consumer with a group"), span, "unknown");
                 self.mistakes.push(mistake.suggest(&consumer, self.names.grouped.iter().map(String::as_str)));
                 return None;
             }
@@ -65,17 +66,22 @@ impl Planner<'_> {
         let client = self.known_producer(line)?;
         if !self.names.transactional.contains(&client) {
             let mistake = Mistake::new(
-                format!("`{client}` sends in no transactions"),
+                format!("`{client}` is not a transactional producer"),
                 line.args.first()?.span,
                 "not transactional",
             );
-            self.mistakes.push(mistake.help(format!("say `producer {client} transactional-id=T` before")));
+            self.mistakes
+                .push(mistake.help(format!("declare it with `producer {client} transactional-id=T`")));
             return None;
         }
         let what = match line.word.as_str() {
             "send-offset" => {
                 let (Some(group), Some(offset)) = (line.prop_text("group"), line.prop_int("offset")) else {
-                    self.wrong("which offset of which group?", line.span, "add `group=g offset=5`");
+                    self.wrong(
+                        "`send-offset` requires `group` and `offset`",
+                        line.span,
+                        "for example: group=g offset=5",
+                    );
                     return None;
                 };
                 Transaction::SendOffset {
@@ -89,7 +95,7 @@ impl Planner<'_> {
                 Ok(epoch) if epoch >= 0 => Transaction::WriteEpoch(epoch),
                 _ => {
                     self.wrong(
-                        "a producer epoch is a number from 0 to 32767",
+                        "a producer epoch must be between 0 and 32767",
                         line.args[1].span,
                         "out of range",
                     );
@@ -103,7 +109,7 @@ impl Planner<'_> {
                 "abort" => Transaction::End { commit: false },
                 other => {
                     let mistake = Mistake::new(
-                        format!("a producer cannot `{other}` a transaction"),
+                        format!("unknown transaction operation `{other}`"),
                         line.args[1].span,
                         "unknown",
                     );

@@ -1,4 +1,4 @@
-//! Lines that say who there is, who a client is, and who may do what.
+//! Plans users, client credentials and ACLs.
 
 use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
 use klamm_metadata::{Acl, AclOperation, AclPermission, ResourceType};
@@ -13,13 +13,13 @@ use crate::error::Mistake;
 use crate::line::Line;
 use crate::step::{Admin, Step};
 
-/// The listener by which clients come that log in.
+/// The listener for clients that authenticate.
 pub(crate) const LOGINS: &str = "SASL_PLAINTEXT";
-/// Where the users of PLAIN are.
+/// The configuration key that lists the PLAIN users.
 const PLAIN_USERS: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
-/// How a client logs in unless it says otherwise: a password can change.
+/// The default SASL mechanism. SCRAM allows passwords to change at run time.
 const USUAL: &str = "SCRAM-SHA-256";
-/// What may be done, in the words of Kafka's own tool.
+/// The ACL operations, with the names that Kafka's ACL tool uses.
 const OPERATIONS: [(&str, AclOperation); 14] = [
     ("All", AclOperation::All),
     ("Read", AclOperation::Read),
@@ -44,11 +44,11 @@ const RESOURCES: [(&str, ResourceType); 4] = [
 ];
 
 impl Planner<'_> {
-    /// A user who is there when the steps begin.
+    /// Plans a user that exists before the first step.
     pub(super) fn user(&mut self, line: &Line) -> Option<()> {
         let name = line.text(0);
         if self.names.users.contains_key(&name) {
-            self.wrong(format!("there is a user `{name}` already"), line.span, "named twice");
+            self.wrong(format!("user `{name}` is already declared"), line.span, "duplicate name");
             return None;
         }
         let password = self.password(line)?;
@@ -84,7 +84,7 @@ impl Planner<'_> {
     fn password(&mut self, line: &Line) -> Option<String> {
         let password = line.prop_text("password").filter(|password| !password.is_empty());
         if password.is_none() {
-            self.wrong("a user has a password", line.span, "add `password=`");
+            self.wrong("a user requires a password", line.span, "add `password=`");
         }
         password
     }
@@ -92,20 +92,20 @@ impl Planner<'_> {
     fn unknown_user(&mut self, user: &str, line: &Line) {
         let span = line.get("user").or_else(|| line.args.iter().find(|arg| arg.value == user.into()));
         let span = span.map_or(line.span, |value| value.span);
-        let mistake = Mistake::new(format!("there is no user `{user}`"), span, "unknown user");
+        let mistake = Mistake::new(format!("unknown user `{user}`"), span, "not declared");
         self.mistakes.push(if self.names.users.is_empty() {
-            mistake.help(format!("say `user {user} password=…` at the head of the file"))
+            mistake.help(format!("declare it before the first step with `user {user} password=…`"))
         } else {
             mistake.suggest(user, self.names.users.keys().map(String::as_str))
         });
     }
 
-    /// Who a client is; `None` where it need not log in.
+    /// Returns a client's SASL credentials, or `None` if it does not authenticate.
     pub(super) fn login(&mut self, line: &Line) -> Option<Credentials> {
         let Some(user) = line.prop_text("user") else {
             for name in ["password", "mechanism", "renews"] {
                 if let Some(value) = line.get(name) {
-                    self.wrong(format!("`{name}` is about a login"), value.span, "add `user=`");
+                    self.wrong(format!("`{name}` requires SASL authentication"), value.span, "add `user=`");
                 }
             }
             return None;
@@ -114,14 +114,14 @@ impl Planner<'_> {
         let name = line.prop_text("mechanism").unwrap_or_else(|| USUAL.to_owned());
         let Some(mechanism) = Mechanism::of(&name) else {
             let span = line.get("mechanism").map_or(line.span, |value| value.span);
-            let mistake = Mistake::new(format!("there is no mechanism `{name}`"), span, "unknown");
+            let mistake = Mistake::new(format!("unknown SASL mechanism `{name}`"), span, "unknown");
             self.mistakes.push(mistake.suggest(&name, Mechanism::ALL.map(Mechanism::name)));
             return None;
         };
         let users = if mechanism == Mechanism::Plain { &self.names.plain_users } else { &self.names.users };
         let Some(password) = line.prop_text("password").or_else(|| users.get(&user).cloned()) else {
             if self.names.reused {
-                self.wrong(format!("what is the password of `{user}`?"), line.span, "add `password=`");
+                self.wrong(format!("the password of `{user}` is not known"), line.span, "add `password=`");
             } else {
                 self.unknown_user(&user, line);
             }
@@ -131,7 +131,7 @@ impl Planner<'_> {
         Some(Credentials { mechanism, user: user.into(), password: password.into(), renews })
     }
 
-    /// The cluster has a listener where clients log in.
+    /// Adds the SASL listener and its configuration to the cluster.
     fn let_log_in(&mut self) {
         let cluster = &mut self.run.cluster;
         cluster.logins = true;
@@ -142,7 +142,7 @@ impl Planner<'_> {
         cluster.configs.entry(enabled.to_owned()).or_insert(all);
     }
 
-    /// ACLs that are there when the steps begin.
+    /// Plans ACLs that exist before the first step.
     pub(super) fn first_acls(&mut self, line: &Line) -> Option<()> {
         let acls = self.acls(line)?;
         self.names.acls.extend(acls.iter().cloned());
@@ -159,8 +159,8 @@ impl Planner<'_> {
             for acl in &acls {
                 if !self.names.acls.remove(acl) && !self.names.reused && error(line) == "NONE" {
                     self.mistakes.push(
-                        Mistake::new("there is no such ACL", line.span, "nothing to delete")
-                            .help("say it as it was created, word for word"),
+                        Mistake::new("this ACL does not exist", line.span, "nothing to delete")
+                            .help("specify the ACL exactly as it was created"),
                     );
                     return None;
                 }
@@ -170,14 +170,15 @@ impl Planner<'_> {
         Some(Step::Admin { ask, error: error(line), wait: true })
     }
 
-    /// One ACL for each operation that a line names.
+    /// Returns one ACL for each operation in the line.
     fn acls(&mut self, line: &Line) -> Option<Vec<Acl>> {
         let permission = match line.text(0).as_str() {
             "allow" => AclPermission::Allow,
             "deny" => AclPermission::Deny,
             other => {
                 let span = line.args.first().map_or(line.span, |arg| arg.span);
-                let mistake = Mistake::new("an ACL allows or denies", span, "neither");
+                let mistake =
+                    Mistake::new("an ACL's permission must be `allow` or `deny`", span, "unknown permission");
                 self.mistakes.push(mistake.suggest(other, ["allow", "deny"]));
                 return None;
             }
@@ -197,8 +198,8 @@ impl Planner<'_> {
             };
             let known = OPERATIONS.iter().filter(|(_, operation)| fits(operation));
             let Some((_, operation)) = known.clone().find(|(name, _)| *name == said) else {
-                let message = format!("nobody does `{said}` with a {}", resource.name().to_lowercase());
-                let mistake = Mistake::new(message.replace('_', " "), arg.span, "no such operation");
+                let message = format!("`{said}` is not an operation on a {}", resource.name().to_lowercase());
+                let mistake = Mistake::new(message.replace('_', " "), arg.span, "invalid operation");
                 self.mistakes.push(mistake.suggest(&said, known.map(|(name, _)| *name)));
                 return None;
             };
@@ -213,7 +214,7 @@ impl Planner<'_> {
         Some(acls)
     }
 
-    /// What an ACL is about.
+    /// Parses the resource of an ACL.
     fn resource(&mut self, line: &Line) -> Option<(ResourceType, String)> {
         let mut said = RESOURCES.iter().filter_map(|(name, resource)| {
             let is_cluster = *resource == ResourceType::Cluster;
@@ -225,16 +226,20 @@ impl Planner<'_> {
         drop(said);
         if first.is_none() || second.is_some() {
             self.mistakes.push(
-                Mistake::new("an ACL is about one thing", line.span, "about what?")
-                    .help("add `topic=`, `group=`, `transactional-id=` or `cluster=#true`"),
+                Mistake::new(
+                    "an ACL requires exactly one resource",
+                    line.span,
+                    "missing or ambiguous resource",
+                )
+                .help("use one of `topic=`, `group=`, `transactional-id=` and `cluster=#true`"),
             );
             return None;
         }
         first
     }
 
-    /// The cluster goes by ACLs. Whoever does not log in may do everything, as the nodes and the
-    /// administrator have to.
+    /// Enables the authorizer. The anonymous principal is a super user, because the nodes and the
+    /// runner's admin client do not authenticate.
     fn authorize(&mut self) {
         let configs = &mut self.run.cluster.configs;
         let class = broker::AUTHORIZER_CLASS_NAME.name();

@@ -1,16 +1,16 @@
-//! Runs as one small page, for a klamm without the studio: the timeline, to be stepped through.
+//! Renders runs as a small standalone HTML timeline, for builds without the studio.
 
 use super::{Report, json};
 
 const PAGE: &str = include_str!("page.html");
 
-/// The page.
+/// Renders the HTML report.
 pub fn render(reports: &[Report]) -> String {
-    // In a script, only these could end it or begin a comment.
+    // Only `<` could close the script element or open a comment inside it.
     let data = json::render(reports).to_string().replace('<', "\\u003c");
     let title = match reports {
         [report] => format!("{}: {}", report.id, report.title),
-        _ => format!("{} runs of scenarios", reports.len()),
+        _ => format!("{} scenario runs", reports.len()),
     };
     PAGE.replacen("{{title}}", &escape(&title), 1).replacen("{{data}}", &data, 1)
 }

@@ -1,4 +1,4 @@
-//! A run as JSON: every step, expectation and trace event.
+//! Renders runs as JSON, with every step, expectation and trace event.
 
 use std::time::Duration;
 
@@ -8,13 +8,12 @@ use serde_json::{Value, json};
 use super::{LogState, PartitionState, Report, Row, State};
 use crate::error::Mistakes;
 
-/// The runs as one JSON value.
+/// Renders the runs as one JSON value.
 pub fn render(reports: &[Report]) -> Value {
     json!({ "held": reports.iter().all(Report::held), "runs": reports.iter().map(run).collect::<Vec<_>>() })
 }
 
-/// What is wrong with files, as the value that takes the place of runs: each mistake with its
-/// place, lines and columns from 1.
+/// Renders validation errors, in place of runs. Lines and columns are 1-based.
 pub fn mistakes<'a>(files: impl IntoIterator<Item = &'a Mistakes>) -> Value {
     let mistakes = files.into_iter().flat_map(|file| {
         file.places().map(|(line, column, mistake)| {
@@ -31,8 +30,8 @@ pub fn mistakes<'a>(files: impl IntoIterator<Item = &'a Mistakes>) -> Value {
     wrong(mistakes.collect())
 }
 
-/// Files that cannot be read, each with why not, as [`mistakes`] has it; without a name, what else
-/// kept every file from being run.
+/// Renders errors for unreadable files, in the same format as validation errors. An error without a
+/// file name prevented all files from running.
 pub fn unread<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str)>) -> Value {
     let mistake = |(file, message)| json!({ "file": file, "line": null, "column": null, "message": message, "label": null, "help": null });
     wrong(files.into_iter().map(mistake).collect())
@@ -42,7 +41,7 @@ fn wrong(mistakes: Vec<Value>) -> Value {
     json!({ "held": mistakes.is_empty(), "runs": [], "mistakes": mistakes })
 }
 
-/// Rows of a session, as those of a run are shown.
+/// Renders the timeline entries of a session in the same format as those of a run.
 pub fn rows(rows: &[Row]) -> Vec<Value> {
     rows.iter().map(row).collect()
 }
@@ -97,7 +96,7 @@ fn trace(event: &TraceEvent, began: Timestamp) -> Value {
     })
 }
 
-/// A cluster at one moment, as each row has it.
+/// Renders a cluster snapshot, as in each timeline entry.
 pub fn state(state: &State) -> Value {
     let brokers = state.brokers.iter().map(|(id, broker)| {
         json!({

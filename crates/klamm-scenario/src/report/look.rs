@@ -1,4 +1,4 @@
-//! A world as rows show it.
+//! Takes snapshots of a world for timeline entries.
 
 use std::fmt::Write as _;
 
@@ -8,11 +8,11 @@ use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatu
 
 use super::{BrokerState, ControllerState, LogState, PartitionState, Record, State};
 
-/// How much of a value is shown where not every record is, in characters.
+/// Maximum number of characters shown of a value, unless the whole log is shown.
 const MOST_OF_VALUE: usize = 200;
 
 impl State {
-    /// A cluster at this moment, with at most the `newest` records of each log.
+    /// Takes a snapshot of the cluster, with at most the last `max_records` records of each log.
     pub fn of(world: &World, newest: usize) -> Self {
         let (metadata, active, nodes) = (world.metadata(), world.active_controller(), world.nodes());
         let of = |role| nodes.iter().filter(move |node| node.role == role);
@@ -68,7 +68,7 @@ fn records(
     records
 }
 
-/// A record as it is shown.
+/// Converts a record for display.
 pub(crate) fn record(record: StoredRecord) -> Record {
     let value = if record.control {
         "(marker)".to_owned()
@@ -78,7 +78,7 @@ pub(crate) fn record(record: StoredRecord) -> Record {
     (record.offset, record.leader_epoch, value)
 }
 
-/// Bytes as text. What is no text, or would not be seen, is written as `\x00`.
+/// Converts bytes to a string. Invalid UTF-8 and control characters are escaped as `\x00`.
 fn readable(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {
@@ -104,7 +104,7 @@ fn shorten(value: &mut String) {
 }
 
 impl PartitionState {
-    /// A partition that stands so; `records` has those of a replica.
+    /// Creates a snapshot from a partition's status. `records` returns the records of a replica.
     pub(crate) fn new(
         status: &PartitionStatus,
         records: impl Fn(NodeId, &ReplicaStatus) -> Vec<Record>,

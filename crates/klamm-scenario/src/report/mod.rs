@@ -1,4 +1,4 @@
-//! What a run of a scenario was like, as values; and as text, JSON or a page.
+//! The results of a scenario run, and their rendering as text, JSON or HTML.
 
 pub mod html;
 pub mod json;
@@ -10,59 +10,59 @@ use std::time::Duration;
 use klamm_node::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_sorted::SortedMap;
 
-/// One way through a scenario file.
+/// The result of one run of a scenario.
 #[derive(Debug, Clone)]
 pub struct Report {
-    /// The file's name.
+    /// The file name.
     pub file: String,
     /// The scenario's id.
     pub id: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// The Kafka release whose behaviour it was run with, where the file names any.
+    /// The emulated Kafka version, if the file lists any.
     pub version: Option<String>,
-    /// The variant.
+    /// The variant, if the file lists any.
     pub variant: Option<String>,
-    /// The seed of every random draw.
+    /// The random seed.
     pub seed: u64,
-    /// How many expectations, or facts of one, were not checked, for they are about what cannot be
-    /// seen where it ran.
+    /// The number of expectations, or properties of one, that were skipped because the backend
+    /// cannot observe them.
     pub unseen: usize,
-    /// The steps, in order. It ends with the step that failed.
+    /// The steps in order. If the run failed, the last one is the failed step.
     pub rows: Vec<Row>,
 }
 
-/// One step.
+/// A timeline entry: one step, or one event of a run without a scenario.
 #[derive(Debug, Clone)]
 pub struct Row {
-    /// When it was over, counted from the first step.
+    /// The time at which the step finished, relative to the first step.
     pub at: Duration,
-    /// When the first step began, on the world's clock, which the trace goes by.
+    /// The start of the first step on the world's clock, which trace events use.
     pub began: Timestamp,
-    /// The line of the file that it stands in, from 1.
+    /// The 1-based line number in the file.
     pub line: usize,
-    /// The line as it reads.
+    /// The source line.
     pub text: String,
-    /// The lines of its block, where that is not steps.
+    /// The lines of the block, unless they are steps.
     pub block: Vec<String>,
-    /// Whether no text has it: it tells what happened.
+    /// Whether the entry describes an event instead of a line of a scenario.
     pub event: bool,
-    /// Whether it is prose.
+    /// Whether the entry is a note.
     pub prose: bool,
-    /// Whether it states what must hold.
+    /// Whether the entry is an expectation.
     pub expects: bool,
-    /// What clients and administrators were told during it.
+    /// The results that clients received during the step.
     pub told: Vec<String>,
-    /// What did not hold.
+    /// The checks that failed.
     pub failures: Vec<Failure>,
-    /// What was decided during it.
+    /// The trace events of the step.
     pub trace: Vec<TraceEvent>,
-    /// The cluster after it.
+    /// The cluster state after the step.
     pub state: State,
 }
 
 impl Row {
-    /// A row of nothing but a failure, before anything began.
+    /// Creates an entry for a failure before the first step.
     pub(crate) fn failed(failure: Failure) -> Self {
         Self {
             at: Duration::ZERO,
@@ -81,46 +81,45 @@ impl Row {
     }
 }
 
-/// Something that was expected and is not so.
+/// A failed check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Of what.
+    /// The subject of the check.
     pub what: String,
-    /// What was expected.
+    /// The expected value.
     pub expected: String,
-    /// What is.
+    /// The actual value.
     pub actual: String,
-    /// Why it is so, a line for each sentence, where klamm can tell.
+    /// An explanation of the actual value, one sentence per line, if klamm has one.
     pub why: Option<String>,
 }
 
-/// A cluster at one moment.
+/// A snapshot of the cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct State {
-    /// The brokers; none where they cannot be seen.
+    /// The brokers. Empty if the backend cannot observe them.
     pub brokers: SortedMap<NodeId, BrokerState>,
-    /// The controllers; none where they cannot be seen.
+    /// The controllers. Empty if the backend cannot observe them.
     pub controllers: SortedMap<NodeId, ControllerState>,
-    /// Every partition of every topic that is not internal.
+    /// The partitions of all non-internal topics.
     pub partitions: SortedMap<TopicPartition, PartitionState>,
 }
 
-/// A broker at one moment.
+/// A snapshot of a broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BrokerState {
-    /// Whether its process runs.
+    /// Whether the process is running.
     pub up: bool,
-    /// Whether the controller has fenced it, or does not know it; `None` while no controller runs
-    /// that could say so.
+    /// Whether the broker is fenced or unregistered. `None` if no controller is active.
     pub fenced: Option<bool>,
-    /// Whether its process is stopped, as by `SIGSTOP`.
+    /// Whether the process is suspended, as by `SIGSTOP`.
     pub paused: bool,
-    /// Whether the controller has not let it in since it started.
+    /// Whether the broker has not yet been admitted by the controller since it started.
     pub waiting: bool,
 }
 
 impl BrokerState {
-    /// How it is, in words.
+    /// Returns a short description of the state.
     pub const fn words(self) -> &'static str {
         match self {
             Self { paused: true, fenced: Some(true), .. } => "paused, fenced",
@@ -135,59 +134,54 @@ impl BrokerState {
     }
 }
 
-/// A controller at one moment.
+/// A snapshot of a controller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ControllerState {
-    /// Whether its process runs.
+    /// Whether the process is running.
     pub up: bool,
-    /// Whether its process is stopped, as by `SIGSTOP`.
+    /// Whether the process is suspended, as by `SIGSTOP`.
     pub paused: bool,
-    /// Whether it decides for the cluster.
+    /// Whether this is the active controller.
     pub active: bool,
 }
 
-/// A partition at one moment.
+/// A snapshot of a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartitionState {
-    /// The leader.
     pub leader: Option<NodeId>,
-    /// Its epoch.
     pub leader_epoch: i32,
-    /// The partition's epoch.
     pub partition_epoch: i32,
     /// The in-sync replicas.
     pub isr: Vec<NodeId>,
     /// The eligible leader replicas.
     pub elr: Vec<NodeId>,
-    /// The replicas, and the log of each whose broker runs.
+    /// The replicas, each with its log if its broker is running.
     pub replicas: Vec<(NodeId, Option<LogState>)>,
 }
 
-/// A record: its offset, the leader epoch of its batch, its value.
+/// A record's offset, the leader epoch of its batch, and its value.
 pub type Record = (i64, i32, String);
 
-/// A replica's log at one moment.
+/// A snapshot of a replica's log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogState {
-    /// The first offset.
+    /// The log start offset.
     pub start: i64,
-    /// The next offset.
+    /// The log end offset.
     pub end: i64,
-    /// The high watermark.
     pub high_watermark: i64,
-    /// The last stable offset: below it every transaction is decided.
+    /// The last stable offset. All transactions below it are complete.
     pub last_stable_offset: i64,
-    /// The records: offset, leader epoch, value.
     pub records: Vec<Record>,
 }
 
 impl Report {
-    /// Whether everything held.
+    /// Returns `true` if all checks passed.
     pub fn held(&self) -> bool {
         self.rows.iter().all(|row| row.failures.is_empty())
     }
 
-    /// Which of several runs it is: its release, its variant, its seed where it is not the file's.
+    /// Returns a label that distinguishes this run: its Kafka version and variant.
     pub fn name(&self) -> String {
         let version = self.version.as_ref().map(|version| format!("Kafka {version}"));
         let parts: Vec<_> = version.into_iter().chain(self.variant.clone()).collect();

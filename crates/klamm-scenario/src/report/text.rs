@@ -1,4 +1,4 @@
-//! A run as text: one row a step, and under it the replicas where something changed.
+//! Renders a run as text: one line per step, followed by the partitions that changed.
 
 use std::fmt::Write as _;
 
@@ -7,19 +7,19 @@ use klamm_node::NodeId;
 use super::{LogState, PartitionState, Record, Report, Row, State};
 use crate::run::time;
 
-/// How many records of a log are shown one by one: the newest.
+/// The number of latest records of a log that are shown individually.
 const SHOWN: usize = 8;
 
-/// How a run is shown.
+/// Options for the text report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Style {
-    /// Whether colours are used. They never say anything that the text does not.
+    /// Whether to use colors. They never carry information that the text lacks.
     pub colour: bool,
-    /// Whether what was decided is shown for each step.
+    /// Whether to show the trace events of each step.
     pub trace: bool,
 }
 
-/// The whole run.
+/// Renders a whole run.
 pub fn render(report: &Report, style: Style) -> String {
     let mut out = String::new();
     let paint = Paint(style.colour);
@@ -33,28 +33,29 @@ pub fn render(report: &Report, style: Style) -> String {
     }
     let _ = writeln!(out, "{}", verdict(report, paint));
     if report.unseen > 0 {
-        let _ = writeln!(out, "not checked, for it cannot be seen here: {} expectations", report.unseen);
+        let _ =
+            writeln!(out, "skipped {} expectations that cannot be observed on this cluster", report.unseen);
     }
     out
 }
 
-/// Rows of a session. Under the one that failed stand the cluster, and what was decided since the
-/// row before.
+/// Renders the timeline entries of a session. A failed entry also shows the cluster state and its
+/// trace events.
 pub fn rows(rows: &[Row]) -> String {
     let mut out = String::new();
     for row in rows {
-        // Only what a failure is about is shown.
+        // Compare with the entry's own state, so that partitions are shown only for a failure.
         render_row(row, &row.state, Style::default(), &mut out);
     }
     out
 }
 
-/// Its id, and its title where it has one.
+/// Returns the scenario's id, and its title if it has one.
 fn heading(report: &Report) -> String {
     if report.title.is_empty() { report.id.clone() } else { format!("{}: {}", report.id, report.title) }
 }
 
-/// One line: whether it held.
+/// Renders a one-line summary with the verdict.
 pub fn summary(report: &Report, style: Style) -> String {
     let name = report.name();
     let name = if name.is_empty() { String::new() } else { format!(" ({name})") };
@@ -142,9 +143,9 @@ fn render_partition(
             }),
             format!("leader {leader} epoch {}", partition.leader_epoch),
         ),
-        // A client sees no partition epoch.
+        // A client cannot observe the partition epoch.
         match partition.partition_epoch {
-            -1 => "replicas not seen".to_owned(),
+            -1 => "replicas not observable".to_owned(),
             epoch => changed(
                 old.is_some_and(|old| old.partition_epoch != epoch),
                 format!("partition epoch {epoch}"),
@@ -179,8 +180,8 @@ fn render_partition(
     }
 }
 
-/// `r0..r9@0 a10@0 ┊ a11@0 end 12 high watermark 11`: the mark stands before the first record above
-/// the high watermark. Of a log too long to show, the beginning is only offsets: `0..99@0`.
+/// Renders a log, for example `r0..r9@0 a10@0 ┊ a11@0 end 12 high watermark 11`. The `┊` marks the
+/// high watermark. The start of a long log is abbreviated to offsets: `0..99@0`.
 fn render_log(log: &LogState) -> String {
     let mut out = String::new();
     let runs = runs(log);
@@ -193,7 +194,7 @@ fn render_log(log: &LogState) -> String {
             marked = true;
         }
         if at < folded {
-            // What is of one epoch, on one side of the high watermark.
+            // Fold records of the same epoch on the same side of the high watermark.
             let alike = |run: &&&[Record]| run[0].1 == *epoch && (run[0].0 >= log.high_watermark) == marked;
             let count = runs[at..folded].iter().take_while(alike).count();
             let last = runs[at + count - 1].last().map_or(*first, |(offset, ..)| *offset);
@@ -217,9 +218,8 @@ fn render_log(log: &LogState) -> String {
     format!("{out} {start} end {}  high watermark {}", log.end, log.high_watermark)
 }
 
-/// Records that read as one range, as scenarios write it: three or more with numbers that follow
-/// each other, of one epoch, on one side of the high watermark. Every other record is a run of its
-/// own.
+/// Groups records into ranges in scenario syntax: three or more consecutively numbered records of
+/// the same epoch, on the same side of the high watermark. Every other record forms its own group.
 fn runs(log: &LogState) -> Vec<&[Record]> {
     let follows = |(offset, epoch, value): &Record, (next, same, name): &Record| {
         let (prefix, number) = numbered(value);
@@ -235,7 +235,7 @@ fn runs(log: &LogState) -> Vec<&[Record]> {
         .collect()
 }
 
-/// What a name begins with, and the number that it ends with.
+/// Splits a name into its prefix and trailing number.
 fn numbered(name: &str) -> (&str, Option<u64>) {
     let (prefix, digits) = name.split_at(name.trim_end_matches(|c: char| c.is_ascii_digit()).len());
     (prefix, digits.parse().ok())
@@ -248,7 +248,7 @@ fn ids(ids: &[NodeId]) -> String {
     ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// Colours, where they are wanted.
+/// Applies ANSI colors if enabled.
 #[derive(Debug, Clone, Copy)]
 struct Paint(bool);
 
@@ -300,8 +300,8 @@ mod tests {
     fn a_log_reads_as_a_scenario_writes_it() {
         let three = [(0, "r0"), (0, "r1"), (0, "r2")];
         assert_eq!(rendered(&three, 3), "r0..r2@0 ┊");
-        // Neither the high watermark nor an epoch is hidden in a range, and two records are not
-        // one.
+        // A range never spans the high watermark or an epoch change, and needs at least three
+        // records.
         assert_eq!(rendered(&three, 1), "r0@0 ┊ r1@0 r2@0");
         assert_eq!(rendered(&[three[0], three[1], (1, "r2"), (1, "a")], 0), "┊ r0@0 r1@0 r2@1 a@1");
         assert_eq!(rendered(&[(0, "r9"), (0, "r10"), (0, "r11"), (0, "x11")], 4), "r9..r11@0 x11@0 ┊");

@@ -1,4 +1,4 @@
-//! Requests as values, and what their answers say.
+//! Builds the runner's requests and parses their responses.
 
 use std::time::Duration;
 
@@ -33,14 +33,14 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use crate::step::{Admin, Placement, Resource, TopicSpec};
 use crate::theatre::Answer;
 
-/// How long brokers may take over what an administrator asks.
+/// The `timeout_ms` of admin requests.
 const ADMIN_TIMEOUT_MS: i32 = 30_000;
 
 fn topic_name(topic: &str) -> TopicName {
     TopicName(StrBytes::from(topic.to_owned()))
 }
 
-/// Kafka's name for an error's number.
+/// Returns Kafka's name for an error code.
 pub(crate) fn error_name(code: i16) -> String {
     ErrorCode::from_code(code).map_or_else(|| format!("error {code}"), |code| code.name().to_owned())
 }
@@ -57,7 +57,7 @@ pub(crate) fn metadata(topic: &str, create: bool) -> Request {
     )
 }
 
-/// A partition's leader, or Kafka's name of why there is none.
+/// Returns a partition's leader from a Metadata response, or the name of the error.
 pub(crate) fn leader(answer: &Response, partition: i32) -> Result<NodeId, String> {
     let Some(ResponseKind::Metadata(answer)) = kind(answer) else {
         return Err(refusal(answer).map_or("DISCONNECTED", ErrorCode::name).to_owned());
@@ -78,7 +78,8 @@ pub(crate) fn leader(answer: &Response, partition: i32) -> Result<NodeId, String
     }
 }
 
-/// Why a client was not let in, where its request came to no more than that.
+/// Returns the authentication error, if the request failed before it was sent because SASL
+/// authentication failed.
 pub(crate) fn refusal(answer: &Response) -> Option<ErrorCode> {
     match kind(answer) {
         Some(ResponseKind::SaslAuthenticate(answer)) => ErrorCode::from_code(answer.error_code),
@@ -102,7 +103,7 @@ pub(crate) fn init_producer_id() -> Request {
     )
 }
 
-/// Producer id and epoch.
+/// Returns the producer id and epoch from an InitProducerId response.
 pub(crate) fn identity(answer: &Response) -> Result<(i64, i16), String> {
     match kind(answer) {
         Some(ResponseKind::InitProducerId(answer)) if answer.error_code == 0 => {
@@ -119,15 +120,15 @@ pub(crate) struct Produce<'a> {
     pub(crate) to: &'a TopicPartition,
     pub(crate) acks: i16,
     pub(crate) timeout_ms: i32,
-    /// Producer id, epoch, and first sequence.
+    /// The producer id, epoch and base sequence.
     pub(crate) identity: Option<(i64, i16, i32)>,
     pub(crate) values: &'a [String],
-    /// Whether the records have no value after all.
+    /// Whether to send the records with null values.
     pub(crate) tombstones: bool,
     pub(crate) key: Option<&'a str>,
     /// The records' timestamp.
     pub(crate) wall: i64,
-    /// The transaction that they belong to.
+    /// The transactional id, for a transactional batch.
     pub(crate) transactional_id: Option<&'a str>,
 }
 
@@ -147,7 +148,7 @@ pub(crate) fn produce(produce: &Produce<'_>) -> Request {
     produce_bytes(produce.to, produce.acks, produce.timeout_ms, produce.transactional_id, records)
 }
 
-/// Produces a batch as it is.
+/// Builds a Produce request for an encoded batch.
 pub(crate) fn produce_bytes(
     to: &TopicPartition,
     acks: i16,
@@ -167,8 +168,8 @@ pub(crate) fn produce_bytes(
     )
 }
 
-/// The error and base offset of the one partition in a Produce response, and for how many
-/// milliseconds it says that the producer is throttled.
+/// Returns the error code and base offset of the only partition in a Produce response, and the
+/// throttle time in milliseconds.
 pub(crate) fn produced(answer: &Response) -> (i16, i64, i32) {
     let Some(ResponseKind::Produce(answer)) = kind(answer) else {
         return (refusal(answer).map_or(-1, ErrorCode::code), -1, 0);
@@ -179,7 +180,7 @@ pub(crate) fn produced(answer: &Response) -> (i16, i64, i32) {
         .map_or((-1, -1, throttle_ms), |partition| (partition.error_code, partition.base_offset, throttle_ms))
 }
 
-/// What to read.
+/// The parameters of a Fetch request.
 #[derive(Debug)]
 pub(crate) struct Fetch<'a> {
     pub(crate) partition: &'a TopicPartition,
@@ -243,7 +244,7 @@ pub(crate) fn create_topic(spec: &TopicSpec) -> Request {
     )
 }
 
-/// What an administrator asks, and in which version.
+/// Returns the API key, version and request for an admin operation.
 pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
     match ask {
         Admin::CreateTopic(topic) => {
@@ -319,7 +320,7 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
             let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
             (ApiKey::AlterClientQuotas, 1, Request::AlterClientQuotas(request))
         }
-        // The runner asks for each mechanism.
+        // The runner sends one request per mechanism instead.
         Admin::AlterUser { .. } => {
             let request = AlterUserScramCredentialsRequest::default();
             (ApiKey::AlterUserScramCredentials, 0, Request::AlterUserScramCredentials(request))
@@ -355,8 +356,7 @@ pub(crate) fn admin(ask: &Admin) -> (ApiKey, i16, Request) {
     }
 }
 
-/// What an administrator's request ended in: Kafka's name of an error, and what the broker says
-/// about it.
+/// Returns the error name and the broker's error message for an admin request.
 pub(crate) fn admin_result(answer: &Answer) -> (String, Option<String>) {
     let Answer::Response(answer) = answer else { return ("DISCONNECTED".to_owned(), None) };
     let text = |message: &Option<StrBytes>| message.as_ref().map(ToString::to_string);
@@ -414,7 +414,8 @@ pub(crate) fn admin_result(answer: &Answer) -> (String, Option<String>) {
             let refused = answer.filter_results.iter().find(|acl| acl.error_code != 0);
             match refused {
                 Some(acl) => (acl.error_code, text(&acl.error_message)),
-                // Kafka has no error for it, and whoever says so means an ACL that is there.
+                // Kafka returns no error if nothing matches, but the step refers to an ACL that
+                // should exist.
                 None if answer.filter_results.iter().any(|acl| acl.matching_acls.is_empty()) => {
                     return (ErrorCode::ResourceNotFound.name().to_owned(), None);
                 }

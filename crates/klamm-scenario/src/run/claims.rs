@@ -1,4 +1,5 @@
-//! Requests in a member's name that its own client would not send any more, or not yet.
+//! Raw requests with a member's identity that its own client would not send, such as a commit with
+//! a stale generation.
 
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::{GroupId, HeartbeatRequest, OffsetCommitRequest, ResponseKind, TopicName};
@@ -14,14 +15,14 @@ use crate::theatre::{Answer, Theatre};
 impl<T: Theatre> Runner<T> {
     pub(super) fn claim(&mut self, claim: &Claim) -> Vec<Failure> {
         let Some(actual) = self.claimed(claim) else { return Vec::new() };
-        self.told.push(format!("{} is answered {actual}", claim.client));
+        self.told.push(format!("{} received {actual}", claim.client));
         if actual == claim.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("what {} is answered", claim.client), claim.error.clone(), actual)]
+        vec![Failure::new(format!("the response to {}", claim.client), claim.error.clone(), actual)]
     }
 
-    /// What is answered, if that is waited for.
+    /// Sends the request. Returns the error name, or `None` if the step does not wait.
     fn claimed(&mut self, claim: &Claim) -> Option<String> {
         let refused = |error: ErrorCode| Some(error.name().to_owned());
         let Some((client, spec)) = self.member_and_spec(&claim.client) else {

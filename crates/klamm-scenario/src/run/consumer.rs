@@ -1,4 +1,4 @@
-//! A consumer that is told step by step what to read.
+//! A simple consumer that fetches only when a step requests it.
 
 use std::time::Duration;
 
@@ -23,13 +23,13 @@ pub(crate) struct Consumer {
     told: Vec<String>,
 }
 
-/// What it has read of a partition.
+/// The consumer's progress in one partition.
 #[derive(Debug, Default)]
 pub(crate) struct Position {
     next: i64,
-    /// Values with their offsets, in the order in which they were read.
+    /// The offsets and values read, in order.
     pub(crate) records: Vec<(i64, String)>,
-    /// What the last read ended in.
+    /// The error name of the last read.
     pub(crate) error: Option<String>,
 }
 
@@ -67,13 +67,12 @@ impl Consumer {
         self.partitions.get(partition)
     }
 
-    /// How long a read may take: each broker may be asked who leads, and then one for records.
+    /// Returns the maximum duration of a read: a Metadata request to each broker, then one Fetch.
     pub(crate) fn patience(&self, brokers: usize) -> Duration {
         self.spec.request_timeout * u32::try_from(brokers + 1).unwrap_or(u32::MAX)
     }
 
-    /// Its number among the clients, its `request.timeout.ms`, and whether it reads only what is
-    /// committed.
+    /// Returns the client number, its `request.timeout.ms`, and whether it uses `read_committed`.
     pub(crate) const fn asks_as(&self) -> (u32, Duration, bool) {
         (self.client, self.spec.request_timeout, self.spec.read_committed)
     }
@@ -97,7 +96,7 @@ impl Consumer {
     fn step(&mut self, wire: &mut impl Wire) -> bool {
         let Some(reading) = &mut self.reading else { return false };
         match &reading.state {
-            // Who leads, another broker knows too.
+            // Try the next broker for the metadata.
             State::Locating(ticket, place)
                 if reading.until <= wire.now() && place + 1 < wire.brokers().len() =>
             {
@@ -169,7 +168,7 @@ impl Consumer {
         let Some(partition) = partition else {
             let broker = self.reading.as_ref().and_then(|reading| reading.what.broker);
             return match (broker, response.throttle_time_ms) {
-                // Its next fetch is not begun before that time.
+                // The broker delays the next fetch by the throttle time.
                 (Some(broker), by) if by > 0 => {
                     self.told.push(format!("{} is throttled for {by} ms", self.spec.name));
                     self.fetch(broker, wire)
@@ -181,14 +180,15 @@ impl Consumer {
             return self.end(partition.error_code.name());
         }
         if let Some(end) = partition.diverging_epoch.as_ref().filter(|end| end.epoch >= 0) {
-            self.told.push(format!("{}: epoch {} ended at {}", self.spec.name, end.epoch, end.end_offset));
+            self.told
+                .push(format!("{}: epoch {} ends at offset {}", self.spec.name, end.epoch, end.end_offset));
             return self.end("DIVERGING_EPOCH");
         }
         let preferred = NodeId(partition.preferred_read_replica.0);
         if preferred.0 >= 0
             && self.reading.as_ref().is_some_and(|reading| reading.what.broker != Some(preferred))
         {
-            self.told.push(format!("{} is sent to read from broker {preferred}", self.spec.name));
+            self.told.push(format!("{} is redirected to broker {preferred}", self.spec.name));
             return self.fetch(preferred, wire);
         }
         if !self.read(&partition) {
@@ -198,14 +198,14 @@ impl Consumer {
         broker.is_some_and(|broker| self.fetch(broker, wire))
     }
 
-    /// Takes the records of an answer; false when it brought nothing new.
+    /// Stores the records of a response. Returns `false` if the position did not advance.
     fn read(&mut self, answer: &FetchPartition) -> bool {
         let Some(reading) = &mut self.reading else { return false };
         let Some(position) = self.partitions.get_mut(&reading.what.partition) else { return false };
         let before = position.next;
         let mut aborted: Vec<_> = answer.aborted_transactions.iter().flatten().collect();
         aborted.sort_by_key(|txn| std::cmp::Reverse(txn.first_offset));
-        // Producers whose transaction was aborted, from its first offset to its marker.
+        // The producers with an aborted transaction, from its first offset to its marker.
         let mut hidden = SortedSet::new();
         let bytes: Bytes = answer.records.concat().into();
         for batch in BatchIter::new(bytes).map_while(Result::ok) {

@@ -1,5 +1,5 @@
-//! The way of a run's clients to the brokers: whoever is somebody logs in first, as Kafka's own
-//! clients do.
+//! Wraps a backend so that clients with credentials complete SASL authentication before their first
+//! request, as Kafka's clients do.
 
 use std::ops::{Deref, DerefMut};
 
@@ -11,35 +11,35 @@ use klamm_world::login::{Asked, Credentials, Login, Progress, renew_after};
 
 use crate::theatre::{Answer, Theatre, Ticket, Wire};
 
-/// Tickets of clients that log in are this one and those after it: a request may have to wait
-/// before the theatre is asked.
+/// The first ticket for requests of authenticating clients. They need their own tickets because a
+/// request may be queued before it reaches the backend.
 const FIRST: u64 = 1 << 62;
 
-/// A theatre, and how far the logins of its clients are.
+/// A backend, with the SASL state of its clients.
 #[derive(Debug)]
 pub(super) struct Entrance<T> {
     theatre: T,
     users: SortedMap<u32, Credentials>,
     doors: SortedMap<(u32, NodeId), Door>,
     requests: SortedMap<Ticket, Sent>,
-    /// The connections over which clients were not let in.
+    /// The connections on which authentication failed.
     refused: SortedMap<(u32, NodeId), u64>,
     next: u64,
     rng: Rng,
 }
 
-/// A client's connection to a broker.
+/// The SASL state of a client's connection to a broker.
 #[derive(Debug)]
 struct Door {
-    /// The connection that it logged in on last, by its number.
+    /// The number of the connection that was last authenticated.
     connection: Option<u64>,
-    /// When it is to log in again.
+    /// The time to re-authenticate.
     renew_at: Timestamp,
     login: Option<(Login, Ticket)>,
     waiting: Vec<(Ticket, Asked)>,
 }
 
-/// Where a request of such a client is.
+/// The state of a request from an authenticating client.
 #[derive(Debug)]
 enum Sent {
     Waits((u32, NodeId)),
@@ -74,19 +74,20 @@ impl<T: Theatre> Entrance<T> {
         }
     }
 
-    /// Has a client log in before it asks for anything.
+    /// Makes a client authenticate before its first request.
     ///
     /// # Errors
-    /// When no listener lets anybody log in.
+    ///
+    /// Returns an error if the cluster has no SASL listener.
     pub(super) fn admit(&mut self, client: u32, credentials: Credentials) -> Result<(), String> {
         if !self.theatre.let_log_in(client) {
-            return Err("no listener of this cluster lets clients log in".to_owned());
+            return Err("this cluster has no SASL listener".to_owned());
         }
         self.users.insert(client, credentials);
         Ok(())
     }
 
-    /// Closes every connection.
+    /// Closes all connections.
     pub(super) fn hang_up(&mut self) {
         self.theatre.hang_up();
         self.doors.clear();
@@ -94,7 +95,7 @@ impl<T: Theatre> Entrance<T> {
         self.users.clear();
     }
 
-    /// Goes on with a login, and lets through what waits for it.
+    /// Advances the authentication, and sends the queued requests once it succeeds.
     fn go_on(&mut self, at: (u32, NodeId)) {
         while let Some(door) = self.doors.get_mut(&at)
             && let Some((login, ticket)) = &mut door.login
@@ -102,7 +103,7 @@ impl<T: Theatre> Entrance<T> {
         {
             let progress = match answer {
                 Answer::Response(response) => login.take(&response),
-                // What waits for it is told so, and the next request begins anew.
+                // Fail the queued requests. The next request starts a new authentication.
                 Answer::Nothing | Answer::Closed => {
                     self.end(at, || Answer::Closed);
                     return;
@@ -135,7 +136,7 @@ impl<T: Theatre> Entrance<T> {
         }
     }
 
-    /// Ends a login that came to nothing, and whatever waits for it.
+    /// Ends a failed authentication and completes its queued requests.
     fn end(&mut self, at: (u32, NodeId), answer: impl Fn() -> Answer) {
         let Some(door) = self.doors.remove(&at) else { return };
         for (own, _) in door.waiting {
@@ -143,15 +144,15 @@ impl<T: Theatre> Entrance<T> {
         }
     }
 
-    /// Waits until a broker has closed the connection over which it did not let a client in: in
-    /// real time that is a moment later.
+    /// Waits until the broker has closed the connection on which authentication failed. In real
+    /// time, that happens slightly later.
     fn leave(&mut self, at: (u32, NodeId)) {
         let Some(refused) = self.refused.remove(&at) else { return };
         let until = self.theatre.now() + self.theatre.leeway();
         while self.theatre.connection(at.0, at.1) == Some(refused) && self.theatre.step(until) {}
     }
 
-    /// Begins to log in where that is needed.
+    /// Starts authentication if it is needed.
     fn log_in(&mut self, at: (u32, NodeId)) {
         self.leave(at);
         let Some(credentials) = self.users.get(&at.0) else { return };
@@ -171,13 +172,15 @@ impl<T: Theatre> Entrance<T> {
     }
 }
 
-/// What a request comes to whose client is not let in: the answer to its login.
+/// Returns the result for a request whose client failed to authenticate: a SaslAuthenticate error
+/// response.
 fn refused(error: ErrorCode) -> Answer {
     let answer = SaslAuthenticateResponse::default().with_error_code(error.code());
     Answer::Response(Box::new(Response::from(ResponseKind::SaslAuthenticate(answer))))
 }
 
-/// What [`Wire`] says, as methods of its own: they are found before those of the theatre.
+/// Inherent versions of the [`Wire`] methods. They take precedence over the backend's methods,
+/// which are reachable through `Deref`.
 impl<T: Theatre> Entrance<T> {
     pub(super) fn ask(
         &mut self,

@@ -1,4 +1,4 @@
-//! Transactional ids near the end of their epochs.
+//! Sets a transactional id's producer epoch, to test epoch exhaustion.
 
 use klamm_node::TopicPartition;
 use klamm_wire::internal::Schema as _;
@@ -10,15 +10,14 @@ use super::{Runner, ask};
 use crate::step::TransactionStep;
 use crate::theatre::{Answer, Theatre};
 
-/// Where coordinators keep what they know.
+/// The topic in which transaction coordinators store their state.
 const STATE_TOPIC: &str = "__transaction_state";
-/// The client id that Kafka lets write to internal topics (`AdminUtils.ADMIN_CLIENT_ID`).
+/// The client id that Kafka allows to write to internal topics (`AdminUtils.ADMIN_CLIENT_ID`).
 const ADMIN_CLIENT: &str = "__admin_client";
 
 impl<T: Theatre> Runner<T> {
-    /// Writes the coordinator's record of a transactional id, as an administrator can
-    /// (`AdminUtils`): what it says of the producer is what the coordinator knows once it has
-    /// loaded its log again.
+    /// Writes the transaction log record of a transactional id directly, as an admin client may
+    /// (`AdminUtils`). The coordinator sees the new epoch after it reloads its log.
     pub(super) fn write_epoch(&mut self, step: &TransactionStep, epoch: i16) -> String {
         let Some(producer) = self.producers.get(&step.client) else { return String::new() };
         let (Some(spec), Some((producer_id, _))) =

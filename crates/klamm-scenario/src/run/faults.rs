@@ -1,4 +1,4 @@
-//! Injects faults, heals them, and finds those that never fired.
+//! Injects and heals faults, and reports those that never fired.
 
 use klamm_sorted::SortedMap;
 use klamm_world::fault::{ClusterFault, NodeFault};
@@ -15,11 +15,11 @@ pub(super) struct Injected {
     id: FaultId,
     name: Option<String>,
     may_not_fire: bool,
-    /// The line that it stands in.
+    /// The line number of the step.
     line: usize,
 }
 
-/// What a node's owner does to it is a command of its own.
+/// Returns the command for a node lifecycle fault, which takes effect immediately.
 const fn at_once(fault: &Fault) -> Option<Command> {
     match fault {
         Fault::Node { node, fault: NodeFault::Start } => Some(Command::Start(*node)),
@@ -32,15 +32,15 @@ const fn at_once(fault: &Fault) -> Option<Command> {
 
 impl<T: Theatre> Runner<T> {
     pub(super) fn inject(&mut self, all: &[Inject]) -> Vec<Failure> {
-        // In a session a name is given again, when the fault that had it is over. In a file, faults
-        // of one name belong together.
+        // In a session, a name can be reused after its fault has ended. In a file, faults with the
+        // same name belong together.
         if self.brief {
             self.rename(all);
         }
         for inject in all {
             let Some(id) = self.stage.next_fault_id() else { break };
             if let Err(error) = self.stage.check_fault(&inject.fault) {
-                return vec![Failure::new(inject.fault.to_string(), "it can be", error)];
+                return vec![Failure::new(inject.fault.to_string(), "a valid fault", error)];
             }
             if let Some(command) = at_once(&inject.fault) {
                 self.stage.command(command);
@@ -48,7 +48,7 @@ impl<T: Theatre> Runner<T> {
             }
             self.stage.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
             if let Some(refused) = self.stage.take_refusals().pop() {
-                return vec![Failure::new(inject.fault.to_string(), "it can be", refused)];
+                return vec![Failure::new(inject.fault.to_string(), "a valid fault", refused)];
             }
             self.faults.push(Injected {
                 id,
@@ -60,7 +60,7 @@ impl<T: Theatre> Runner<T> {
         Vec::new()
     }
 
-    /// Ends the faults with these names; all of them, when there are none.
+    /// Heals the faults with these names, or all faults if `names` is empty.
     pub(super) fn heal(&mut self, names: &[String]) {
         if names.is_empty() {
             self.stage.command(Command::HealAll);
@@ -75,8 +75,8 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Frees the names that are given again. Whether one of those that had a name has fired counts
-    /// for all of them.
+    /// Releases the names that are being reused. If one fault with a name has fired, that counts
+    /// for all faults with that name.
     fn rename(&mut self, all: &[Inject]) {
         for name in all.iter().filter_map(|new| new.name.as_ref()) {
             let fired = self.fired(name) > 0;
@@ -87,7 +87,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Each name of a fault, and whether that may still fire.
+    /// Returns each fault name, and whether that fault can still fire.
     pub(super) fn named_faults(&self) -> SortedMap<String, bool> {
         let mut named = SortedMap::new();
         for fault in &self.faults {
@@ -98,17 +98,17 @@ impl<T: Theatre> Runner<T> {
         named
     }
 
-    /// Whether a fault that was injected here may still fire.
+    /// Returns `true` if a fault injected by this runner can still fire.
     pub(super) fn has_armed(&self) -> bool {
         self.faults.iter().any(|fault| self.status(fault.id).is_some_and(|status| status.armed))
     }
 
-    /// The faults that were injected since there were `count`.
+    /// Returns the faults injected after the first `count`.
     pub(super) fn faults_from(&self, count: usize) -> Vec<FaultId> {
         self.faults.iter().skip(count).filter_map(|fault| Some(self.status(fault.id)?.id)).collect()
     }
 
-    /// Heals every fault that was injected here, and forgets them.
+    /// Heals and forgets all faults injected by this runner.
     pub(super) fn end_faults(&mut self) {
         for fault in std::mem::take(&mut self.faults) {
             if self.status(fault.id).is_some_and(|status| status.armed) {
@@ -121,21 +121,21 @@ impl<T: Theatre> Runner<T> {
         self.stage.fault(id)
     }
 
-    /// How often the faults of a name have fired.
+    /// Returns the number of times that the faults with this name have fired.
     pub(super) fn fired(&self, name: &str) -> u64 {
         let named = self.faults.iter().filter(|fault| fault.name.as_deref() == Some(name));
         named.filter_map(|fault| self.status(fault.id)).map(|status| status.fired).sum()
     }
 
-    /// Faults that never fired: a scenario that holds in spite of them may hold because they were
-    /// inert.
+    /// Returns a failure for each fault that never fired, because the scenario may have passed only
+    /// for that reason.
     pub(super) fn inert(&self) -> Vec<Failure> {
         let inert = self.faults.iter().filter(|fault| !fault.may_not_fire && !self.any_fired(fault));
         let mut failures: Vec<Failure> = Vec::new();
         for fault in inert {
             let Some(status) = self.status(fault.id) else { continue };
-            // What is done at once cannot be inert. Files are not told of what lasts and was healed
-            // before it fired, either.
+            // An immediate fault always takes effect. In a file, a lasting node or cluster fault
+            // that was healed before it fired is not reported either.
             let lasts = matches!(
                 status.fault,
                 Fault::Cluster(ClusterFault::HoldIsr { .. })
@@ -161,7 +161,7 @@ impl<T: Theatre> Runner<T> {
             {
                 failures.push(Failure::new(
                     what,
-                    "it fires at least once, or is said to be `may-not-fire=#true`",
+                    "it fires at least once, or has `may-not-fire=#true`",
                     "it never fired",
                 ));
             }
@@ -169,7 +169,7 @@ impl<T: Theatre> Runner<T> {
         failures
     }
 
-    /// Of faults that one line injected under one name, one is enough.
+    /// Returns `true` if the fault, or another with the same name, has fired.
     fn any_fired(&self, fault: &Injected) -> bool {
         match &fault.name {
             Some(name) => self.fired(name) > 0,

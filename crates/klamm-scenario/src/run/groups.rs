@@ -1,4 +1,4 @@
-//! What must hold of a group and of its members.
+//! Checks expectations about groups and their members.
 
 use super::Runner;
 use super::hold::{Check, node, or_empty};
@@ -11,7 +11,7 @@ impl<T: Theatre> Runner<T> {
         let mut check = Check::new(format!("member {client}"));
         let id = self.member_id(client);
         let Some(member) = id.and_then(|id| self.stage.client_member(id)) else {
-            return check.unless(false, "it is in a group".to_owned(), "it never joined one".to_owned());
+            return check.unless(false, "a member of a group".to_owned(), "never joined a group".to_owned());
         };
         for fact in facts {
             match fact {
@@ -40,7 +40,11 @@ impl<T: Theatre> Runner<T> {
         let groups = self.stage.groups();
         let mut check = Check::new(format!("group {group}"));
         let Some(status) = groups.get(group.as_bytes()) else {
-            return check.unless(false, "it exists".to_owned(), "no coordinator knows it".to_owned());
+            return check.unless(
+                false,
+                "the group exists".to_owned(),
+                "no coordinator knows the group".to_owned(),
+            );
         };
         for fact in facts {
             match fact {

@@ -1,4 +1,4 @@
-//! Transactions that somebody has to end by hand (KIP-664).
+//! Manually aborts hanging transactions (KIP-664).
 
 use klamm_node::TopicPartition;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
@@ -11,9 +11,9 @@ use super::{ADMINISTRATOR, Runner, ask};
 use crate::theatre::{Answer, Theatre};
 
 impl<T: Theatre> Runner<T> {
-    /// Aborts what is open in a partition from an offset on, or the first that is, as
-    /// `kafka-transactions.sh abort` does: the partition's leader tells whose it is, and is sent a
-    /// marker. No coordinator is asked. Returns Kafka's name of how it ended.
+    /// Aborts the open transaction that starts at the given offset, or else the earliest one, as
+    /// `kafka-transactions.sh abort` does. It looks up the producer at the partition's leader and
+    /// sends the leader an abort marker, bypassing the coordinator. Returns the error name.
     pub(super) fn abort_by_hand(&mut self, of: &TopicPartition, start: Option<i64>) -> String {
         let request = DescribeProducersRequest::default().with_topics(vec![
             TopicRequest::default()
@@ -31,7 +31,7 @@ impl<T: Theatre> Runner<T> {
             None => producer.current_txn_start_offset >= 0,
         };
         let open = producers.iter().filter(begins).min_by_key(|producer| producer.current_txn_start_offset);
-        // Kafka's tool says in words that there is none.
+        // Kafka's tool prints a message in this case instead of an error code.
         let Some(producer) = open else { return ErrorCode::InvalidTxnState.name().to_owned() };
         let marker = WritableTxnMarker::default()
             .with_producer_id(producer.producer_id)

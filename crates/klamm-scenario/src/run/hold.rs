@@ -1,4 +1,4 @@
-//! Whether expectations hold.
+//! Checks expectations against the cluster.
 
 use std::time::Duration;
 
@@ -12,19 +12,19 @@ use crate::expect::{BrokerFact, Expectation, PartitionFact, RecordPattern, Repli
 use crate::report::Failure;
 use crate::theatre::{Sight, Theatre};
 
-/// How many events are shown that were nearly the one that is meant.
+/// Maximum number of near-miss trace events to show.
 const SHOWN: usize = 5;
-/// How exact a time that a broker tells is taken where time is real.
+/// The tolerance for a throttle time when running in real time.
 const ABOUT: Duration = Duration::from_millis(500);
 
 impl<T: Theatre> Runner<T> {
-    /// What of all this does not hold now.
+    /// Returns the failures of the expectations that do not pass now.
     pub(super) fn check(&self, all: &[Expectation]) -> Vec<Failure> {
         all.iter().flat_map(|expectation| self.check_one(expectation)).collect()
     }
 
-    /// The same, for a person: where an event never happened, with those that were nearly it, and
-    /// with why a partition is as it is.
+    /// Like `check`, but adds details for the report: near misses for an event that never happened,
+    /// and an explanation of a partition's state.
     pub(super) fn check_and_tell(&self, all: &[Expectation]) -> Vec<Failure> {
         let told = |expectation: &Expectation| {
             let mut failures = self.check_and_explain(expectation);
@@ -42,7 +42,7 @@ impl<T: Theatre> Runner<T> {
         all.iter().flat_map(told).collect()
     }
 
-    /// How many of these, or of what they say, cannot be seen here.
+    /// Counts the expectations, or properties of them, that the backend cannot observe.
     pub(super) fn unseen(&self, all: &[Expectation]) -> usize {
         let hidden = |sight: Option<Sight>| sight.is_some_and(|sight| !self.stage.sees(sight));
         let facts = |expectation: &Expectation| match expectation {
@@ -53,7 +53,7 @@ impl<T: Theatre> Runner<T> {
         all.iter().map(|one| if hidden(needs(one)) { 1 } else { facts(one) }).sum()
     }
 
-    /// Whether nothing of all this can be seen here.
+    /// Returns `true` if the backend can observe none of the expectations.
     pub(super) fn all_unseen(&self, all: &[Expectation]) -> bool {
         all.iter().all(|one| needs(one).is_some_and(|sight| !self.stage.sees(sight)))
     }
@@ -105,7 +105,7 @@ impl<T: Theatre> Runner<T> {
                 let actual = groups
                     .get(group.as_bytes())
                     .and_then(|group| group.group.offsets.get(partition).copied());
-                let mut check = Check::new(format!("group {group} committed of {partition}"));
+                let mut check = Check::new(format!("committed offset of group {group} for {partition}"));
                 let shown = |offset: Option<i64>| {
                     offset.map_or_else(|| "none".to_owned(), |offset| offset.to_string())
                 };
@@ -115,7 +115,7 @@ impl<T: Theatre> Runner<T> {
             Expectation::Position { client, partition, offset } => {
                 let positions = self.member_id(client).map(|id| self.stage.client_positions(id));
                 let actual = positions.and_then(|positions| positions.get(partition).copied().flatten());
-                let mut check = Check::new(format!("{client} of {partition}"));
+                let mut check = Check::new(format!("{client} on {partition}"));
                 check.number("position", *offset, actual);
                 check.failures
             }
@@ -123,15 +123,15 @@ impl<T: Theatre> Runner<T> {
             Expectation::Disconnected { client, times } => {
                 let actual = self.producers.get(client).map_or(0, Producer::disconnects);
                 let mut check = Check::new(client.clone());
-                check.number("connections closed instead of an answer", *times, i64::try_from(actual).ok());
+                check.number("disconnects while awaiting a response", *times, i64::try_from(actual).ok());
                 check.failures
             }
             Expectation::Fired { fault, times } => {
                 let fired = self.fired(fault);
                 let fits = times.map_or(fired > 0, |times| u64::try_from(times) == Ok(fired));
-                let expected =
-                    times.map_or_else(|| "it fired".to_owned(), |times| format!("it fired {times} times"));
-                Check::new(format!("fault `{fault}`")).unless(fits, expected, format!("{fired} times"))
+                let expected = times
+                    .map_or_else(|| "fired at least once".to_owned(), |times| format!("fired {times} times"));
+                Check::new(format!("fault `{fault}`")).unless(fits, expected, format!("fired {fired} times"))
             }
             Expectation::Happened { event, times } => {
                 let found = self.find(event).count();
@@ -151,22 +151,22 @@ impl<T: Theatre> Runner<T> {
             Expectation::HappenedBefore { first, second } => {
                 let places = [first, second].map(|event| self.find(event).next().map(|(at, _)| at));
                 let (fits, actual) = match places {
-                    [Some(one), Some(other)] => (one < other, "the other way round".to_owned()),
-                    [None, _] => (false, format!("{first}: it never happened")),
-                    [_, None] => (false, format!("{second}: it never happened")),
+                    [Some(one), Some(other)] => (one < other, "the reverse order".to_owned()),
+                    [None, _] => (false, format!("{first}: never happened")),
+                    [_, None] => (false, format!("{second}: never happened")),
                 };
                 Check::new("the trace").unless(fits, format!("{first} before {second}"), actual)
             }
         }
     }
 
-    /// The trace events since the first step that are meant: place and line of each.
+    /// Returns the index and text of each matching trace event since the first step.
     fn find(&self, event: &TracePattern) -> std::vec::IntoIter<(usize, String)> {
         self.events(|found| event.matches(found), ToString::to_string).into_iter()
     }
 
-    /// The trace events since the first step that `fits` says, each with its place, as `show` has
-    /// it.
+    /// Returns the trace events since the first step that satisfy the predicate, each with its
+    /// index and formatted by `show`.
     fn events(
         &self,
         fits: impl Fn(&TraceEvent) -> bool,
@@ -181,7 +181,8 @@ impl<T: Theatre> Runner<T> {
         found.unwrap_or_default()
     }
 
-    /// The events that are meant but for one thing, as lines that go on after what there was.
+    /// Formats the events that differ from the pattern in only one respect, as lines to append to
+    /// the actual value.
     fn nearly(&self, event: &TracePattern) -> String {
         let show = |found: &TraceEvent| {
             let node = found.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
@@ -194,7 +195,7 @@ impl<T: Theatre> Runner<T> {
         let more = nearly.len().saturating_sub(SHOWN);
         let shown: Vec<_> = nearly.into_iter().take(SHOWN).map(|(_, line)| format!("\n{line}")).collect();
         let more = if more > 0 { format!("\nand {more} more") } else { String::new() };
-        format!("; nearly:{}{more}", shown.concat())
+        format!("; similar events:{}{more}", shown.concat())
     }
 
     fn check_partition(&self, partition: &TopicPartition, facts: &[PartitionFact]) -> Vec<Failure> {
@@ -202,8 +203,8 @@ impl<T: Theatre> Runner<T> {
         let Some(status) = self.stage.partition(&partition.topic, partition.partition) else {
             return check.unless(
                 false,
-                "it exists".to_owned(),
-                "the controller knows of none such, or none runs".to_owned(),
+                "the partition exists".to_owned(),
+                "the partition does not exist, or no controller is running".to_owned(),
             );
         };
         for fact in facts {
@@ -339,7 +340,7 @@ impl<T: Theatre> Runner<T> {
                 check.text("error", error, outcome.map_or("PENDING", |(outcome, _)| outcome.error.as_str()));
             }
             if let Some(first) = offset {
-                // A result without an offset is -1 for each of its records.
+                // A result without an offset reports -1 for each of its records.
                 let expected = if first < 0 { first } else { first + index };
                 let actual = outcome.map(|(outcome, at)| match outcome.offset {
                     base if base < 0 => base,
@@ -352,8 +353,8 @@ impl<T: Theatre> Runner<T> {
         failures
     }
 
-    /// What the answers to records said of their producer. Real time has passed since the quota's
-    /// window began, a moment more or less.
+    /// Checks the throttle time in the responses to these records. In real time, it varies with the
+    /// time elapsed in the quota window.
     fn check_throttle(&self, client: &str, records: &[String], by: Duration) -> Vec<Failure> {
         let Some(producer) = self.producers.get(client) else { return Vec::new() };
         let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
@@ -377,7 +378,7 @@ impl<T: Theatre> Runner<T> {
         error: Option<&str>,
     ) -> Vec<Failure> {
         let position = self.consumers.get(client).and_then(|consumer| consumer.position(partition));
-        let mut check = Check::new(format!("{client} of {partition}"));
+        let mut check = Check::new(format!("{client} on {partition}"));
         let read: Vec<_> =
             position.iter().flat_map(|position| &position.records).map(|(_, value)| value.as_str()).collect();
         let polled = self.member_records(client, partition);
@@ -397,13 +398,13 @@ impl<T: Theatre> Runner<T> {
         records: &[String],
         deliveries: Option<i16>,
     ) -> Vec<Failure> {
-        let mut check = Check::new(format!("{client} of {partition}"));
+        let mut check = Check::new(format!("{client} on {partition}"));
         let held = self.share_held(client, partition);
         let values: Vec<_> = held.iter().map(|(value, _)| value.as_str()).collect();
         check.text("acquired", &or_empty(records.join(" ")), &or_empty(values.join(" ")));
         if let Some(expected) = deliveries {
             for (value, actual) in &held {
-                check.number(&format!("deliveries of {value}"), expected.into(), Some((*actual).into()));
+                check.number(&format!("delivery count of {value}"), expected.into(), Some((*actual).into()));
             }
         }
         check.failures
@@ -427,14 +428,14 @@ impl<T: Theatre> Runner<T> {
             };
             match actual {
                 Some(actual) => check.flag(name, *expected, actual),
-                None => check.text(name, &format!("#{expected}"), "not known: no controller runs"),
+                None => check.text(name, &format!("#{expected}"), "unknown (no controller is running)"),
             }
         }
         check.failures
     }
 }
 
-/// What must be seen for an expectation to be checked at all.
+/// Returns the capability that the backend needs to check an expectation.
 const fn needs(expectation: &Expectation) -> Option<Sight> {
     match expectation {
         Expectation::Happened { .. } | Expectation::Never { .. } | Expectation::HappenedBefore { .. } => {
@@ -446,7 +447,7 @@ const fn needs(expectation: &Expectation) -> Option<Sight> {
     }
 }
 
-/// What must be seen for a fact of a replica.
+/// Returns the capability that the backend needs to check a replica property.
 const fn sight_of(fact: &ReplicaFact) -> Option<Sight> {
     match fact {
         ReplicaFact::LeaderEpoch(_) => Some(Sight::EpochOfReplica),
@@ -454,7 +455,7 @@ const fn sight_of(fact: &ReplicaFact) -> Option<Sight> {
     }
 }
 
-/// Compares facts of one thing.
+/// Collects the failed comparisons for one subject.
 pub(super) struct Check {
     what: String,
     pub(super) failures: Vec<Failure>,
@@ -480,8 +481,10 @@ impl Check {
     }
 
     pub(super) fn number(&mut self, name: &str, expected: i64, actual: Option<i64>) {
-        let actual =
-            actual.map_or_else(|| "unknown: nobody who runs has it".to_owned(), |actual| actual.to_string());
+        let actual = actual.map_or_else(
+            || "unknown (not available from any running node)".to_owned(),
+            |actual| actual.to_string(),
+        );
         self.text(name, &expected.to_string(), &actual);
     }
 
@@ -489,7 +492,7 @@ impl Check {
         self.text(name, &format!("#{expected}"), &format!("#{actual}"));
     }
 
-    /// Node ids, in any order.
+    /// Compares node ids, ignoring order.
     fn set(&mut self, name: &str, expected: &[NodeId], actual: &[NodeId]) {
         let sorted = |ids: &[NodeId]| {
             let mut ids = ids.to_vec();

@@ -1,4 +1,4 @@
-//! What producers send in the background, as the steps and expectations have it.
+//! The steps and expectations for background loads.
 
 use std::time::Duration;
 
@@ -20,8 +20,8 @@ impl<T: Theatre> Runner<T> {
         if self.wait(within + self.stage.leeway(), |runner| under_way(runner) == 0) {
             return Vec::new();
         }
-        let actual = format!("{} have none", under_way(self));
-        vec![Failure::new(format!("{client}'s load"), "each record has a result", actual)]
+        let actual = format!("{} records are still pending", under_way(self));
+        vec![Failure::new(format!("{client}'s load"), "every record has a result", actual)]
     }
 
     pub(super) fn check_load(
@@ -36,7 +36,7 @@ impl<T: Theatre> Runner<T> {
         let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         let acknowledged = count(producer.load_acknowledged().len());
         if let Some(at_least) = at_least.filter(|at_least| acknowledged < *at_least) {
-            check.text("acknowledged", &format!("{at_least} or more"), &acknowledged.to_string());
+            check.text("acknowledged", &format!("at least {at_least}"), &acknowledged.to_string());
         }
         if let Some(failed) = failed {
             check.number("failed", failed, i64::try_from(producer.load_failed()).ok());
@@ -51,8 +51,8 @@ impl<T: Theatre> Runner<T> {
         check.failures
     }
 
-    /// How many of these records are not in the log of their partition's leader; `None` where
-    /// nobody leads one.
+    /// Counts the records that are missing from their partition leader's log. Returns `None` if a
+    /// partition has no leader.
     fn lost_of(&self, acknowledged: &[(TopicPartition, i64, String)]) -> Option<usize> {
         let mut logs = SortedMap::new();
         let mut lost = 0;
@@ -67,7 +67,7 @@ impl<T: Theatre> Runner<T> {
             }
             let log = logs.get(partition)?;
             let is_there = match offset {
-                // With acks=0 nobody said where it is.
+                // With `acks=0` the offset is unknown.
                 -1 => log.values().any(|stored| stored == value),
                 offset => log.get(offset) == Some(value),
             };

@@ -1,4 +1,4 @@
-//! Looks at the cluster: for the report, and to find out whether it has settled.
+//! Observes the cluster, for the report and to detect when it has settled.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::report::{PartitionState, State};
 use crate::theatre::Theatre;
 
 impl<T: Theatre> Runner<T> {
-    /// Every partition of every topic that is not internal.
+    /// Returns the partitions of all non-internal topics.
     fn partitions(&self) -> Vec<TopicPartition> {
         let topics = self.stage.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
         topics
@@ -20,19 +20,19 @@ impl<T: Theatre> Runner<T> {
             .collect()
     }
 
-    /// Whether every replica that runs is in sync and has what the leader has.
+    /// Returns `true` if every running replica is in sync and has caught up with its leader.
     pub(super) fn is_settled(&self) -> bool {
         self.partitions().iter().all(|partition| self.is_partition_settled(partition))
             && self.fenced_but_up().is_empty()
     }
 
-    /// Brokers that run and that the controller has not let in yet: a partition may look settled
-    /// while all of its replicas start again.
+    /// Returns the running brokers that are still fenced. A partition can look settled while all
+    /// its replicas are restarting.
     fn fenced_but_up(&self) -> Vec<NodeId> {
         let mut up = self.stage.brokers();
         up.retain(|broker| self.stage.is_up(*broker));
-        // One that was killed and comes back at once is still let in as who it was before, until
-        // that session ends.
+        // After a crash and an immediate restart, the previous incarnation stays unfenced until its
+        // session expires.
         let unready = |world: &World| {
             let nodes = world.nodes().into_iter().filter(|node| node.up && !node.ready);
             nodes.map(|node| node.node).collect::<Vec<_>>()
@@ -64,14 +64,14 @@ impl<T: Theatre> Runner<T> {
         let unsettled = partitions.iter().filter(|partition| !self.is_partition_settled(partition));
         let lines = unsettled.map(|at| match self.stage.partition(&at.topic, at.partition) {
             Some(status) => format!("{at}: {status}"),
-            None => format!("{at} is not known"),
+            None => format!("{at} is unknown"),
         });
         let fenced = self.fenced_but_up();
         let fenced = fenced.iter().map(|broker| {
             let how = match (self.stage.is_paused(*broker), self.stage.is_waiting(*broker)) {
                 (true, _) => "is paused",
-                (false, true) => "waits for the controller to let it in",
-                (false, false) => "runs and is fenced",
+                (false, true) => "is waiting to be admitted by the controller",
+                (false, false) => "is running but fenced",
             };
             format!("broker {broker} {how}")
         });
@@ -82,7 +82,7 @@ impl<T: Theatre> Runner<T> {
         if let Some(state) = self.stage.look(|world| State::of(world, self.newest)) {
             return state;
         }
-        // Of somebody else's cluster there is only what a client is told.
+        // For an external cluster, only the client-visible metadata is available.
         let partitions = self.partitions().into_iter().filter_map(|at| {
             let status = self.stage.partition(&at.topic, at.partition)?;
             Some((at, PartitionState::new(&status, |_, _| Vec::new())))
@@ -90,14 +90,14 @@ impl<T: Theatre> Runner<T> {
         State { partitions: partitions.collect(), ..State::default() }
     }
 
-    /// A replica's records: offset, epoch, value.
+    /// Returns a replica's records as offset, leader epoch and value.
     pub(super) fn records(&self, broker: klamm_node::NodeId, at: &TopicPartition) -> Vec<(i64, i32, String)> {
         let stored = self.stage.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
         stored.records.into_iter().map(record).collect()
     }
 }
 
-/// A time for a person: seconds, to the millisecond.
+/// Formats a duration as seconds with millisecond precision.
 pub(crate) fn time(time: Duration) -> String {
     format!("{}.{:03}s", time.as_secs(), time.subsec_millis())
 }

@@ -1,4 +1,4 @@
-//! Consumers that live in the world and behave as Kafka's own.
+//! Full consumers, which are simulated clients inside the world and behave like Kafka's own.
 
 use std::time::Duration;
 
@@ -12,8 +12,7 @@ use crate::report::Failure;
 use crate::step::ConsumerSpec;
 use crate::theatre::Theatre;
 
-/// Which consumers were given something to do that only these can, and which client of the world
-/// each is.
+/// The declared consumers, and the simulated client of each one that has needed it.
 #[derive(Debug, Default)]
 pub(super) struct Members {
     specs: SortedMap<String, ConsumerSpec>,
@@ -26,7 +25,7 @@ impl<T: Theatre> Runner<T> {
         self.members.specs.insert(spec.name.clone(), spec.clone());
     }
 
-    /// The client of the world that a consumer is, which is added when it is first needed.
+    /// Returns a consumer's simulated client, creating it on first use.
     fn member(&mut self, name: &str) -> Option<ClientId> {
         if let Some(client) = self.members.clients.get(name) {
             return Some(*client);
@@ -52,7 +51,7 @@ impl<T: Theatre> Runner<T> {
         Some(id)
     }
 
-    /// A consumer of the world, with what it was declared as.
+    /// Returns a consumer's simulated client and its declaration.
     pub(super) fn member_and_spec(&self, name: &str) -> Option<(ClientId, &ConsumerSpec)> {
         Some((self.member_id(name)?, self.members.specs.get(name)?))
     }
@@ -77,10 +76,10 @@ impl<T: Theatre> Runner<T> {
         if actual == error {
             return Vec::new();
         }
-        vec![Failure::new(format!("what {name} was asked"), error, actual)]
+        vec![Failure::new(format!("the result for {name}"), error, actual)]
     }
 
-    /// How an operation ended, if it has.
+    /// Returns the result of an operation, if it has completed.
     fn ended(&self, client: ClientId, id: OpId) -> Option<OpResult> {
         self.stage.client_op(client, id)
     }
@@ -114,8 +113,8 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Ends every consumer of the world, in order: they leave their groups first, unless that takes
-    /// too long. The numbers of the next ones count on.
+    /// Closes all simulated consumers gracefully: they leave their groups first, unless that times
+    /// out. Their client ids are not reused.
     pub(super) fn end_members(&mut self) {
         self.members.specs.clear();
         let clients: Vec<_> = std::mem::take(&mut self.members.clients).into_values().collect();
@@ -132,7 +131,7 @@ impl<T: Theatre> Runner<T> {
         self.members.clients.get(name).copied()
     }
 
-    /// Every record of a partition that a consumer of the world has read, in order.
+    /// Returns the records that a simulated consumer has read from a partition, in order.
     pub(super) fn member_records(&self, name: &str, partition: &TopicPartition) -> Vec<String> {
         let Some(client) = self.member_id(name) else { return Vec::new() };
         let values = self.stage.client_reads(client, partition).into_iter();

@@ -1,4 +1,4 @@
-//! Carries a scenario out, step by step, in virtual time.
+//! Runs a scenario step by step on a backend.
 
 mod ask;
 mod claims;
@@ -50,57 +50,57 @@ pub use self::rehearsal::Rehearsal;
 pub use self::session::Session;
 pub use self::stage::Stage;
 
-/// How a scenario is run.
+/// Options for running a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Options {
-    /// The seed, instead of the file's.
+    /// Overrides the file's seed.
     pub seed: Option<u64>,
-    /// Varies latencies and interleavings: links between nodes are slower, by what is drawn from
-    /// the seed.
+    /// Varies latencies and interleavings by adding a random delay, derived from the seed, to the
+    /// links between nodes.
     pub vary: bool,
 }
 
 impl Options {
-    /// The seed of a run, and how much slower its links are.
+    /// Returns the seed of a run and the extra delay of its links.
     fn draw(self, run: &Run) -> (u64, LinkSettings) {
         let seed = self.seed.unwrap_or(run.cluster.seed);
         (seed, if self.vary { varied(seed) } else { LinkSettings::default() })
     }
 }
 
-/// The client that stands for the administrator.
+/// The id of the runner's admin client.
 const ADMINISTRATOR: u32 = 0;
 
-/// Advances of at least this length skip idle time.
+/// An `advance` of at least this length skips idle time.
 const LONG: Duration = Duration::from_secs(600);
 
-/// What a run's cluster is made of, for whoever brings it up.
+/// The description of a run's cluster, passed to the function that creates the backend.
 #[derive(Debug)]
 pub struct Setting<'a> {
-    /// What the file says.
+    /// The cluster as defined in the file.
     pub cluster: &'a ClusterSpec,
     /// The seed of this run.
     pub seed: u64,
-    /// How much slower every link between nodes is than the file says.
+    /// The delay to add to every link between nodes.
     pub slower: LinkSettings,
-    /// The variant of the file that is run.
+    /// The variant that is being run.
     pub variant: Option<&'a str>,
-    /// What the steps ask for beyond requests, each with its line.
+    /// What the steps require beyond client requests, each with its line number.
     pub asks: Vec<(usize, Asked<'a>)>,
 }
 
-/// What a step asks for that not every theatre has.
+/// A requirement of a step that not every backend supports.
 #[derive(Debug, Clone, Copy)]
 pub enum Asked<'a> {
-    /// Something goes wrong.
+    /// Injecting a fault.
     Fault(&'a Fault),
-    /// A link becomes slower.
+    /// Changing the latency of a link.
     Link,
-    /// Time passes.
+    /// Letting this much time pass.
     Time(Duration),
 }
 
-/// What a step asks for beyond requests.
+/// Returns what a step requires beyond client requests.
 fn asked(step: &Step) -> Vec<Asked<'_>> {
     match step {
         Step::Inject(all) => all.iter().map(|inject| Asked::Fault(&inject.fault)).collect(),
@@ -112,12 +112,12 @@ fn asked(step: &Step) -> Vec<Asked<'_>> {
     }
 }
 
-/// Runs every release and variant of a plan in virtual time.
+/// Runs every Kafka version and variant of a plan in virtual time.
 pub(crate) fn run(file: &str, text: &str, plan: &Plan, options: Options) -> Vec<Report> {
     run_in(file, text, plan, options, |setting| Ok(Stage::new(setting.cluster, setting.seed, setting.slower)))
 }
 
-/// Runs every release and variant of a plan, each in a theatre that `open` builds.
+/// Runs every Kafka version and variant of a plan, each on a backend created by `open`.
 pub(crate) fn run_in<T: Theatre>(
     file: &str,
     text: &str,
@@ -144,10 +144,10 @@ pub(crate) fn run_in<T: Theatre>(
 }
 
 fn not_up(message: String) -> Failure {
-    Failure::new("the cluster before the first step", "it is up, and has its topics", message)
+    Failure::new("cluster setup", "the cluster starts and its topics are created", message)
 }
 
-/// Carries one run out.
+/// Executes one run.
 fn play<T: Theatre>(text: &str, run: &Run, mut runner: Runner<T>, report: &mut Report) {
     if let Err(message) = runner.set_up(run) {
         report.rows.push(runner.row(text, None, vec![not_up(message)]));
@@ -157,7 +157,7 @@ fn play<T: Theatre>(text: &str, run: &Run, mut runner: Runner<T>, report: &mut R
     runner.conclude(text, held, report);
 }
 
-/// Links that are slower by up to a few milliseconds, as the seed says.
+/// Returns a random link delay of up to a few milliseconds, derived from the seed.
 fn varied(seed: u64) -> LinkSettings {
     let mut rng = Rng::stream(seed, "varied links");
     LinkSettings {
@@ -166,7 +166,7 @@ fn varied(seed: u64) -> LinkSettings {
     }
 }
 
-/// The line of the file that a step stands in, from 1.
+/// Returns the 1-based line number of a step.
 fn line_of(text: &str, planned: &Planned) -> usize {
     let before = &text.as_bytes()[..planned.span.start.min(text.len())];
     1 + before.iter().filter(|byte| **byte == b'\n').count()
@@ -175,29 +175,29 @@ fn line_of(text: &str, planned: &Planned) -> usize {
 struct Runner<T> {
     stage: Entrance<T>,
     began: Timestamp,
-    /// How many trace events there were when the first step began.
+    /// The number of trace events before the first step.
     trace_before: u64,
-    /// How many trace events the rows so far have told of.
+    /// The number of trace events covered by the timeline entries so far.
     traced: u64,
     producers: SortedMap<String, Producer>,
     consumers: SortedMap<String, Consumer>,
     next_client: u32,
     told: Vec<String>,
     faults: Vec<Injected>,
-    /// The line of the step that is carried out.
+    /// The line number of the current step.
     line: usize,
-    /// How many expectations could not be checked, for nobody sees here what they are about.
+    /// The number of expectations that were skipped because the backend cannot observe them.
     unseen: usize,
     members: Members,
     share: SortedMap<String, share::ShareMember>,
-    /// Whether the cluster lives on beside the steps.
+    /// Whether the cluster keeps running independently of the steps.
     brief: bool,
-    /// How many records of each log rows show: the newest.
+    /// The number of latest records of each log that timeline entries show.
     newest: usize,
 }
 
 impl Report {
-    /// Of a run that has not begun.
+    /// Creates an empty report for a run.
     fn new(file: &str, plan: &Plan, run: &Run, seed: u64) -> Self {
         Self {
             file: file.to_owned(),
@@ -239,7 +239,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Everything that is there before the first step.
+    /// Starts the cluster and creates the users, ACLs and topics declared before the first step.
     fn set_up(&mut self, run: &Run) -> Result<(), String> {
         self.stage.boot()?;
         for (ask, what) in &run.users {
@@ -255,10 +255,10 @@ impl<T: Theatre> Runner<T> {
             }
             let ready = |runner: &Self| runner.stage.is_topic_ready(&topic.name);
             if !self.wait(Duration::from_secs(60), ready) {
-                return Err(format!("topic `{}` does not become ready", topic.name));
+                return Err(format!("topic `{}` did not become ready", topic.name));
             }
         }
-        // Whole seconds make times readable.
+        // Whole seconds keep the times in the report readable.
         self.pass(10 * self.stage.breath());
         self.began = self.stage.now();
         self.trace_before = self.recorded();
@@ -266,7 +266,8 @@ impl<T: Theatre> Runner<T> {
         Ok(())
     }
 
-    /// Carries steps out until one fails, and adds a row for each. False when one has failed.
+    /// Runs steps until one fails, adding a timeline entry for each. Returns `false` if a step
+    /// failed.
     fn steps(&mut self, text: &str, steps: &[Planned], rows: &mut Vec<Row>) -> bool {
         for planned in steps {
             self.line = line_of(text, planned);
@@ -280,14 +281,14 @@ impl<T: Theatre> Runner<T> {
         true
     }
 
-    /// Tells what is known only after the last step.
+    /// Adds the results that are known only after the last step.
     fn conclude(&mut self, text: &str, held: bool, report: &mut Report) {
         report.unseen = self.unseen;
         if !held {
             return;
         }
         let inert = self.inert();
-        // In real time it is chance whether a request falls into the moment before the next step.
+        // In real time, whether a fault fires before the next step is a race.
         if !inert.is_empty() && self.stage.leeway().is_zero() {
             report.rows.push(self.row(text, None, inert));
         }
@@ -406,8 +407,8 @@ impl<T: Theatre> Runner<T> {
                 if at < now {
                     return vec![Failure::new(
                         "time",
-                        format!("it is at most {time:?}"),
-                        format!("it is {:?}", now.since(self.began)),
+                        format!("at most {time:?}"),
+                        format!("already {:?}", now.since(self.began)),
                     )];
                 }
                 if !self.leap(at.since(now)) {
@@ -417,7 +418,7 @@ impl<T: Theatre> Runner<T> {
             Step::Settle(within) => {
                 if !self.wait(*within + self.stage.leeway(), Self::is_settled) {
                     let unsettled = self.unsettled();
-                    return vec![Failure::new("all replicas", "in sync and equal", unsettled)];
+                    return vec![Failure::new("all replicas", "in sync, with identical logs", unsettled)];
                 }
             }
             Step::Inject(all) => {
@@ -429,10 +430,10 @@ impl<T: Theatre> Runner<T> {
             Step::Heal(names) => self.heal(names),
             Step::AwaitFired { name, times, within } => {
                 if !self.wait(*within + self.stage.leeway(), |runner| runner.fired(name) >= *times) {
-                    let actual = format!("{} times", self.fired(name));
+                    let actual = format!("fired {} times", self.fired(name));
                     return vec![Failure::new(
                         format!("fault `{name}`"),
-                        format!("it fires {times} times"),
+                        format!("fired {times} times"),
                         actual,
                     )];
                 }
@@ -441,7 +442,11 @@ impl<T: Theatre> Runner<T> {
                 nodes.iter().for_each(|node| self.stage.command(Command::Stop(*node)));
                 let stopped = |runner: &Self| nodes.iter().all(|node| !runner.stage.is_up(*node));
                 if !self.wait(Duration::from_secs(300), stopped) {
-                    return vec![Failure::new("stop", "it ends within 5 minutes", "a node still runs")];
+                    return vec![Failure::new(
+                        "stop",
+                        "graceful shutdown within 5 minutes",
+                        "a node is still running",
+                    )];
                 }
             }
             Step::Link { from, to, latency, jitter, one_way } => {
@@ -453,7 +458,11 @@ impl<T: Theatre> Runner<T> {
             }
             Step::Admin { ask, wait: false, .. } => {
                 if !self.tell_admin(ask) {
-                    return vec![Failure::new("the request", "it is sent", "no broker can be reached")];
+                    return vec![Failure::new(
+                        "the admin request",
+                        "sent to a broker",
+                        "no broker is reachable",
+                    )];
                 }
             }
             Step::Admin { ask, error, wait: true } => {
@@ -463,8 +472,7 @@ impl<T: Theatre> Runner<T> {
                 if actual != *error {
                     return vec![Failure::new("the result", error.clone(), format!("{actual}{message}"))];
                 }
-                // What was changed is known everywhere before the next step, unless a node cannot
-                // know it.
+                // Let the change propagate to all reachable nodes before the next step.
                 self.pass(self.stage.breath());
             }
             Step::AbortTransaction { partition, start, error } => {
@@ -480,11 +488,11 @@ impl<T: Theatre> Runner<T> {
         self.stage
             .take_trouble()
             .into_iter()
-            .map(|trouble| Failure::new("the cluster", "it runs on", trouble))
+            .map(|trouble| Failure::new("the cluster", "still running", trouble))
             .collect()
     }
 
-    /// Waits for results, which must be as expected.
+    /// Waits for the results of records and checks them.
     fn await_results(&mut self, client: &str, records: &[String], wait: &Wait) -> Vec<Failure> {
         let patience = self
             .producers
@@ -496,13 +504,14 @@ impl<T: Theatre> Runner<T> {
                 .get(client)
                 .is_none_or(|producer| records.iter().all(|record| producer.outcome(record).is_some()))
         };
-        // A little more, for the client's own timeout to end first.
+        // Wait slightly longer, so that the client's own timeout expires first.
         let within = wait.within.map(|within| within + self.stage.leeway());
         self.wait(within.unwrap_or(patience + Duration::from_secs(1)), done);
         self.check_results(client, records, Some(&wait.error), wait.offset)
     }
 
-    /// Asks for something as an administrator, of the first broker that is there.
+    /// Sends an admin request to the first available broker, and returns the error name and
+    /// message.
     fn admin(&mut self, ask: &Admin) -> (String, Option<String>) {
         if let Admin::AlterUser { user, password } = ask {
             return self.alter_user(user, password.as_deref());
@@ -510,7 +519,7 @@ impl<T: Theatre> Runner<T> {
         let (key, version, request) = ask::admin(ask);
         let mut brokers = self.stage.brokers();
         if let Admin::DeleteRecords { partition, .. } = ask {
-            // Only the leader deletes records.
+            // DeleteRecords must go to the leader.
             let status = self.stage.partition(&partition.topic, partition.partition);
             let leader = status.and_then(|status| status.leader);
             brokers.sort_by_key(|broker| Some(*broker) != leader);
@@ -521,7 +530,7 @@ impl<T: Theatre> Runner<T> {
         self.ask_admin(brokers, (key, version, request))
     }
 
-    /// As [`Runner::admin`], of the first of these brokers that answers.
+    /// Like [`Runner::admin`], but uses the first of these brokers that responds.
     fn ask_admin(
         &mut self,
         brokers: Vec<NodeId>,
@@ -535,11 +544,11 @@ impl<T: Theatre> Runner<T> {
                 return ask::admin_result(&answer);
             }
         }
-        ("DISCONNECTED".to_owned(), Some("no broker answers".to_owned()))
+        ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
     }
 
-    /// Sends what an administrator asks for to the first broker that can be reached, and does not
-    /// wait for the answer; false when none can.
+    /// Sends an admin request to the first reachable broker without waiting for the response.
+    /// Returns `false` if none is reachable.
     fn tell_admin(&mut self, ask: &Admin) -> bool {
         let (key, version, request) = ask::admin(ask);
         let client = self.passer_by();
@@ -549,13 +558,13 @@ impl<T: Theatre> Runner<T> {
         })
     }
 
-    /// A client with connections of its own, for one request that others are not to wait behind.
+    /// Allocates a client with its own connections, for a request that must not block others.
     const fn passer_by(&mut self) -> u32 {
         self.next_client += 1;
         self.next_client - 1
     }
 
-    /// Lets a long time pass, without what happens in all of it.
+    /// Advances by a long duration, skipping idle time.
     fn pass_over(&mut self, time: Duration) {
         let until = self.stage.now() + time;
         loop {
@@ -567,20 +576,20 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// When the first client wants to do something before `until`.
+    /// Returns the earliest client deadline before `until`.
     fn next_client(&self, until: Timestamp) -> Option<Timestamp> {
         self.next_client_after(self.stage.now(), until)
     }
 
-    /// As [`Runner::next_client`], when clients last did what they could at `now`.
+    /// Like [`Runner::next_client`], for clients that were last polled at `now`.
     fn next_client_after(&self, now: Timestamp, until: Timestamp) -> Option<Timestamp> {
         let clients = self.producers.values().filter_map(Producer::next_deadline);
         let clients = clients.chain(self.consumers.values().filter_map(Consumer::next_deadline));
-        // What a client could do now, it has done: what is left of it waits for something else.
+        // Work that was due by `now` has been done, or is waiting for something other than a timer.
         clients.filter(|at| *at > now && *at < until).min()
     }
 
-    /// What the trace has recorded since the first step, and from the `from`th event on.
+    /// Returns the retained trace events from index `from` on.
     fn trace_from(&self, from: u64) -> Vec<TraceEvent> {
         let events = self.stage.look(|world| {
             let trace = world.trace();
@@ -591,12 +600,12 @@ impl<T: Theatre> Runner<T> {
         events.unwrap_or_default()
     }
 
-    /// How many trace events there were.
+    /// Returns the number of trace events so far.
     fn recorded(&self) -> u64 {
         self.stage.look(|world| world.trace().recorded()).unwrap_or(0)
     }
 
-    /// What clients were told since the last row.
+    /// Takes the client results since the last timeline entry.
     fn take_told(&mut self) -> Vec<String> {
         let mut told: Vec<_> = self.producers.values_mut().flat_map(Producer::take_told).collect();
         told.append(&mut self.told);

@@ -1,4 +1,4 @@
-//! Offsets that a partition's leader is asked for (ListOffsets).
+//! The `list-offsets` step (ListOffsets).
 
 use std::time::Duration;
 
@@ -12,7 +12,8 @@ use crate::report::Failure;
 use crate::step::{ListOffsets, Moment};
 use crate::theatre::{Answer, Theatre, Ticket};
 
-/// The newest version that says no more than the one that knows of the largest timestamp (KIP-734).
+/// The ListOffsets version that added the max-timestamp lookup (KIP-734). Later versions are not
+/// needed.
 const VERSION: i16 = 7;
 
 impl<T: Theatre> Runner<T> {
@@ -30,8 +31,8 @@ impl<T: Theatre> Runner<T> {
             Err(error) => (error.as_str(), None),
         };
         let says = offset.map_or_else(|| error.to_owned(), |offset| offset.to_string());
-        self.told.push(format!("{} is told of {partition} {moment}: {says}", what.client));
-        let name = format!("{moment} of {partition}");
+        self.told.push(format!("{} looks up {partition} {moment}: {says}", what.client));
+        let name = format!("offset lookup for {partition} ({moment})");
         if error != what.error {
             return vec![Failure::new(name, what.error.clone(), says)];
         }
@@ -43,7 +44,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// The offset, or Kafka's name of why there is none.
+    /// Returns the offset, or the name of the error.
     fn offset_of(&mut self, what: &ListOffsets) -> Result<i64, String> {
         let Some(consumer) = self.consumers.get(&what.client) else {
             return Err(ErrorCode::UnknownServerError.name().to_owned());
@@ -87,7 +88,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Who leads a partition, as the first broker says that answers in time.
+    /// Returns a partition's leader according to the first broker that responds in time.
     fn leader_of(
         &mut self,
         client: u32,
@@ -108,7 +109,7 @@ impl<T: Theatre> Runner<T> {
         Err(error.to_owned())
     }
 
-    /// Waits for an answer for so long; when none comes, the connection is given up.
+    /// Waits up to `time` for a response. On timeout, closes the connection.
     fn answer_within(&mut self, ticket: Ticket, time: Duration) -> Option<Answer> {
         let until = self.stage.now() + time;
         loop {
@@ -126,7 +127,7 @@ impl<T: Theatre> Runner<T> {
     }
 }
 
-/// The offset of the one partition in an answer.
+/// Returns the offset of the only partition in a response.
 fn offset(answer: &Response) -> Result<i64, String> {
     let found = match answer {
         Response::Other(kind) => match &**kind {

@@ -1,5 +1,5 @@
-//! A cluster in virtual time for steps that come one text after another, made as a scenario's text
-//! says.
+//! Creates a simulated cluster from a scenario, for a session that then runs further steps
+//! interactively.
 
 use super::{Options, Runner, Session, Stage};
 use crate::error::Mistakes;
@@ -8,45 +8,47 @@ use crate::plan;
 use crate::report::Row;
 use crate::syntax::parse;
 
-/// Where in a scenario a cluster is taken over.
+/// The point in a scenario at which a session starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Opening {
-    /// How the scenario is run.
+    /// The options for running the scenario.
     pub options: Options,
-    /// Which of the text's runs, from 0, in the order of its reports.
+    /// The 0-based index of the run, in the order of the scenario's reports.
     pub run: usize,
-    /// How many of its steps are carried out before.
+    /// The number of steps to run first.
     pub steps: usize,
-    /// Whether only the messages of the last of them are kept ([`Stage::take_flights`]).
+    /// Whether to keep only the captured messages of the last of those steps.
     pub last_messages: bool,
 }
 
-/// Why there is no cluster.
+/// An error from opening a session.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum Unopened {
-    /// The text is wrong.
+    /// The scenario is invalid.
     #[error(transparent)]
     Wrong(#[from] Mistakes),
-    /// The text has fewer runs.
-    #[error("there is no run {asked}; this text has {there}, counted from 0")]
+    /// The run index is out of range.
+    #[error("run {asked} does not exist: the scenario has {there}, numbered from 0")]
     NoRun {
-        /// The one that was asked for.
+        /// The requested index.
         asked: usize,
-        /// How many it has.
+        /// The number of runs.
         there: usize,
     },
-    /// The cluster did not come up, or does not get its topics.
+    /// The cluster did not start, or its topics could not be created.
     #[error("{0}")]
     Down(String),
 }
 
 impl Session<Stage> {
-    /// Makes the cluster that stands at the head of a scenario's text, and carries out the first of
-    /// its steps. Returns a row for each of them; the last is the one that failed, if one has. A
-    /// text that does not begin with `scenario` is taken as if it did.
+    /// Creates the cluster defined in a scenario's header and runs its first steps. Returns a
+    /// timeline entry for each step, ending with the failed one if any fails. The `scenario` line
+    /// is optional.
     ///
     /// # Errors
-    /// Why there is no such cluster.
+    ///
+    /// Returns an error if the scenario is invalid, the run does not exist or the cluster does not
+    /// start.
     pub fn open(name: &str, text: &str, opening: Opening) -> Result<(Self, Vec<Row>), Unopened> {
         let mut scenario = parse(name, text)?;
         if scenario.lines.iter().find(|line| line.word != "note").is_none_or(|line| line.word != "scenario") {
@@ -71,7 +73,7 @@ impl Session<Stage> {
                 break;
             }
         }
-        // A step that fails is the last: what later ones name is not there.
+        // Stop at a failed step: the names that later steps declare do not exist.
         let (_, mut known) = plan::plan_until(name, text, &scenario, Some(rows.len()))?;
         Ok((Self { runner, names: known.swap_remove(opening.run) }, rows))
     }

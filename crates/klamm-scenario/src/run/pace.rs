@@ -1,4 +1,4 @@
-//! How time passes in a run: until something holds, is answered, or is over.
+//! Advances time in a run: for a duration, until a condition is met, or until a response arrives.
 
 use std::time::Duration;
 
@@ -22,18 +22,19 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Lets time pass.
+    /// Runs the cluster and the clients for a duration.
     pub(super) fn pass(&mut self, time: Duration) {
         let until = self.stage.now() + time;
         while self.tick(until) {}
     }
 
-    /// Moves the time ahead where that can be done at once; false where it has to pass.
+    /// Jumps the clock forward, if the backend supports that. Returns `false` if the time must
+    /// really elapse.
     pub(super) fn leap(&mut self, time: Duration) -> bool {
         let mut now = self.stage.now();
         let until = now + time;
-        // Time passes by itself as well: what has become due since the clients had their turn is
-        // not skipped.
+        // Real time also passes meanwhile: do not skip deadlines that became due since the clients
+        // were last polled.
         loop {
             let to = self.next_client_after(now, until).unwrap_or(until);
             if !self.stage.leap(to) {
@@ -47,7 +48,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Lets time pass until something holds; false when it does not within the time.
+    /// Runs until a condition is met. Returns `false` on timeout.
     pub(super) fn wait(&mut self, time: Duration, holds: impl Fn(&Self) -> bool) -> bool {
         let until = self.stage.now() + time;
         loop {
@@ -60,8 +61,8 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Lets the next thing happen that is due by `until`, a client's included; false when nothing
-    /// is.
+    /// Runs the next cluster or client event that is due by `until`. Returns `false` if there is
+    /// none.
     pub(super) fn tick(&mut self, until: Timestamp) -> bool {
         if self.stage.is_over(until) {
             return false;
@@ -72,7 +73,7 @@ impl<T: Theatre> Runner<T> {
         happened
     }
 
-    /// Lets clients do whatever they can do now.
+    /// Lets all clients make as much progress as is possible now.
     pub(super) fn clients(&mut self) {
         for producer in self.producers.values_mut() {
             producer.go_on(&mut self.stage);
@@ -93,7 +94,8 @@ impl<T: Theatre> Runner<T> {
                 self.check_and_tell(all)
             }
             When::Eventually { within, .. } if self.all_unseen(all) => {
-                // It has come to be when its time is over, for all that is known.
+                // Nothing can be observed, so assume that the condition is met at the end of the
+                // timeout.
                 self.pass(within);
                 Vec::new()
             }
@@ -104,14 +106,14 @@ impl<T: Theatre> Runner<T> {
                 if !held {
                     return self.check_and_tell(all);
                 }
-                self.told.push(format!("held after {}", look::time(took)));
+                self.told.push(format!("passed after {}", look::time(took)));
                 if !leeway.is_zero() {
-                    // Where it was seen is not where the next step happens.
+                    // The next step may reach a node that has not seen the change yet.
                     self.pass(self.stage.breath());
                 }
                 if took < not_before {
                     return vec![Failure::new(
-                        "how long it took",
+                        "elapsed time",
                         format!("at least {}", look::time(not_before)),
                         look::time(took),
                     )];

@@ -1,4 +1,4 @@
-//! A producer that is told step by step what to send.
+//! A producer that sends records when a step requests it.
 
 mod load;
 mod questions;
@@ -17,14 +17,14 @@ use super::txn;
 use crate::step::{ProducerSpec, Send, TransactionalSpec};
 use crate::theatre::{Answer, Ticket, Wire};
 
-/// What came of a batch.
+/// The result of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// Kafka's name of the error; `NONE` for success, `DISCONNECTED` when the connection broke.
+    /// The error name: `NONE` for success, `DISCONNECTED` if the connection was lost.
     pub(crate) error: String,
-    /// The first record's offset, as the broker told it; -1 when it told none.
+    /// The offset of the first record, or -1 if the broker returned none.
     pub(crate) offset: i64,
-    /// For how long the broker says that the producer is throttled.
+    /// The throttle time in the response.
     pub(crate) throttle_ms: i32,
 }
 
@@ -36,43 +36,42 @@ pub(crate) struct Producer {
     identity: Option<(i64, i16)>,
     sequences: SortedMap<TopicPartition, i32>,
     batches: Vec<Batch>,
-    /// What it sends in the background.
+    /// The background load.
     load: Load,
-    /// Requests of batches whose time is over, and how long each may still take.
+    /// The in-flight requests of expired batches, each with its request deadline.
     late: Vec<(Ticket, Timestamp)>,
-    /// Brokers that did not answer in time.
+    /// The brokers whose last request timed out.
     silent: SortedSet<NodeId>,
-    /// Results since anybody asked, as lines for a report.
+    /// The results that have not been reported yet.
     told: Told,
-    /// Requests that nobody answers, while their connection lives.
+    /// The `acks=0` requests, tracked to detect a closed connection.
     unanswered: Vec<Ticket>,
-    /// How often a broker closed a connection instead of an answer.
+    /// The number of times that a broker closed a connection instead of responding.
     disconnects: u64,
-    /// What the answer that is looked at says of it.
+    /// The throttle time of the response being handled.
     throttle_ms: i32,
-    /// Its transactions.
     pub(super) txn: Transactions,
 }
 
-/// Where a producer stands in its transactions.
+/// A producer's transaction state.
 #[derive(Debug, Default)]
 pub(super) struct Transactions {
-    /// The broker that is believed to coordinate them.
+    /// The transaction coordinator, if known.
     pub(super) coordinator: Option<NodeId>,
-    /// Whether one was begun and not ended.
+    /// Whether a transaction is open.
     pub(super) open: bool,
-    /// Whether anything belongs to it.
+    /// Whether the transaction has any records or offsets.
     pub(super) used: bool,
-    /// What was added to it, where leaders do not do that.
+    /// The partitions added with AddPartitionsToTxn (transaction version 1).
     pub(super) added: SortedSet<TopicPartition>,
-    /// Groups whose offsets were added to it, likewise.
+    /// The groups added with AddOffsetsToTxn (transaction version 1).
     pub(super) groups: SortedSet<String>,
-    /// Whether a batch of it failed, so that sequences have a hole.
+    /// Whether a batch in the transaction failed, leaving a sequence gap.
     pub(super) failed: bool,
 }
 
 impl Transactions {
-    /// No transaction is open.
+    /// Resets the state after a transaction has ended.
     pub(super) fn start_anew(&mut self) {
         self.open = false;
         self.used = false;
@@ -86,21 +85,21 @@ struct Batch {
     to: TopicPartition,
     records: Vec<String>,
     acks: i16,
-    /// The broker to ask, whoever leads.
+    /// Overrides the destination broker, regardless of the leader.
     broker: Option<NodeId>,
     key: Option<String>,
     age_ms: i64,
     tombstone: bool,
-    /// The producer's id and epoch, and its first sequence, once it was sent.
+    /// The producer id, epoch and base sequence, once the batch has been sent.
     sequence: Option<(i64, i16, i32)>,
-    /// What it claims to be, instead of what the producer counts.
+    /// Overrides for the sequence and the producer epoch.
     forged: (Option<i32>, Option<i16>),
     transactional: bool,
-    /// Whether it is of the load in the background.
+    /// Whether the batch belongs to the background load.
     is_load: bool,
     retries: u32,
     delivered_by: Timestamp,
-    /// The broker that was asked last, and until when it may answer a question.
+    /// The destination of the last request, and the deadline of a discovery request.
     asked: Option<NodeId>,
     patience: Timestamp,
     state: State,
@@ -108,17 +107,17 @@ struct Batch {
 
 #[derive(Debug)]
 enum State {
-    /// It goes on at this time.
+    /// Waiting until this time.
     Waiting(Timestamp),
-    /// It asks the broker at this place of the list for a producer id.
+    /// Waiting for InitProducerId from the broker at this index.
     Identifying(Ticket, usize),
-    /// It asks the broker at this place of the list who coordinates the transactions.
+    /// Waiting for FindCoordinator from the broker at this index.
     Finding(Ticket, usize),
-    /// It asks the coordinator to add its partition to the transaction.
+    /// Waiting for AddPartitionsToTxn.
     Adding(Ticket),
-    /// It asks the broker at this place of the list who leads.
+    /// Waiting for Metadata from the broker at this index.
     Locating(Ticket, usize),
-    /// The leader has it.
+    /// Waiting for the Produce response until the given deadline.
     Asked(Ticket, Timestamp),
     Done(Outcome),
 }
@@ -167,7 +166,7 @@ impl Producer {
         }
     }
 
-    /// A batch as the producer sends one where nothing else is said.
+    /// Creates a batch with the producer's default settings.
     fn plain(&self, to: TopicPartition, records: Vec<String>, now: Timestamp) -> Batch {
         Batch {
             to,
@@ -189,8 +188,8 @@ impl Producer {
         }
     }
 
-    /// The outcome of the batch with this record, and the record's place in it; `None` while there
-    /// is none.
+    /// Returns the result of the batch that contains this record, and the record's index in it.
+    /// `None` while the batch is pending.
     pub(crate) fn outcome(&self, record: &str) -> Option<(&Outcome, usize)> {
         self.batches.iter().filter(|batch| !batch.is_load).find_map(|batch| {
             let at = batch.records.iter().position(|other| other == record)?;
@@ -201,26 +200,26 @@ impl Producer {
         })
     }
 
-    /// Records without a result.
+    /// Returns the records that have no result yet.
     pub(crate) fn pending(&self) -> Vec<String> {
         let named = self.batches.iter().filter(|batch| !batch.is_load);
         let pending = named.filter(|batch| !matches!(batch.state, State::Done(_)));
         pending.flat_map(|batch| batch.records.clone()).collect()
     }
 
-    /// How often a broker closed a connection instead of an answer.
+    /// Returns the number of times that a broker closed a connection instead of responding.
     pub(crate) const fn disconnects(&self) -> u64 {
         self.disconnects
     }
 
-    /// Results since this was last called.
+    /// Takes the report lines since the last call.
     pub(crate) fn take_told(&mut self) -> Vec<String> {
         let mut told = std::mem::take(&mut self.told).finish(&self.spec.name);
         told.extend(self.load.take_told(&self.spec.name));
         told
     }
 
-    /// Does whatever can be done now.
+    /// Makes as much progress as is possible now.
     pub(crate) fn go_on(&mut self, wire: &mut impl Wire) {
         self.send_load(wire.now());
         for at in 0..self.batches.len() {
@@ -239,14 +238,14 @@ impl Producer {
             Some(answer) => {
                 if matches!(answer, Answer::Closed) {
                     self.disconnects += 1;
-                    self.told.line(&self.spec.name, "finds its connection closed".to_owned());
+                    self.told.line(&self.spec.name, "is disconnected by the broker".to_owned());
                 }
                 false
             }
         });
     }
 
-    /// When it has something to do though nothing is answered.
+    /// Returns the time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let deadlines = self.batches.iter().filter_map(|batch| match &batch.state {
             State::Waiting(at) => Some((*at).min(batch.delivered_by)),
@@ -260,14 +259,14 @@ impl Producer {
         deadlines.chain(late).chain(self.load.next_at()).min()
     }
 
-    /// Takes one step with a batch; false when it waits or is done.
+    /// Advances a batch by one state. Returns `false` if it is waiting or complete.
     fn batch(&mut self, at: usize, wire: &mut impl Wire) -> bool {
         let now = wire.now();
         let batch = &self.batches[at];
         match &batch.state {
             State::Done(_) => false,
             _ if batch.delivered_by <= now => {
-                // Its request is under way until `request.timeout.ms` is over
+                // The request stays in flight until `request.timeout.ms` expires
                 // (`Sender.failExpiredBatches`).
                 if let State::Asked(ticket, until) = batch.state {
                     self.late.push((ticket, until));
@@ -331,7 +330,7 @@ impl Producer {
     fn ask(&mut self, at: usize, wire: &mut impl Wire) -> bool {
         if self.spec.idempotent && self.identity.is_none() {
             if self.spec.transactional.is_some() {
-                // Kafka's producer refuses to send before `initTransactions`.
+                // Kafka's producer rejects a send before `initTransactions`.
                 return self.failed(at, "ILLEGAL_STATE".to_owned(), false, wire.now());
             }
             return self.identify(at, 0, wire);
@@ -349,22 +348,22 @@ impl Producer {
         }
     }
 
-    /// Its number among the clients.
+    /// Returns the client number.
     pub(super) const fn client(&self) -> u32 {
         self.client
     }
 
-    /// Its producer id and epoch.
+    /// Returns the producer id and epoch.
     pub(super) const fn identity(&self) -> Option<(i64, i16)> {
         self.identity
     }
 
-    /// Speaks of transactions in another way from now on.
+    /// Replaces the transaction settings.
     pub(super) fn set_transactional(&mut self, spec: TransactionalSpec) {
         self.spec.transactional = Some(spec);
     }
 
-    /// Takes a producer id and epoch; its sequences begin anew with another one.
+    /// Sets the producer id and epoch. If they change, the sequences restart.
     pub(super) fn set_identity(&mut self, identity: (i64, i16)) {
         if self.identity != Some(identity) {
             self.sequences.clear();
@@ -372,7 +371,7 @@ impl Producer {
         self.identity = Some(identity);
     }
 
-    /// Tells something of its transactions.
+    /// Adds a line to the report.
     pub(super) fn tell(&mut self, text: String) {
         self.told.line(&self.spec.name, text);
     }
@@ -417,12 +416,12 @@ impl Producer {
         };
         let ticket = wire.ask(self.client, broker, key, version, request);
         if batch.acks == 0 {
-            // Nobody will ever say what came of it.
+            // There will be no response.
             self.unanswered.push(ticket);
             self.done(at, ErrorCode::None.name().to_owned(), -1);
             return false;
         }
-        // The broker answers when its own timeout ends; the client waits a little longer for that.
+        // The broker responds when its own timeout expires, so the client waits slightly longer.
         self.batches[at].state = State::Asked(ticket, now + timeout + Duration::from_secs(1));
         true
     }
@@ -443,8 +442,8 @@ impl Producer {
                 if self.counts(&self.batches[at]) =>
             {
                 let batch = &self.batches[at];
-                // Where its sequence was taken back while it was under way, another batch has shown
-                // the gap.
+                // If the sequence was cleared while the batch was in flight, another batch has
+                // already revealed the gap.
                 if batch.sequence.is_some() && batch.retries < self.spec.retries {
                     self.begin_epoch(at);
                 }
@@ -454,13 +453,13 @@ impl Producer {
         }
     }
 
-    /// Whether a batch has a sequence of the producer's own counting, and is in no transaction.
+    /// Returns `true` if the producer assigned the batch's sequence and is not transactional.
     const fn counts(&self, batch: &Batch) -> bool {
         self.spec.idempotent && self.spec.transactional.is_none() && batch.forged.0.is_none()
     }
 
-    /// Whether a batch of a partition keeps a later one of it waiting: they leave in order, and one
-    /// of a new epoch not before those of the old one are through
+    /// Returns `true` if a batch blocks a later one for the same partition. Batches are sent in
+    /// order, and a batch of a new epoch waits for those of the old one
     /// (`RecordAccumulator.shouldStopDrainBatchesForPartition`).
     fn holds_up(&self, before: &Batch, batch: &Batch) -> bool {
         match before.state {
@@ -473,10 +472,9 @@ impl Producer {
         }
     }
 
-    /// What comes next must not leave a hole: as Kafka's producer does, begins anew in the next
-    /// epoch, with whatever of the batch's partition is under way
-    /// (`TransactionManager.bumpIdempotentProducerEpoch`). Once the epochs are used up it needs
-    /// another id.
+    /// Bumps the epoch to avoid a sequence gap, and renumbers the pending batches of this batch's
+    /// partition (`TransactionManager.bumpIdempotentProducerEpoch`). If the epoch is exhausted, a
+    /// new producer id is needed.
     fn begin_epoch(&mut self, at: usize) {
         let to = self.batches[at].to.clone();
         self.identity = self.identity.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
@@ -487,13 +485,13 @@ impl Producer {
         }
     }
 
-    /// Tries again if it may; else that is the result.
+    /// Retries the batch if allowed, or else completes it with the error.
     fn failed(&mut self, at: usize, error: String, retriable: bool, now: Timestamp) -> bool {
         let batch = &mut self.batches[at];
         if retriable && batch.retries < self.spec.retries {
             batch.retries += 1;
             if !batch.is_load {
-                let text = format!("{}: {error}, tries again", batch.records.join(" "));
+                let text = format!("{}: {error}, retrying", batch.records.join(" "));
                 self.told.line(&self.spec.name, text);
             }
             batch.state = State::Waiting(now + self.spec.retry_backoff);

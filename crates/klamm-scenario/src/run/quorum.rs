@@ -1,4 +1,4 @@
-//! Whether expectations of controllers hold.
+//! Checks expectations about controllers.
 
 use super::Runner;
 use super::hold::{Check, node};
@@ -41,7 +41,8 @@ impl<T: Theatre> Runner<T> {
     }
 }
 
-/// What must be seen for a fact of a controller, beyond the quorum.
+/// Returns the capability that the backend needs for a controller property, in addition to
+/// observing the quorum.
 pub(super) const fn role(fact: &ControllerFact) -> Option<Sight> {
     match fact {
         ControllerFact::State(_) | ControllerFact::HighWatermark(_) => Some(Sight::RoleOfController),

@@ -1,5 +1,5 @@
-//! Texts that are run one after another while somebody writes on: one that begins as the last one
-//! goes on where that one ended.
+//! Incremental runs for the editor: if the new script extends the previous one, the run resumes
+//! from its last step instead of starting over.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::report::Report;
 use crate::syntax::parse;
 use crate::theatre::Wire as _;
 
-/// Runs texts, and tells of each what [`run`](crate::run()) tells.
+/// Runs successive versions of a script, with the same reports as [`run`](crate::run()).
 #[derive(Default)]
 pub struct Rehearsal {
     text: String,
@@ -19,30 +19,31 @@ pub struct Rehearsal {
     reports: Vec<Report>,
 }
 
-/// A run of the last text, as it stands after its last step.
+/// A run of the previous script, paused after its last step.
 struct Take {
     run: Run,
     runner: Runner<Stage>,
-    /// How many steps were carried out.
+    /// The number of steps that have run.
     steps: usize,
-    /// Whether the last of them held, so that others may follow.
+    /// Whether the last step passed, so that more can follow.
     goes_on: bool,
-    /// Whether the messages of the last step are still there.
+    /// Whether the captured messages of the last step are still available.
     has_messages: bool,
 }
 
 impl Rehearsal {
-    /// Runs a text, once for each release and variant that it names. Returns whether all of them
-    /// went on from where the last text had ended.
+    /// Runs a script once for each Kafka version and variant that it lists. Returns `true` if every
+    /// run resumed from the previous script.
     ///
     /// # Errors
-    /// Everything that is wrong with the text. Nothing of it was run then, and the last text is
-    /// still the last.
+    ///
+    /// Returns all errors in the script. In that case nothing was run, and the previous runs are
+    /// kept.
     pub fn run(&mut self, name: &str, text: &str, options: Options) -> Result<bool, Mistakes> {
         let scenario = parse(name, text)?;
         let plan = plan::plan(name, text, &scenario)?;
         let last = std::mem::take(self);
-        // Then steps that are the same stand in the same lines.
+        // If the script is an extension, the unchanged steps keep their line numbers.
         let begins_so = options == last.options && text.starts_with(last.text.trim_end());
         let mut old = last.takes.into_iter().zip(last.reports);
         let mut went_on = true;
@@ -52,7 +53,7 @@ impl Rehearsal {
             let mut take = match old.next().filter(|(take, _)| begins_so && take.leads_to(run)) {
                 Some((take, told)) => {
                     report.rows = told.rows;
-                    // What is said after the last step is said anew.
+                    // Drop the entries after the last step; they are generated again.
                     report.rows.truncate(take.steps);
                     take
                 }
@@ -70,19 +71,19 @@ impl Rehearsal {
         Ok(went_on)
     }
 
-    /// What there is to tell of the last text.
+    /// Returns the reports of the last script.
     pub fn reports(&self) -> &[Report] {
         &self.reports
     }
 
-    /// Whether this was the last text.
+    /// Returns `true` if this script and these options were the last to run.
     pub fn has(&self, text: &str, options: Options) -> bool {
         self.text == text && self.options == options
     }
 
-    /// Where a run of the last text happens, with the messages of its last step
-    /// ([`Stage::take_flights`]), and how much time has passed since the first. `None` when `step`
-    /// is not the last, and when this was asked before. Runs and steps are counted from 0.
+    /// Returns the backend of a run, with the captured messages of its last step, and the time
+    /// elapsed since its first step. Returns `None` if `step` is not the last step, or on a
+    /// repeated call. Both indexes are 0-based.
     pub fn after(&mut self, run: usize, step: usize) -> Option<(&mut Stage, Duration)> {
         let take = self.takes.get_mut(run).filter(|take| take.has_messages && take.steps == step + 1)?;
         take.has_messages = false;
@@ -103,7 +104,7 @@ impl Take {
         Self { run, runner, steps: 0, goes_on: is_up.is_ok(), has_messages: false }
     }
 
-    /// Whether a run is this one, with steps after it.
+    /// Returns `true` if `run` is this run with additional steps.
     fn leads_to(&self, run: &Run) -> bool {
         let Run { version, variant, cluster, topics, users, steps } = &self.run;
         self.goes_on
@@ -112,7 +113,7 @@ impl Take {
             && run.steps.starts_with(steps)
     }
 
-    /// Carries out the steps that are new.
+    /// Runs the steps that are new.
     fn play(&mut self, run: &Run, text: &str, report: &mut Report) {
         for step in run.steps.iter().skip(self.steps) {
             if !self.goes_on {

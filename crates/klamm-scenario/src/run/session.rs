@@ -1,5 +1,5 @@
-//! Steps on a cluster that is there and stays, asked for one text after another, beside whatever
-//! else happens to it.
+//! Sessions: steps that are submitted one script at a time to a long-lived cluster, which other
+//! clients may use too.
 
 use std::time::Duration;
 
@@ -15,18 +15,18 @@ use crate::report::{Failure, Row, State};
 use crate::step::Step;
 use crate::theatre::Theatre;
 
-/// How many trace events a row has: the newest. A cluster that lives on may have decided much since
-/// the row before.
+/// Maximum number of trace events per timeline entry. The latest are kept. A live cluster can
+/// produce many between two steps.
 const EVENTS: usize = 200;
 
-/// A cluster, and the clients and faults that steps have named in it.
+/// A cluster, with the clients and faults that steps have declared in it.
 pub struct Session<T> {
     pub(super) runner: Runner<T>,
     pub(super) names: Names,
 }
 
 impl<T: Theatre> Session<T> {
-    /// Begins on a cluster that is up. Time counts from here.
+    /// Starts a session on a running cluster. Times are relative to this moment.
     pub fn begin(stage: T) -> Self {
         let mut session = Self { runner: Runner::new(stage), names: Names::default() };
         session.runner.brief = true;
@@ -35,8 +35,8 @@ impl<T: Theatre> Session<T> {
         session
     }
 
-    /// Begins on a cluster that has a past. Time counts from `began`, and rows show the newest
-    /// records of each log, at most `newest`.
+    /// Starts a session on a cluster that has a history. Times are relative to `started_at`, and
+    /// timeline entries show the last `max_records` records of each log.
     pub fn take_over(stage: T, began: Timestamp, newest: usize) -> Self {
         let mut session = Self::begin(stage);
         session.runner.began = began;
@@ -50,11 +50,12 @@ impl<T: Theatre> Session<T> {
         self.runner.traced = self.runner.trace_before;
     }
 
-    /// Carries out steps, and returns a row for each. The last is the one that failed, if one has.
-    /// `name` stands for the text in what is said about it.
+    /// Runs steps and returns a timeline entry for each, ending with the failed one if any fails.
+    /// `name` identifies the script in error messages.
     ///
     /// # Errors
-    /// Everything that is wrong with the text; nothing of it was carried out then.
+    ///
+    /// Returns all errors in the script. In that case nothing was run.
     pub fn play(&mut self, name: &str, text: &str) -> Result<Vec<Row>, Mistakes> {
         let parts = fragment::plan(name, text, &self.names, &self.present())?;
         Ok(self.carry_out(text, parts))
@@ -76,7 +77,7 @@ impl<T: Theatre> Session<T> {
                 let older = row.trace.len().saturating_sub(EVENTS);
                 if older > 0 && self.runner.brief {
                     row.trace.drain(..older);
-                    row.told.push(format!("{older} earlier events are left out here"));
+                    row.told.push(format!("{older} earlier events omitted"));
                 }
                 rows.push(row);
                 if failed {
@@ -87,19 +88,22 @@ impl<T: Theatre> Session<T> {
         rows
     }
 
-    /// As [`Session::play`], of steps that make something go wrong. Returns the names that the
-    /// faults have in the cluster, too.
+    /// Like [`Session::play`], but for fault steps only. Also returns the ids of the injected
+    /// faults.
     ///
     /// # Errors
-    /// As [`Session::play`], and when a step is of another kind.
+    ///
+    /// Same as [`Session::play`]. Also returns an error for a step that is not a fault.
     pub fn inject(&mut self, name: &str, text: &str) -> Result<(Vec<Row>, Vec<FaultId>), Mistakes> {
         let parts = fragment::plan(name, text, &self.names, &self.present())?;
         let harmless = parts.iter().flat_map(|part| &part.steps).filter(|planned| {
             !matches!(planned.step, Step::Inject(_) | Step::Link { .. } | Step::Stop(_) | Step::Note(_))
         });
         let mistake = |planned: &crate::plan::Planned| {
-            Mistake::new("this step makes nothing go wrong", planned.span, "no fault")
-                .help("a fault is a step such as `fault`, `cut` or `disk`; others are carried out as steps")
+            Mistake::new("this step does not inject a fault", planned.span, "not a fault").help(
+                "use a fault step such as `fault`, `cut` or `disk`, or submit this line as an \
+                     ordinary step",
+            )
         };
         let mistakes: Vec<_> = harmless.map(mistake).collect();
         if !mistakes.is_empty() {
@@ -110,8 +114,7 @@ impl<T: Theatre> Session<T> {
         Ok((rows, self.runner.faults_from(before)))
     }
 
-    /// Lets clients do what they can do now, between two texts. False when there is nothing more
-    /// that they wait for.
+    /// Polls the clients between two scripts. Returns `false` if they have nothing pending.
     pub fn go_on(&mut self) -> bool {
         let now = self.runner.stage.now();
         self.runner.tick(now);
@@ -119,23 +122,23 @@ impl<T: Theatre> Session<T> {
         producers || self.runner.consumers.values().any(|consumer| consumer.next_deadline().is_some())
     }
 
-    /// The cluster as the next row would show it.
+    /// Returns the cluster snapshot that the next timeline entry would show.
     pub fn state(&self) -> State {
         self.runner.look()
     }
 
-    /// How much time has passed since the first step.
+    /// Returns the time elapsed since the first step.
     pub fn passed(&self) -> Duration {
         self.runner.stage.now().since(self.runner.began)
     }
 
-    /// Where it happens.
+    /// Returns the backend.
     pub fn stage(&mut self) -> &mut T {
         &mut self.runner.stage
     }
 
-    /// Ends what steps have begun: their faults are healed, their clients leave, and their names
-    /// are free. Returns the faults that never fired and had to.
+    /// Ends the session: heals its faults, closes its clients and releases their names. Returns a
+    /// failure for each fault that had to fire but did not.
     pub fn end(&mut self) -> Vec<Failure> {
         let inert = self.runner.inert();
         self.runner.end_faults();
@@ -149,7 +152,7 @@ impl<T: Theatre> Session<T> {
         inert
     }
 
-    /// What the cluster is like now.
+    /// Returns the current state of the cluster, for planning.
     fn present(&self) -> Present {
         let stage = &self.runner.stage;
         let nodes = stage.look(World::nodes).unwrap_or_default();

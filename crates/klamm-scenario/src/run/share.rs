@@ -1,5 +1,4 @@
-//! Consumers of a share group (KIP-932), told step by step what to do: they hold records, and say
-//! what became of each.
+//! Share consumers (KIP-932) that acquire and acknowledge records when a step requests it.
 
 use std::time::Duration;
 
@@ -25,25 +24,25 @@ use crate::theatre::{Answer, Theatre};
 const HEARTBEAT: (ApiKey, i16) = (ApiKey::ShareGroupHeartbeat, 1);
 const FETCH: (ApiKey, i16) = (ApiKey::ShareFetch, 1);
 const ACKNOWLEDGE: (ApiKey, i16) = (ApiKey::ShareAcknowledge, 1);
-/// As [`ACKNOWLEDGE`], of records that are kept.
+/// The ShareAcknowledge version that can renew acquisition locks.
 const KEEP: (ApiKey, i16) = (ApiKey::ShareAcknowledge, 2);
-/// The member epochs of who joins, and of who leaves.
+/// The member epochs for joining and leaving.
 const JOIN: i32 = 0;
 const LEAVE: i32 = -1;
-/// How long a member waits before it asks again for its share.
+/// The interval between heartbeats while waiting for an assignment.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// A member of a share group. Its name is its id.
+/// A member of a share group. Its name is its member id.
 #[derive(Debug)]
 pub(super) struct ShareMember {
     group: String,
     client: u32,
-    /// The member epoch; 0 before it has joined.
+    /// The member epoch, or 0 before joining.
     epoch: i32,
     topics: Vec<String>,
-    /// The next epoch of its session with each broker.
+    /// The next share session epoch for each broker.
     sessions: SortedMap<NodeId, i32>,
-    /// The records that it was given and has not acknowledged.
+    /// The acquired records that are not acknowledged yet.
     held: SortedMap<(TopicPartition, i64), Held>,
 }
 
@@ -51,13 +50,13 @@ pub(super) struct ShareMember {
 struct Held {
     value: String,
     deliveries: i16,
-    /// Who gave it.
+    /// The broker that the record was acquired from.
     broker: NodeId,
 }
 
 type Ended<T> = Result<T, String>;
 
-/// A coordinator whose topic was only just made is about to be there.
+/// The transient errors of a coordinator whose topic was just created.
 const COORDINATOR_COMES: [ErrorCode; 3] =
     [ErrorCode::CoordinatorLoadInProgress, ErrorCode::CoordinatorNotAvailable, ErrorCode::NotCoordinator];
 
@@ -87,10 +86,10 @@ impl<T: Theatre> Runner<T> {
         if actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("what {name} was asked"), step.error.clone(), actual)]
+        vec![Failure::new(format!("the result for {name}"), step.error.clone(), actual)]
     }
 
-    /// Joins, and heartbeats until it is told which partitions it may read.
+    /// Joins the group and sends heartbeats until partitions are assigned.
     fn share_join(&mut self, name: &str, topics: &[String], within: Duration) -> Ended<()> {
         let until = self.stage.now() + within;
         if let Some(member) = self.share.get_mut(name) {
@@ -120,8 +119,8 @@ impl<T: Theatre> Runner<T> {
         self.share_beat(name).map(drop)
     }
 
-    /// Has every member leave, and waits no longer for the answers than it takes a coordinator that
-    /// can answer.
+    /// Makes every member leave its group. Waits for the responses only as long as a healthy
+    /// coordinator needs.
     pub(super) fn end_shares(&mut self) {
         let coordinators = self.stage.groups();
         let mut tickets = Vec::new();
@@ -141,7 +140,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// A heartbeat; whether the coordinator named partitions.
+    /// Sends a heartbeat. Returns `true` if the response assigns partitions.
     fn share_beat(&mut self, name: &str) -> Ended<bool> {
         let Some(member) = self.share.get(name) else { return Ok(false) };
         let (client, epoch) = (member.client, member.epoch);
@@ -197,7 +196,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// The topic's id, and the partition's leader.
+    /// Returns the topic id and the partition's leader.
     fn share_leader(&mut self, client: u32, partition: &TopicPartition) -> Ended<(Uuid, NodeId)> {
         let (key, version) = ask::METADATA;
         for broker in self.stage.brokers() {
@@ -210,8 +209,8 @@ impl<T: Theatre> Runner<T> {
         Err("DISCONNECTED".to_owned())
     }
 
-    /// Asks a partition's leader for records: they are its own until it says what became of them,
-    /// or is too long about it.
+    /// Acquires records from a partition's leader. They stay locked until they are acknowledged or
+    /// the lock expires.
     fn share_poll(&mut self, name: &str, partition: &TopicPartition) -> Ended<()> {
         self.share_beat(name)?;
         let Some(client) = self.share.get(name).map(|member| member.client) else { return Ok(()) };
@@ -234,7 +233,7 @@ impl<T: Theatre> Runner<T> {
         *session += 1;
         let answer =
             self.share_ask(client, leader, FETCH, Request::ShareFetch(request)).inspect_err(|_| {
-                // The session went with its connection.
+                // The share session ended with its connection.
                 if let Some(member) = self.share.get_mut(name) {
                     member.sessions.remove(&leader);
                 }
@@ -253,11 +252,11 @@ impl<T: Theatre> Runner<T> {
             }
         }
         let got = if got.is_empty() { "nothing".to_owned() } else { got.join(" ") };
-        self.told.push(format!("{name} is given {got}"));
+        self.told.push(format!("{name} acquires {got}"));
         Ok(())
     }
 
-    /// Says of records that it holds, of all when none is named, what became of them.
+    /// Acknowledges the named records, or all acquired records if none are named.
     fn share_acknowledge(&mut self, name: &str, how: i8, records: &[String]) -> Ended<()> {
         self.share_beat(name)?;
         let Some(member) = self.share.get_mut(name) else { return Ok(()) };
@@ -271,7 +270,7 @@ impl<T: Theatre> Runner<T> {
         };
         let known = |record: &&String| !said.iter().any(|(_, held)| held.value == **record);
         if let Some(unknown) = records.iter().find(known) {
-            return Err(format!("{name} does not hold {unknown}"));
+            return Err(format!("{name} has not acquired {unknown}"));
         }
         let mut by_partition: SortedMap<(NodeId, TopicPartition), Vec<AcknowledgementBatch>> =
             SortedMap::new();
@@ -310,8 +309,8 @@ impl<T: Theatre> Runner<T> {
         Ok(())
     }
 
-    /// What a member holds of a partition, in the order of offsets, each with how often it was
-    /// delivered.
+    /// Returns a member's acquired records of a partition in offset order, each with its delivery
+    /// count.
     pub(super) fn share_held(&self, name: &str, partition: &TopicPartition) -> Vec<(String, i16)> {
         let held = self.share.get(name).map(|member| &member.held);
         let of = held.into_iter().flatten().filter(|((at, _), _)| at == partition);
@@ -319,7 +318,7 @@ impl<T: Theatre> Runner<T> {
     }
 }
 
-/// The records of an answer that were acquired: offset, value, how often delivered.
+/// Returns the offset, value and delivery count of the acquired records in a response.
 fn acquired(data: &PartitionData) -> Vec<(i64, String, i16)> {
     let mut found = Vec::new();
     let bytes = data.records.clone().unwrap_or_default();
@@ -347,7 +346,7 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from(text.to_owned())
 }
 
-/// Kafka's name of an error, if it is one.
+/// Converts an error code to a result with the error's name.
 fn ended(code: i16) -> Ended<()> {
     match ErrorCode::from_code(code) {
         Some(ErrorCode::None) => Ok(()),

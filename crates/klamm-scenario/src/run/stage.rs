@@ -1,4 +1,5 @@
-//! The world that a scenario happens in, its virtual time, and what connects clients to it.
+//! The simulated backend: a world in virtual time, and the connections of the scenario's clients to
+//! it.
 
 use std::time::Duration;
 
@@ -12,32 +13,31 @@ use klamm_world::{
 use crate::plan::{ClusterSpec, LOGINS};
 use crate::theatre::{Answer, Theatre, Ticket, Wire};
 
-/// Trace events that are kept.
+/// The number of trace events to retain.
 const TRACE_CAPACITY: usize = 1 << 20;
-/// How long after a look for idle time that found none the next is taken.
+/// The delay before the next attempt to skip idle time, after an attempt found none.
 const PATIENCE: Duration = Duration::from_millis(100);
-/// No world that is there has had a connection with such a number.
+/// The first connection id for an existing world, higher than any that it has used.
 const FIRST_CONNECTION: u64 = 1 << 48;
-/// What wall clocks show when a world begins: 2024-01-01.
+/// The initial wall-clock time of a world: 2024-01-01.
 const WALL_EPOCH: i64 = 1_704_067_200_000;
 
-/// A world in virtual time, and the requests of scripted clients in it.
+/// A backend that runs a world in virtual time.
 #[derive(Debug)]
 pub struct Stage {
     world: World,
-    /// The clients' `client.id`s.
+    /// The `client.id` of each client.
     names: SortedMap<u32, String>,
-    /// Those that log in.
+    /// The clients that use the SASL listener.
     users: SortedSet<u32>,
     connections: SortedMap<(u32, NodeId), ConnectionId>,
     next_connection: u64,
     next_ticket: u64,
     open: SortedMap<(ConnectionId, i32), Ticket>,
     answers: SortedMap<Ticket, Answer>,
-    /// What went wrong that no scenario asks for: a node that could not start, a world that
-    /// stalled.
+    /// Unexpected problems, such as a node that failed to start or a world that stalled.
     trouble: Vec<String>,
-    /// Why a fault was refused.
+    /// The errors of rejected faults.
     refused: Vec<String>,
     look_for_idle_time_at: Timestamp,
 }
@@ -70,7 +70,7 @@ impl Stage {
         Self { next_connection: 0, ..Self::of(World::new(settings, SortedMap::new())) }
     }
 
-    /// A world that is there. Clients that it has from outside do nothing more.
+    /// Wraps an existing world. Its external clients stop making progress.
     pub fn of(world: World) -> Self {
         Self {
             world,
@@ -87,12 +87,12 @@ impl Stage {
         }
     }
 
-    /// Keeps the messages between places from now on, until [`Stage::take_flights`] takes them.
+    /// Starts capturing network messages.
     pub fn watch_network(&mut self) {
         self.world.watch_network();
     }
 
-    /// The messages that left since this was last asked, or since
+    /// Takes the messages captured since the last call, or since
     /// [`Session::open`](crate::Session::open).
     pub fn take_flights(&mut self) -> Vec<Flight> {
         self.world.take_flights()
@@ -112,8 +112,8 @@ impl Stage {
         self.take(out);
     }
 
-    /// Ends fsyncs at once where the world leaves them to its driver: that was so of one that was
-    /// recorded on real disks.
+    /// Completes deferred fsyncs immediately. A world that was recorded on real disks leaves them
+    /// to its driver.
     fn flush(&mut self, out: &mut Vec<Output>) {
         if !self.world.settings().deferred_flush {
             return;
@@ -176,7 +176,7 @@ impl Wire for Stage {
     fn ask(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
-        // The ticket is the correlation id: one for every request of every client.
+        // The ticket doubles as the correlation id, which is therefore unique across clients.
         let correlation_id = i32::try_from(ticket.0 & 0x7fff_ffff).unwrap_or_default();
         let connection = match self.connections.get(&(client, broker)) {
             Some(connection) => *connection,
@@ -259,7 +259,7 @@ impl Theatre for Stage {
         while !self.world.is_ready() {
             if !self.trouble.is_empty() || !self.step(end) {
                 return Err(format!(
-                    "the cluster did not come up:\n{}\n{}",
+                    "the cluster did not start:\n{}\n{}",
                     self.trouble.join("\n"),
                     self.world.status()
                 ));

@@ -1,6 +1,7 @@
-//! What came of records, as lines: equal results of records that follow each other are one line.
+//! Formats produce results as report lines. Consecutive records with the same result share one
+//! line.
 
-/// Lines, and the run of results that the next may belong to.
+/// The finished lines, and the open range that the next result may extend.
 #[derive(Debug, Default)]
 pub(crate) struct Told {
     lines: Vec<String>,
@@ -18,13 +19,13 @@ struct Run {
 }
 
 impl Told {
-    /// Tells something else.
+    /// Adds a line that is not a result.
     pub(crate) fn line(&mut self, client: &str, text: String) {
         self.end(client);
         self.lines.push(format!("{client} {text}"));
     }
 
-    /// Tells what came of a batch.
+    /// Adds the result of a batch.
     pub(crate) fn result(&mut self, client: &str, records: &[String], error: &str, offset: i64) {
         let (Some(first), Some(last)) = (records.first(), records.last()) else { return };
         let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
@@ -64,7 +65,7 @@ impl Told {
         self.lines.push(format!("{client} {names}: {}{offsets}", run.error));
     }
 
-    /// Every line.
+    /// Returns all lines.
     pub(crate) fn finish(mut self, client: &str) -> Vec<String> {
         self.end(client);
         self.lines

@@ -1,5 +1,5 @@
-//! A producer's part in its transactions (`TransactionManager`): requests to coordinators, and what
-//! follows from their answers.
+//! The producer side of transactions (`TransactionManager`): coordinator requests and their
+//! responses.
 
 use std::time::Duration;
 
@@ -21,11 +21,11 @@ use crate::report::Failure;
 use crate::step::{Metadata, Transaction, TransactionStep, TransactionalSpec};
 use crate::theatre::{Answer, Theatre};
 
-/// How long a producer waits before it asks a coordinator again
+/// The backoff before a coordinator request is retried
 /// (`TransactionManager.ADD_PARTITIONS_RETRY_BACKOFF_MS`).
 pub(super) const BACKOFF: Duration = Duration::from_millis(20);
 
-/// What a transactional producer asks for.
+/// The APIs that a transactional producer uses.
 const APIS: [ApiKey; 6] = [
     ApiKey::InitProducerId,
     ApiKey::AddPartitionsToTxn,
@@ -35,26 +35,26 @@ const APIS: [ApiKey; 6] = [
     ApiKey::EndTxn,
 ];
 
-/// A request with its API and version.
+/// A request with its API key and version.
 pub(super) type Asked = (ApiKey, i16, Request);
 
 fn text(text: &str) -> StrBytes {
     StrBytes::from(text.to_owned())
 }
 
-/// The newest version that a release has, up to `newest`.
+/// Returns the highest version of an API that a Kafka release supports, up to `max_version`.
 fn version(key: ApiKey, release: KafkaVersion, newest: i16) -> i16 {
     Api::of(key).versions_in(release).map_or(newest, |(_, max)| newest.min(max))
 }
 
-/// In which version a batch of a transaction is sent: from 12 on, the leader adds its partition to
-/// the transaction.
+/// Returns the Produce version for a transactional batch. Since version 12, the leader adds its
+/// partition to the transaction.
 pub(super) fn produce_version(transactional: &TransactionalSpec) -> (ApiKey, i16) {
     let newest = if transactional.v2 { 12 } else { 11 };
     (ApiKey::Produce, version(ApiKey::Produce, transactional.release, newest))
 }
 
-/// Who coordinates a transactional id, or a group.
+/// Builds a FindCoordinator request for a transactional id or a group.
 pub(super) fn find_coordinator(key: &str, transactions: bool) -> Asked {
     let request = FindCoordinatorRequest::default()
         .with_key_type(transactions.into())
@@ -62,7 +62,7 @@ pub(super) fn find_coordinator(key: &str, transactions: bool) -> Asked {
     (ApiKey::FindCoordinator, 4, Request::FindCoordinator(request))
 }
 
-/// The coordinator that was found.
+/// Returns the coordinator from a FindCoordinator response.
 pub(super) fn coordinator(answer: &Response) -> Result<NodeId, ErrorCode> {
     if let Some(error) = ask::refusal(answer) {
         return Err(error);
@@ -78,7 +78,7 @@ pub(super) fn coordinator(answer: &Response) -> Result<NodeId, ErrorCode> {
     }
 }
 
-/// Adds a partition to a transaction, as clients before KIP-890 do.
+/// Builds an AddPartitionsToTxn request, as clients before KIP-890 send it.
 pub(super) fn add_partition(id: &str, identity: (i64, i16), to: &TopicPartition) -> Asked {
     let topic = AddPartitionsToTxnTopic::default()
         .with_name(TopicName(to.topic.clone()))
@@ -102,7 +102,7 @@ fn code(code: i16) -> ErrorCode {
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
 
-/// The error of an answer about a transaction.
+/// Returns the error of a response to a transaction request.
 pub(super) fn error(answer: &Response) -> ErrorCode {
     let found = match kind(answer) {
         Some(ResponseKind::InitProducerId(answer)) => Some(answer.error_code),
@@ -120,7 +120,7 @@ pub(super) fn error(answer: &Response) -> ErrorCode {
     code(found.unwrap_or(-1))
 }
 
-/// Whose coordinator is asked.
+/// The kind of coordinator that a request goes to.
 enum Of {
     Transactions,
     Group(String),
@@ -153,10 +153,10 @@ impl<T: Theatre> Runner<T> {
         if !step.wait || actual == step.error {
             return Vec::new();
         }
-        vec![Failure::new(format!("{} of {}", text, step.client), step.error.clone(), actual)]
+        vec![Failure::new(format!("{} by {}", text, step.client), step.error.clone(), actual)]
     }
 
-    /// Kafka's name of how it ended.
+    /// Runs a transaction step, with retries, and returns the error name.
     fn carry_out(&mut self, step: &TransactionStep) -> String {
         let until = self.stage.now() + step.within;
         if let Transaction::End { .. } = step.what
@@ -170,13 +170,13 @@ impl<T: Theatre> Runner<T> {
         let Some(producer) = self.producers.get_mut(&step.client) else { return String::new() };
         match &step.what {
             Transaction::Begin => {
-                // Nobody may have waited for the end of the last one.
+                // The step that ended the previous transaction may not have waited for its result.
                 producer.txn.start_anew();
                 producer.txn.open = true;
                 return "NONE".to_owned();
             }
             Transaction::End { .. } if !producer.txn.used => {
-                // Kafka's producer ends a transaction that nothing belongs to by itself.
+                // Kafka's producer ends an empty transaction without a request.
                 self.transaction_ended(step, None);
                 return "NONE".to_owned();
             }
@@ -192,7 +192,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Tries once.
+    /// Makes one attempt at a transaction step.
     fn attempt(&mut self, step: &TransactionStep) -> ErrorCode {
         let Some(producer) = self.producers.get(&step.client) else { return ErrorCode::UnknownServerError };
         let Some(mut spec) = producer.spec().transactional.clone() else {
@@ -223,7 +223,7 @@ impl<T: Theatre> Runner<T> {
                     Ok(answer) => {
                         self.transaction_ended(step, Some(&answer));
                         if failed && !spec.v2 && step.wait {
-                            // The sequences have a hole: only another epoch leads on.
+                            // A sequence has a gap, which requires an epoch bump.
                             let request = init(&spec, Some(identity));
                             return match self.ask_coordinator(step, &spec, &Of::Transactions, request) {
                                 Ok(answer) => self.took_identity(step, &answer),
@@ -259,7 +259,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Asks the consumer, if there is one to ask, for what was not given.
+    /// Fills in the group metadata that the step omits from the named consumer, if any.
     fn group_metadata(&self, of: &Metadata) -> Metadata {
         let Some((client, spec)) = of.consumer.as_ref().and_then(|name| self.member_and_spec(name)) else {
             return of.clone();
@@ -278,7 +278,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// A commit of a position. Since version 6 its topic is named by its id.
+    /// Builds a TxnOffsetCommit request. Since version 6, it identifies topics by id.
     fn commit_offset(
         &mut self,
         client: u32,
@@ -299,7 +299,7 @@ impl<T: Theatre> Runner<T> {
         Ok((key, version, request))
     }
 
-    /// A version, or the newest that the cluster has where that is older.
+    /// Returns `max_version`, or the cluster's highest version of the API if that is lower.
     pub(super) fn bounded(&mut self, client: u32, key: ApiKey, newest: i16) -> Result<i16, ErrorCode> {
         if let Some(release) = self.stage.look(|world| world.settings().kafka_version) {
             return Ok(version(key, release, newest));
@@ -308,8 +308,7 @@ impl<T: Theatre> Runner<T> {
         served.get(&(key as i16)).map(|max| newest.min(*max)).ok_or(ErrorCode::UnsupportedVersion)
     }
 
-    /// The APIs that a cluster serves which may be of any release, by their numbers, and the newest
-    /// version of each.
+    /// Returns the highest supported version of each API key, using ApiVersions.
     fn served(&mut self, client: u32) -> Result<SortedMap<i16, i16>, ErrorCode> {
         for broker in self.stage.brokers() {
             let request = Request::ApiVersions(ApiVersionsRequest::default());
@@ -322,8 +321,8 @@ impl<T: Theatre> Runner<T> {
         Err(ErrorCode::NetworkException)
     }
 
-    /// Has a producer speak of transactions as a cluster understands it that is not klamm's: as
-    /// with the newest release of which it serves everything.
+    /// Adapts a producer to an external cluster: it uses the protocol of the latest Kafka release
+    /// whose transaction APIs the cluster fully supports.
     fn suit(&mut self, client: u32, spec: &mut TransactionalSpec) -> Result<(), ErrorCode> {
         if self.stage.look(|_| ()).is_some() {
             return Ok(());
@@ -341,7 +340,7 @@ impl<T: Theatre> Runner<T> {
         Ok(())
     }
 
-    /// What the first broker that answers knows a topic by.
+    /// Returns a topic's id according to the first broker that responds.
     fn topic_id(&mut self, client: u32, topic: &StrBytes) -> Result<Uuid, ErrorCode> {
         let (key, version) = ask::METADATA;
         for broker in self.stage.brokers() {
@@ -365,14 +364,15 @@ impl<T: Theatre> Runner<T> {
         let Some(producer) = self.producers.get_mut(&step.client) else { return ErrorCode::None };
         if let Some(ResponseKind::InitProducerId(answer)) = kind(answer) {
             producer.set_identity((answer.producer_id.0, answer.producer_epoch));
-            // It begins anew, whatever became of a transaction before.
+            // Start with a clean state, regardless of the outcome of an earlier transaction.
             producer.txn.start_anew();
             producer.txn.failed = false;
         }
         ErrorCode::None
     }
 
-    /// A transaction is over; with KIP-890 the answer says under which epoch the next one is.
+    /// Handles the end of a transaction. With KIP-890, the response carries the epoch for the next
+    /// one.
     fn transaction_ended(&mut self, step: &TransactionStep, answer: Option<&Response>) {
         let Some(producer) = self.producers.get_mut(&step.client) else { return };
         if let Some(ResponseKind::EndTxn(answer)) = answer.and_then(kind)
@@ -384,7 +384,7 @@ impl<T: Theatre> Runner<T> {
         producer.txn.start_anew();
     }
 
-    /// Asks a coordinator, which is found first where it is not known.
+    /// Sends a request to a coordinator, discovering it first if necessary.
     fn ask_coordinator(
         &mut self,
         step: &TransactionStep,
@@ -419,7 +419,7 @@ impl<T: Theatre> Runner<T> {
         }
     }
 
-    /// Forgets a coordinator that is none, or cannot be reached.
+    /// Marks the coordinator as unknown if it has moved or is unreachable.
     fn lost(&mut self, step: &TransactionStep, error: ErrorCode) -> ErrorCode {
         if matches!(
             error,
@@ -460,7 +460,7 @@ fn init(spec: &TransactionalSpec, identity: Option<(i64, i16)>) -> Asked {
     )
 }
 
-/// From version 5 on the transaction's end brings a new epoch.
+/// Builds an EndTxn request. Since version 5, the response carries a new epoch.
 fn end(spec: &TransactionalSpec, identity: (i64, i16), commit: bool) -> Asked {
     let request = EndTxnRequest::default()
         .with_transactional_id(TransactionalId(text(&spec.id)))
@@ -481,8 +481,9 @@ fn add_offsets(spec: &TransactionalSpec, identity: (i64, i16), group: &str) -> A
     (ApiKey::AddOffsetsToTxn, version, Request::AddOffsetsToTxn(request))
 }
 
-/// From version 5 on the group's partition is added to the transaction on the way; version 6 has
-/// all that it says, and more words for what is wrong.
+/// Builds a TxnOffsetCommit request. Since version 5, the group's offsets partition is added to the
+/// transaction implicitly. Version 6 carries the same information and has more specific error
+/// codes.
 fn commit_offset(spec: &TransactionalSpec, identity: (i64, i16), what: &Transaction) -> Asked {
     let mut request = TxnOffsetCommitRequest::default()
         .with_transactional_id(TransactionalId(text(&spec.id)))

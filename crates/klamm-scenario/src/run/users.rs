@@ -1,4 +1,4 @@
-//! Who a run's clients are, and who there is.
+//! Client credentials and SCRAM users.
 
 use klamm_node::scram::ScramMechanism;
 use klamm_wire::messages::AlterUserScramCredentialsRequest;
@@ -11,20 +11,21 @@ use crate::report::Failure;
 use crate::theatre::Theatre;
 
 impl<T: Theatre> Runner<T> {
-    /// Gives the next client its name, and has it log in where it is somebody; why it cannot, if it
-    /// cannot.
+    /// Sets the name and credentials of the next client. Returns a failure if it cannot
+    /// authenticate.
     pub(super) fn introduce(&mut self, name: &str, login: Option<&Credentials>) -> Option<Failure> {
         self.stage.name_client(self.next_client, name);
         let admitted = self.stage.admit(self.next_client, login?.clone());
-        admitted.err().map(|why| Failure::new(format!("the login of {name}"), "it can be done", why))
+        admitted.err().map(|why| {
+            Failure::new(format!("SASL authentication of {name}"), "supported by the cluster", why)
+        })
     }
 
-    /// Gives a user a password, or takes the old one away, for every mechanism by which passwords
-    /// can change.
+    /// Sets or deletes a user's password for every SCRAM mechanism.
     pub(super) fn alter_user(&mut self, user: &str, password: Option<&str>) -> (String, Option<String>) {
         let user = StrBytes::from(user.to_owned());
         let mut ended = Vec::new();
-        // A request names each user once.
+        // A request may contain each user only once.
         for mechanism in ScramMechanism::ALL {
             let request = AlterUserScramCredentialsRequest::default();
             let request = match password {
@@ -39,7 +40,7 @@ impl<T: Theatre> Runner<T> {
             let brokers = self.stage.brokers();
             ended.push(self.ask_admin(brokers, (ApiKey::AlterUserScramCredentials, 0, request)));
         }
-        // A user may have been there for one mechanism only.
+        // The user may have existed for only one mechanism.
         let missing = ErrorCode::ResourceNotFound.name();
         if ended.iter().any(|(error, _)| error != missing) {
             ended.retain(|(error, _)| error != missing);

@@ -1,8 +1,8 @@
-//! Every word of the language, once: what may follow it, where it may stand, what it means, and an
-//! example.
+//! The grammar table: for each keyword, its arguments, properties, allowed scope, description and
+//! an example.
 //!
-//! The parser, the suggestions for misspelt words and the reference in `docs/scenarios.md` all read
-//! this table.
+//! The parser, the suggestions for misspelled keywords and the reference in `docs/scenarios.md` are
+//! all driven by this table.
 
 mod expectations;
 mod faults;
@@ -16,30 +16,31 @@ mod users;
 
 pub use reference::reference;
 
-/// A word of the language.
+/// The definition of a keyword.
 #[derive(Debug)]
 pub struct Word {
-    /// The word.
+    /// The keyword as it is written.
     pub name: &'static str,
-    /// Where it may stand.
+    /// The scope in which it may appear.
     pub place: Place,
-    /// Its arguments, in order.
+    /// The arguments, in order.
     pub args: &'static [Arg],
-    /// Its properties.
+    /// The properties.
     pub props: &'static [Prop],
-    /// Whether any property with a dot in its name is taken too: configuration by Kafka's names.
+    /// Whether it also accepts Kafka configuration keys, which are properties with a dot in their
+    /// name.
     pub configs: bool,
-    /// What its block holds, if it may have one.
+    /// The scope of its block, if it can have one.
     pub block: Option<Place>,
-    /// What it means.
+    /// The description, used in the reference and in API docs.
     pub doc: &'static str,
-    /// A line or block that uses it.
+    /// An example line or block.
     pub example: &'static str,
 }
 
 impl Word {
-    /// Whether it can be said to a cluster that is there: not what one is made of, nor what tells
-    /// several runs apart.
+    /// Returns `true` if the keyword can be sent to a running cluster. This excludes those that
+    /// define the cluster or select among runs.
     pub fn is_live(&self) -> bool {
         match self.place {
             Place::Head => matches!(self.name, "producer" | "consumer" | "share-consumer"),
@@ -48,123 +49,123 @@ impl Word {
     }
 }
 
-/// An argument.
+/// The definition of an argument.
 #[derive(Debug)]
 pub struct Arg {
-    /// Its name, for people.
+    /// The name shown in documentation and error messages.
     pub name: &'static str,
-    /// What it is.
+    /// The type of the value.
     pub kind: Kind,
-    /// How often it comes.
+    /// The number of occurrences.
     pub count: Count,
 }
 
-/// How often an argument comes.
+/// The number of times that an argument may occur.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Count {
-    /// Once.
+    /// Exactly once.
     One,
-    /// Once or not at all.
+    /// At most once.
     Optional,
-    /// Any number of times, at least once.
+    /// One or more times.
     Some,
-    /// Any number of times, or not at all.
+    /// Zero or more times.
     Any,
 }
 
-/// A property.
+/// The definition of a property.
 #[derive(Debug)]
 pub struct Prop {
-    /// Its name.
+    /// The property name.
     pub name: &'static str,
-    /// What it is.
+    /// The type of the value.
     pub kind: Kind,
-    /// What it means.
+    /// The description.
     pub doc: &'static str,
 }
 
-/// Where a word may stand.
+/// The scope in which a keyword may appear.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Place {
-    /// At the head of a file, before the first step.
+    /// In the header, before the first step.
     Head,
     /// Among the steps.
     Step,
-    /// In a `cluster`'s block.
+    /// In a `cluster` block.
     Cluster,
-    /// In a `topic`'s block.
+    /// In a `topic` block.
     Topic,
-    /// In a `power-loss`'s block.
+    /// In a `power-loss` block.
     PowerLoss,
     /// In a block of expectations.
     Expect,
 }
 
-/// What a value is.
+/// The type of a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// Text.
+    /// A string.
     Text,
-    /// A name that the file gives: of a client, a topic, a group.
+    /// The name of a client, topic or group.
     Name,
-    /// A whole number that is not negative.
+    /// A non-negative integer.
     Count,
-    /// A whole number.
+    /// An integer.
     Int,
     /// A number between 0 and 1.
     Share,
-    /// A time with its unit.
+    /// A duration with a unit.
     Time,
-    /// Which of a partition's offsets: `earliest`, `latest`, `max-timestamp`, or a time.
+    /// An offset lookup: `earliest`, `latest`, `max-timestamp` or a duration.
     Moment,
     /// `#true` or `#false`.
     Flag,
-    /// A node's id.
+    /// A node id.
     Node,
     /// Node ids: `2`, `"1,2,3"`, or `none`.
     Nodes,
-    /// A node's id, or `none`.
+    /// A node id, or `none`.
     NodeOrNone,
-    /// A node's id, `clients` or `anyone`.
+    /// A node id, `clients` or `anyone`.
     Peer,
     /// A partition, such as `t-0`.
     Partition,
     /// 0, 1 or `all`.
     Acks,
-    /// Kafka's name of an error, such as `NOT_LEADER_OR_FOLLOWER`.
+    /// A Kafka error name, such as `NOT_LEADER_OR_FOLLOWER`.
     Error,
-    /// A Kafka release, such as `"3.6"` or, where it is a condition, `">=3.7"`.
+    /// A Kafka version, such as `"3.6"`, or a version condition, such as `">=3.7"`.
     Version,
-    /// Any text, number or flag.
+    /// Any string, number or boolean.
     Any,
 }
 
 impl Kind {
-    /// What a value of this kind is, for a person.
+    /// Describes the type for documentation and error messages.
     pub const fn describe(self) -> &'static str {
         match self {
-            Self::Text => "text",
+            Self::Text => "a string",
             Self::Name => "a name",
-            Self::Count => "a number from 0",
-            Self::Int => "a whole number",
+            Self::Count => "a non-negative integer",
+            Self::Int => "an integer",
             Self::Share => "a number from 0 to 1",
-            Self::Time => "a time with its unit, such as 30s or 250ms",
-            Self::Moment => "earliest, latest, max-timestamp, or a time ago, such as 30s",
+            Self::Time => "a duration, such as 30s or 250ms",
+            Self::Moment => "earliest, latest, max-timestamp, or an age, such as 30s",
             Self::Flag => "#true or #false",
-            Self::Node => "a node's id",
+            Self::Node => "a node id",
             Self::Nodes => "node ids, such as \"1,2,3\", or none",
-            Self::NodeOrNone => "a node's id, or none",
-            Self::Peer => "a node's id, clients or anyone",
+            Self::NodeOrNone => "a node id, or none",
+            Self::Peer => "a node id, clients or anyone",
             Self::Partition => "a partition, such as t-0",
             Self::Acks => "0, 1 or all",
-            Self::Error => "Kafka's name of an error, such as NOT_LEADER_OR_FOLLOWER",
-            Self::Version => "a Kafka release in quotes, such as \"3.6\"",
-            Self::Any => "text, a number, #true or #false",
+            Self::Error => "a Kafka error name, such as NOT_LEADER_OR_FOLLOWER",
+            Self::Version => "a Kafka version in quotes, such as \"3.6\"",
+            Self::Any => "a string, a number, #true or #false",
         }
     }
 }
 
-/// Every word, in the order in which the reference shows them.
+/// Returns all keywords, in the order of the reference.
 pub fn words() -> impl Iterator<Item = &'static Word> {
     setup::WORDS
         .iter()
@@ -177,12 +178,13 @@ pub fn words() -> impl Iterator<Item = &'static Word> {
         .chain(expectations::WORDS)
 }
 
-/// The word called `name` in a place.
+/// Looks up a keyword that is allowed in a scope.
 pub(crate) fn word(place: Place, name: &str) -> Option<&'static Word> {
     words().find(|word| word.name == name && stands(word.place, place))
 }
 
-/// Whether what belongs to `place` may stand in `at`: a file's lines are its head and its steps.
+/// Returns `true` if a keyword of the first scope may appear in the second. The top level of a file
+/// contains both header lines and steps.
 pub(crate) fn stands(place: Place, at: Place) -> bool {
     place == at || (place == Place::Head && at == Place::Step)
 }
@@ -207,7 +209,7 @@ const fn prop(name: &'static str, kind: Kind, doc: &'static str) -> Prop {
     Prop { name, kind, doc }
 }
 
-/// What a word has unless it says otherwise.
+/// The defaults for a keyword's definition.
 const WORD: Word = Word {
     name: "",
     place: Place::Step,

@@ -1,4 +1,4 @@
-//! From text to lines: KDL, with times, checked against the grammar's table.
+//! Parses source text into lines: KDL extended with durations, validated against the grammar table.
 
 pub mod grammar;
 mod hints;
@@ -21,31 +21,35 @@ use miette::SourceSpan;
 use crate::error::{Mistake, Mistakes};
 use crate::line::{Line, Scenario, Span, Spanned, Value};
 
-/// A text longer than this, in bytes, is no scenario.
+/// Maximum size of a scenario, in bytes.
 pub const MAX_LEN: usize = 1 << 20;
 
-/// Reads a scenario. `name` is the file's, for what is said about it.
+/// Parses a scenario. `name` identifies the file in error messages.
 ///
 /// # Errors
-/// Everything that is wrong with the text as such: it is no KDL, or it has words, arguments or
-/// properties that the language has not.
+///
+/// Returns all syntax errors: invalid KDL, and unknown keywords, arguments or properties.
 pub fn parse(name: &str, text: &str) -> Result<Scenario, Mistakes> {
     let wrong = |mistakes| Mistakes::new(name, text, mistakes);
     if text.len() > MAX_LEN {
         return Err(wrong(vec![Mistake::new(
-            "the text is too long for a scenario",
+            "the scenario is too large",
             Span::default(),
-            "more than 1 MiB",
+            "the limit is 1 MiB",
         )]));
     }
     let scanned = time::scan(text);
     if let Some(at) = scanned.too_deep {
-        return Err(wrong(vec![Mistake::new("blocks lie too deep", Span { start: at, len: 1 }, "here")]));
+        return Err(wrong(vec![Mistake::new(
+            "blocks are nested too deeply",
+            Span { start: at, len: 1 },
+            "here",
+        )]));
     }
     let document = KdlDocument::parse_v2(&scanned.text).map_err(|error| {
         let told = error.diagnostics.into_iter().map(|diagnostic| kdl_mistake(diagnostic, text));
         let hints = hints::find(text);
-        // What the parser says from there on may follow from that.
+        // Parser errors from the first hinted line on may be caused by that problem.
         let first = hints.iter().map(|hint| line_start(text, hint.span.start)).min().unwrap_or(usize::MAX);
         let before = |mistake: &Mistake| mistake.span.start + mistake.span.len <= first;
         wrong(told.filter(before).chain(hints).collect())
@@ -63,17 +67,19 @@ fn kdl_mistake(diagnostic: kdl::KdlDiagnostic, text: &str) -> Mistake {
     let number = found.trim_start_matches(['-', '+']);
     if number.starts_with(|c: char| c.is_ascii_digit()) && number.ends_with(|c: char| c.is_ascii_alphabetic())
     {
-        return Mistake::new(format!("`{found}` is neither a number nor a time"), place, "not a value").help(
-            "a time is a number from 0 and ns, us, ms, s, m, h or d, such as 30s; quote what is neither",
-        );
+        return Mistake::new(format!("`{found}` is not a valid number or duration"), place, "invalid value")
+            .help(
+                "a duration is a non-negative number followed by ns, us, ms, s, m, h or d, such as 30s; \
+             for a string, add quotes",
+            );
     }
-    let message = diagnostic.message.unwrap_or_else(|| "this is not KDL".to_owned());
+    let message = diagnostic.message.unwrap_or_else(|| "invalid KDL".to_owned());
     let mut mistake = Mistake::new(message, place, diagnostic.label.unwrap_or_else(|| "here".to_owned()));
     mistake.help = diagnostic.help;
     mistake
 }
 
-/// Where the line begins that a place is in.
+/// Returns the offset of the start of the line that contains `at`.
 fn line_start(text: &str, at: usize) -> usize {
     text[..at].rfind('\n').map_or(0, |end| end + 1)
 }
@@ -82,7 +88,7 @@ const fn span(span: SourceSpan) -> Span {
     Span { start: span.offset(), len: span.len() }
 }
 
-/// The part of a span that lies within the text, at the borders of characters.
+/// Clamps a span to the source and to character boundaries.
 fn clip(span: Span, text: &str) -> Span {
     let border = |mut at: usize| {
         at = at.min(text.len());
@@ -106,7 +112,7 @@ impl Reader<'_> {
         let quoted = self.text[at.start..].starts_with(['"', '#']);
         let alone = node.entries().is_empty() && node.children().is_none();
         let mut line = if quoted && alone {
-            // A line of nothing but a quoted text is prose.
+            // A line that consists only of a quoted string is a note.
             let mut note = Line::new("note");
             note.args.push(Spanned { value: Value::Text(node.name().value().to_owned()), span: at });
             note
@@ -116,9 +122,9 @@ impl Reader<'_> {
         line.span = at;
         if let Some(ty) = node.ty() {
             mistakes.push(Mistake::new(
-                "a scenario has no type annotations",
+                "type annotations are not supported",
                 clip(span(ty.span()), self.text),
-                "leave this out",
+                "remove this",
             ));
         }
         for entry in node.entries() {
@@ -126,9 +132,9 @@ impl Reader<'_> {
             match entry.name() {
                 Some(name) if line.props.iter().any(|(other, _)| other == name.value()) => {
                     mistakes.push(Mistake::new(
-                        format!("`{}` is given twice", name.value()),
+                        format!("`{}` is specified more than once", name.value()),
                         value.span,
-                        "once is enough",
+                        "duplicate property",
                     ));
                 }
                 Some(name) => line.props.push((name.value().to_owned(), value)),
@@ -153,7 +159,7 @@ impl Reader<'_> {
                     mistakes.push(Mistake::new(
                         "the number is too large",
                         span,
-                        "at most 9223372036854775807",
+                        "the maximum is 9223372036854775807",
                     ));
                     return None;
                 }
@@ -161,21 +167,21 @@ impl Reader<'_> {
             KdlValue::Float(number) => Value::Real(*number),
             KdlValue::Bool(flag) => Value::Flag(*flag),
             KdlValue::Null => {
-                mistakes.push(Mistake::new("a scenario has no #null", span, "say `none`, or leave it out"));
+                mistakes.push(Mistake::new("#null is not supported", span, "use `none`, or omit the value"));
                 return None;
             }
         };
         Some(Spanned { value, span })
     }
 
-    /// The span without the white space around it.
+    /// Returns the span without surrounding whitespace.
     fn trimmed(&self, span: Span) -> Span {
         let text = self.text.get(span.start..span.start + span.len).unwrap_or_default();
         let head = text.len() - text.trim_start().len();
         Span { start: span.start + head, len: text.trim().len() }
     }
 
-    /// The time that an entry is, if it is one.
+    /// Returns the entry's value as a duration, if it is one.
     fn time(&self, span: Span) -> Option<Value> {
         let start = *self.times.range(span.start..span.start + span.len).next()?;
         let text = &self.text[start..span.start + span.len];

@@ -1,6 +1,6 @@
-//! The known word that a misspelt one most likely means.
+//! Spelling suggestions.
 
-/// The one of `known` that takes the fewest edits, if they are few.
+/// Returns the known name with the smallest edit distance, if that distance is small enough.
 pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let tolerated = (word.chars().count() / 3).max(2);
     known
@@ -11,7 +11,7 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
         .map(|(_, known)| known)
 }
 
-/// Levenshtein's distance.
+/// Returns the Levenshtein distance.
 fn edits(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();

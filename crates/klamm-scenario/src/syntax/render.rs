@@ -1,4 +1,4 @@
-//! A scenario as text.
+//! Serializes a scenario as KDL.
 
 use std::fmt::Write as _;
 
@@ -6,7 +6,7 @@ use super::secrets;
 use crate::line::{Line, Scenario, Value};
 
 impl Scenario {
-    /// The scenario as text, which reads as an equal scenario.
+    /// Serializes the scenario. Parsing the result gives an equal scenario.
     pub fn to_kdl(&self) -> String {
         let mut out = String::new();
         for line in &self.lines {
@@ -17,7 +17,7 @@ impl Scenario {
 }
 
 impl Line {
-    /// As [`Line::head`], for reports: what is secret is not shown.
+    /// Like [`Line::head`], but with secrets redacted for reports.
     pub(crate) fn shown(&self) -> String {
         let mut line = Self { block: Vec::new(), ..self.clone() };
         for (_, value) in line.props.iter_mut().filter(|(name, _)| secrets::is_secret(name)) {
@@ -26,7 +26,7 @@ impl Line {
         line.head()
     }
 
-    /// The line without its block, as it reads in a scenario.
+    /// Serializes the line without its block.
     pub fn head(&self) -> String {
         let mut out = text(&self.word);
         for arg in &self.args {
@@ -55,7 +55,7 @@ fn render(line: &Line, depth: usize, out: &mut String) {
     out.push_str("}\n");
 }
 
-/// A word or text: bare where it may be, else in quotes.
+/// Formats a keyword or string, quoting it if necessary.
 pub(crate) fn text(text: &str) -> String {
     if is_bare(text) {
         return text.to_owned();
@@ -68,8 +68,8 @@ pub(crate) fn text(text: &str) -> String {
             '\n' => out.push_str("\\n"),
             '\r' => out.push_str("\\r"),
             '\t' => out.push_str("\\t"),
-            // What KDL allows in no string as it is (`disallowed-literal-code-points`), or takes
-            // for a line's end.
+            // Escape the code points that KDL forbids in strings (`disallowed-literal-code-points`)
+            // or treats as newlines.
             c if c.is_control()
                 || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2028}' | '\u{2029}' | '\u{2066}'..='\u{2069}' | '\u{feff}') =>
             {
@@ -82,7 +82,7 @@ pub(crate) fn text(text: &str) -> String {
     out
 }
 
-/// Fewer than KDL allows, and easy to see.
+/// Returns `true` if a string needs no quotes. Stricter than KDL, for readability.
 fn is_bare(text: &str) -> bool {
     let mut chars = text.chars();
     chars.next().is_some_and(|c| c.is_ascii_alphabetic())
@@ -90,7 +90,6 @@ fn is_bare(text: &str) -> bool {
         && !matches!(text, "true" | "false" | "null" | "inf" | "nan")
 }
 
-/// A value of text for a line.
 impl From<&String> for Value {
     fn from(text: &String) -> Self {
         Self::Text(text.clone())

@@ -1,24 +1,24 @@
-//! What nobody is shown: passwords.
+//! Redacts passwords.
 
 use std::borrow::Cow;
 
-/// What stands in the place of a secret.
+/// The placeholder for a secret.
 pub(crate) const HIDDEN: &str = "…";
 
-/// What stands around a text of several lines.
+/// The delimiter of a multi-line string.
 const LINES: &str = "\"\"\"";
 
-/// Whether the value of a property is a secret.
+/// Returns `true` if the property's value is a secret.
 pub(crate) fn is_secret(name: &str) -> bool {
     name.ends_with("password") || name.ends_with("jaas.config")
 }
 
-/// Whether a scenario's text has a password in it.
+/// Returns `true` if the source contains a secret.
 pub fn has_secrets(text: &str) -> bool {
     matches!(hide(text), Cow::Owned(_))
 }
 
-/// A text in which each byte of a secret is a star, so that everything stays in its place.
+/// Replaces each byte of every secret with `*`, so that all offsets stay valid.
 pub(crate) fn hide(text: &str) -> Cow<'_, str> {
     let mut hidden = Cow::Borrowed(text);
     let mut from = 0;
@@ -37,7 +37,7 @@ pub(crate) fn hide(text: &str) -> Cow<'_, str> {
     hidden
 }
 
-/// How long the value is that a text begins with.
+/// Returns the length of the value at the start of `text`.
 fn value(text: &str) -> usize {
     if let Some(lines) = text.strip_prefix(LINES) {
         return lines.find(LINES).map_or(text.len(), |end| end + 2 * LINES.len());

@@ -1,4 +1,4 @@
-//! Whether each line is of the language: its word, its arguments and its properties.
+//! Validates each line's keyword, arguments and properties against the grammar.
 
 use klamm_wire::ErrorCode;
 
@@ -7,10 +7,10 @@ use super::hints;
 use crate::error::Mistake;
 use crate::line::{Line, Spanned, Value};
 
-/// Names of results beside Kafka's errors.
+/// The result names that are allowed in addition to Kafka's error names.
 pub(crate) const RESULTS: &[&str] = &["PENDING", "DISCONNECTED", "DIVERGING_EPOCH"];
 
-/// What a partition can be asked for the offset of, beside a time.
+/// The offset lookups that are allowed in addition to a duration.
 pub(crate) const MOMENTS: [&str; 3] = ["earliest", "latest", "max-timestamp"];
 
 pub(super) fn check(lines: &[Line], mistakes: &mut Vec<Mistake>) {
@@ -23,10 +23,13 @@ fn check_block(lines: &[Line], place: Place, mistakes: &mut Vec<Mistake>) {
             let known =
                 grammar::words().filter(|word| grammar::stands(word.place, place)).map(|word| word.name);
             let elsewhere = grammar::words().find(|word| word.name == line.word);
+            let noun = if place == Place::Step { "step" } else { "keyword" };
             let mistake =
-                Mistake::new(format!("there is no word `{}` here", line.word), line.span, "unknown word");
+                Mistake::new(format!("unknown {noun} `{}`", line.word), line.span, "not valid here");
             mistakes.push(match elsewhere {
-                Some(word) => mistake.help(format!("`{}` stands {}", word.name, place_name(word.place))),
+                Some(word) => {
+                    mistake.help(format!("`{}` is allowed only {}", word.name, place_name(word.place)))
+                }
                 None => match hints::word(&line.word) {
                     Some(hint) if place == Place::Step => mistake.help(hint),
                     _ => mistake.suggest(&line.word, known),
@@ -39,9 +42,9 @@ fn check_block(lines: &[Line], place: Place, mistakes: &mut Vec<Mistake>) {
         match word.block {
             Some(inner) => check_block(&line.block, inner, mistakes),
             None if !line.block.is_empty() => mistakes.push(Mistake::new(
-                format!("`{}` has no block", word.name),
+                format!("`{}` does not take a block", word.name),
                 line.block[0].span,
-                "this cannot stand here",
+                "unexpected block",
             )),
             None => {}
         }
@@ -50,12 +53,12 @@ fn check_block(lines: &[Line], place: Place, mistakes: &mut Vec<Mistake>) {
 
 const fn place_name(place: Place) -> &'static str {
     match place {
-        Place::Head => "at the head of a file",
-        Place::Step => "among the steps",
-        Place::Cluster => "in the block of `cluster`",
-        Place::Topic => "in the block of `topic`",
-        Place::PowerLoss => "in the block of `power-loss`",
-        Place::Expect => "in the block of `expect`",
+        Place::Head => "in the file header",
+        Place::Step => "as a step",
+        Place::Cluster => "in a `cluster` block",
+        Place::Topic => "in a `topic` block",
+        Place::PowerLoss => "in a `power-loss` block",
+        Place::Expect => "in an `expect` block",
     }
 }
 
@@ -68,7 +71,7 @@ fn check_args(word: &Word, line: &Line, mistakes: &mut Vec<Mistake>) {
         };
         let from = at;
         while at < line.args.len() && at - from < most {
-            // Brokers and then records: what is no node's id ends the brokers.
+            // In a list of brokers followed by records, the first non-integer ends the brokers.
             if arg.kind == Kind::Node && at > from && !matches!(line.args[at].value, Value::Int(_)) {
                 break;
             }
@@ -78,12 +81,12 @@ fn check_args(word: &Word, line: &Line, mistakes: &mut Vec<Mistake>) {
         if at == from && matches!(arg.count, Count::One | Count::Some) {
             mistakes.push(
                 Mistake::new(
-                    format!("`{}` needs {}", word.name, article(arg.name)),
+                    format!("`{}` requires {}", word.name, article(arg.name)),
                     line.span,
-                    "missing after this",
+                    "missing argument",
                 )
                 .help(format!(
-                    "it is {}; for example: {}",
+                    "expected {}; for example: {}",
                     arg.kind.describe(),
                     word.example
                 )),
@@ -93,8 +96,12 @@ fn check_args(word: &Word, line: &Line, mistakes: &mut Vec<Mistake>) {
     }
     for extra in &line.args[at..] {
         mistakes.push(
-            Mistake::new(format!("`{}` takes no more arguments", word.name), extra.span, "one too many")
-                .help(format!("for example: {}", word.example)),
+            Mistake::new(
+                format!("too many arguments for `{}`", word.name),
+                extra.span,
+                "unexpected argument",
+            )
+            .help(format!("for example: {}", word.example)),
         );
     }
 }
@@ -156,9 +163,9 @@ fn check_value(kind: Kind, name: &str, value: &Spanned, mistakes: &mut Vec<Mista
         return;
     }
     let mistake = Mistake::new(
-        format!("`{name}` is {}", kind.describe()),
+        format!("`{name}` must be {}", kind.describe()),
         value.span,
-        format!("this is {}", describe(&value.value)),
+        format!("found {}", describe(&value.value)),
     );
     mistakes.push(match (kind, text) {
         (Kind::Error, Some(text)) => mistake
@@ -170,14 +177,14 @@ fn check_value(kind: Kind, name: &str, value: &Spanned, mistakes: &mut Vec<Mista
 
 fn describe(value: &Value) -> String {
     match value {
-        Value::Text(text) => format!("the text {text:?}"),
+        Value::Text(text) => format!("the string {text:?}"),
         Value::Int(_) | Value::Real(_) => format!("the number {value}"),
         Value::Flag(_) => value.to_string(),
-        Value::Time(_) => format!("the time {value}"),
+        Value::Time(_) => format!("the duration {value}"),
     }
 }
 
-/// `"1,2,3"` or `none`.
+/// Parses a list of node ids: `"1,2,3"` or `none`.
 pub(crate) fn nodes(text: &str) -> Option<Vec<i32>> {
     if text == "none" {
         return Some(Vec::new());
@@ -185,7 +192,7 @@ pub(crate) fn nodes(text: &str) -> Option<Vec<i32>> {
     text.split(',').map(|id| id.trim().parse().ok().filter(|id| *id >= 0)).collect()
 }
 
-/// `t-0`.
+/// Parses a partition name such as `t-0`.
 pub(crate) fn partition(text: &str) -> Option<(&str, i32)> {
     let (topic, index) = text.rsplit_once('-')?;
     let index = index.parse().ok().filter(|index| *index >= 0)?;

@@ -1,13 +1,14 @@
-//! Times with a unit, such as `30s`, which KDL itself has no word for.
+//! Duration literals such as `30s`, which KDL does not have.
 //!
-//! KDL lets no bare word begin with a digit. So before the text is parsed, the first digit of each
-//! time becomes a `_`: every byte keeps its place, and the value is read from the text itself.
+//! A bare KDL word cannot start with a digit, so the first digit of each duration is replaced with
+//! `_` before parsing. All byte offsets stay the same, and the value is read from the original
+//! source.
 
 use std::time::Duration;
 
 use klamm_sorted::SortedSet;
 
-/// Units, by how many nanoseconds they have; a longer name before its own head.
+/// The units, with their lengths in nanoseconds.
 const UNITS: &[(&str, u64)] = &[
     ("ns", 1),
     ("us", 1_000),
@@ -17,21 +18,21 @@ const UNITS: &[(&str, u64)] = &[
     ("h", 3_600_000_000_000),
     ("d", 86_400_000_000_000),
 ];
-/// Blocks, and comments in comments, may lie this deep: the parser recurses.
+/// Maximum nesting depth of blocks and comments. The parser is recursive.
 const MAX_DEPTH: usize = 32;
 
-/// What a look over the text found.
+/// The result of preprocessing the source.
 #[derive(Debug)]
 pub(super) struct Scanned {
-    /// The text for the parser.
+    /// The source to pass to the KDL parser.
     pub(super) text: String,
-    /// Where times begin.
+    /// The start offsets of the durations.
     pub(super) times: SortedSet<usize>,
-    /// Where blocks lie too deep.
+    /// The offset at which the nesting first exceeds the limit.
     pub(super) too_deep: Option<usize>,
 }
 
-/// Looks over `text` for times, outside of strings and comments.
+/// Finds and masks the durations in `text`, outside strings and comments.
 pub(super) fn scan(text: &str) -> Scanned {
     let mut bytes = text.as_bytes().to_vec();
     let (mut times, mut too_deep, mut depth, mut at) = (SortedSet::new(), None, 0_usize, 0);
@@ -86,7 +87,7 @@ const fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-' | b'+') || byte >= 0x80
 }
 
-/// The length of the comment or string that begins here, if one does.
+/// Returns the length of the comment or string at the start of `rest`, if there is one.
 pub(super) fn skipped(rest: &[u8]) -> Option<usize> {
     if rest.starts_with(b"//") {
         return Some(rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len()));
@@ -94,7 +95,8 @@ pub(super) fn skipped(rest: &[u8]) -> Option<usize> {
     if rest.starts_with(b"/*") { Some(comment(rest).0) } else { string(rest) }
 }
 
-/// The length of the comment that begins here, and whether it lies too deep in itself.
+/// Returns the length of the block comment at the start of `rest`, and whether it is nested too
+/// deeply.
 fn comment(rest: &[u8]) -> (usize, bool) {
     let (mut depth, mut at, mut deep) = (0_usize, 0, false);
     while at < rest.len() {
@@ -115,7 +117,7 @@ fn comment(rest: &[u8]) -> (usize, bool) {
     (rest.len(), deep)
 }
 
-/// The length of the string that begins here, if one does.
+/// Returns the length of the string at the start of `rest`, if there is one.
 fn string(rest: &[u8]) -> Option<usize> {
     let hashes = rest.iter().take_while(|byte| **byte == b'#').count();
     let quoted = &rest[hashes..];
@@ -141,7 +143,7 @@ fn string(rest: &[u8]) -> Option<usize> {
     Some(rest.len())
 }
 
-/// The time that `text` is: `30s`, `1.5s`, `250ms`.
+/// Parses a duration such as `30s`, `1.5s` or `250ms`.
 pub fn parse(text: &str) -> Option<Duration> {
     let digits = text.find(|c: char| c != '.' && !c.is_ascii_digit())?;
     let (number, unit) = text.split_at(digits);
@@ -160,7 +162,7 @@ pub fn parse(text: &str) -> Option<Duration> {
     Some(Duration::from_nanos(whole.checked_add(fraction)?))
 }
 
-/// A time as it reads in a scenario: in the largest unit of which it is a whole number.
+/// Formats a duration in the largest unit that gives a whole number.
 pub(crate) fn show(time: Duration) -> String {
     let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
     let (name, unit) = UNITS.iter().rev().find(|(_, unit)| nanos % unit == 0).unwrap_or(&UNITS[0]);

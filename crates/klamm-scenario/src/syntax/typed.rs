@@ -1,10 +1,10 @@
-//! Lines that a program of another language put together, where a time is a text.
+//! Converts lines built by a client in another language, which passes durations as strings.
 
 use super::grammar::{self, Count, Kind, Place, Word};
 use super::time;
 use crate::line::{Line, Value};
 
-/// Reads texts as times where the language wants a time.
+/// Parses strings as durations wherever the grammar expects a duration.
 pub fn typed(mut lines: Vec<Line>) -> Vec<Line> {
     type_block(&mut lines, Place::Step);
     lines
@@ -12,7 +12,7 @@ pub fn typed(mut lines: Vec<Line>) -> Vec<Line> {
 
 fn type_block(lines: &mut [Line], place: Place) {
     for line in lines {
-        // What is not of the language is refused where lines are checked.
+        // Unknown keywords are rejected later, by validation.
         let Some(word) = grammar::word(place, &line.word) else { continue };
         for at in 0..line.args.len() {
             type_value(argument(word, at), &mut line.args[at].value);
@@ -27,7 +27,8 @@ fn type_block(lines: &mut [Line], place: Place) {
     }
 }
 
-/// What the argument at a place is. No word has a time behind arguments whose number is open.
+/// Returns the type of the argument at an index. No keyword has a duration after a variadic
+/// argument.
 fn argument(word: &Word, at: usize) -> Option<Kind> {
     let arg = word.args.get(at).or_else(|| word.args.last())?;
     (at < word.args.len() || matches!(arg.count, Count::Some | Count::Any)).then_some(arg.kind)

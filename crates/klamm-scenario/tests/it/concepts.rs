@@ -1,8 +1,9 @@
-//! `docs/concepts/`: what the pages show is what the scenarios in the repository print.
+//! Checks that the output shown in `docs/concepts/` matches what the scenarios in the repository
+//! print.
 //!
-//! A mark such as `<!-- scenario acks/X.kdl run="Kafka 4.4, plain" from="…" to="…" -->` is followed
-//! by that scenario's output, from the first line that holds `from` to the first one after it that
-//! holds `to`, or the verdict, which is left out.
+//! A marker such as `<!-- scenario acks/X.kdl run="Kafka 4.4, plain" from="…" to="…" -->` is
+//! followed by that scenario's output. The excerpt starts at the first line that contains `from`,
+//! and ends before the next line that contains `to`, or before the verdict.
 
 use std::path::{Path, PathBuf};
 
@@ -21,7 +22,7 @@ fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The output of every scenario that was asked for, by file and run.
+/// The cached output of each scenario, by file and run.
 #[derive(Default)]
 struct Outputs(SortedMap<String, Vec<(String, String)>>);
 
@@ -39,13 +40,13 @@ impl Outputs {
     }
 }
 
-/// The value of `name="…"` in a mark.
+/// Returns the value of `name="…"` in a marker.
 fn attribute<'a>(mark: &'a str, name: &str) -> Option<&'a str> {
     let (_, rest) = mark.split_once(&format!(" {name}=\""))?;
     rest.split_once('"').map(|(value, _)| value)
 }
 
-/// What a mark asks for.
+/// Returns the excerpt that a marker selects.
 fn excerpt(mark: &str, outputs: &mut Outputs) -> String {
     let file = mark.split_whitespace().next().unwrap_or_default();
     let lines: Vec<_> = outputs.of(file, attribute(mark, "run")).lines().collect();
@@ -63,14 +64,14 @@ fn excerpt(mark: &str, outputs: &mut Outputs) -> String {
     format!("```text\n{}\n```\n", shown.join("\n"))
 }
 
-/// The page with its outputs as they are now.
+/// Returns the page with up-to-date excerpts.
 fn renewed(page: &str, outputs: &mut Outputs) -> String {
     let mut renewed = String::new();
     let mut rest = page;
     while let Some((before, after)) = rest.split_once(MARK) {
-        let (mark, after) = after.split_once(" -->\n").expect("a mark ends with its line");
+        let (mark, after) = after.split_once(" -->\n").expect("a marker ends at the end of its line");
         let after = if after.trim_start().starts_with("```text") {
-            after.split_once(END).expect("an output ends with its mark").1
+            after.split_once(END).expect("an excerpt is followed by an end marker").1
         } else {
             after
         };
@@ -80,11 +81,11 @@ fn renewed(page: &str, outputs: &mut Outputs) -> String {
     renewed + rest
 }
 
-/// To write the pages anew: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-scenario concepts`.
+/// To regenerate the pages: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-scenario concepts`.
 #[test]
 #[expect(
     clippy::disallowed_methods,
-    reason = "a test of files in the repository, which it writes when it is told to"
+    reason = "the test checks files in the repository, and rewrites them on request"
 )]
 fn the_pages_show_what_the_scenarios_print() {
     let mut outputs = Outputs::default();
@@ -101,10 +102,10 @@ fn the_pages_show_what_the_scenarios_print() {
         } else {
             assert!(
                 page == expected,
-                "{} is old: KLAMM_WRITE_DOCS=1 cargo test -p klamm-scenario concepts",
+                "{} is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-scenario concepts",
                 path.display()
             );
         }
     }
-    assert!(shown >= 7, "each page shows something");
+    assert!(shown >= 7, "every page has an excerpt");
 }

@@ -1,5 +1,5 @@
-//! The tasks of the course in `docs/concepts/`: each fails as it stands, and holds with the steps
-//! that its page gives away.
+//! Checks the tasks of the course in `docs/concepts/`: each fails as given, and passes with the
+//! solution on its page.
 
 use std::path::PathBuf;
 
@@ -8,7 +8,7 @@ use klamm_scenario::{Options, run};
 const MARK: &str = "<!-- task -->\n";
 const HERE: &str = "// Your steps go here.\n";
 
-/// The chapters, in order.
+/// Returns the chapters, in order.
 fn chapters() -> Vec<PathBuf> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/concepts");
     let contents = std::fs::read_to_string(folder.join("README.md")).unwrap();
@@ -32,8 +32,8 @@ fn each_task_fails_until_it_is_done() {
         let mut texts =
             task.split("```kdl\n").skip(1).map(|text| text.split("```").next().unwrap_or_default());
         let (text, way) = (texts.next().unwrap(), texts.next().unwrap());
-        assert!(text.contains(HERE), "{name} does not say where the steps go");
-        assert!(!holds(text), "{name}: there is nothing to do");
-        assert!(holds(&text.replace(HERE, way)), "{name}: its way does not lead there");
+        assert!(text.contains(HERE), "{name} has no placeholder for the steps");
+        assert!(!holds(text), "{name}: the task passes without a solution");
+        assert!(holds(&text.replace(HERE, way)), "{name}: the solution does not pass");
     }
 }

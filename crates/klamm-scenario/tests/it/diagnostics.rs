@@ -1,20 +1,20 @@
-//! What a person is told about a wrong file.
+//! The diagnostics for invalid scenarios.
 
 use klamm_scenario::check;
 
 fn told(text: &str) -> String {
-    check("wrong.kdl", text).expect_err("it is wrong").render(false)
+    check("wrong.kdl", text).expect_err("the scenario is invalid").render(false)
 }
 
 #[test]
 fn an_unknown_word_suggests_the_nearest() {
     insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\ncrahs 1\n"), @r#"
-      × there is no word `crahs` here
+      × unknown step `crahs`
        ╭─[wrong.kdl:2:1]
      1 │ scenario "A" title="a"
      2 │ crahs 1
        · ──┬──
-       ·   ╰── unknown word
+       ·   ╰── not valid here
        ╰────
       help: did you mean `crash`?
     "#);
@@ -23,14 +23,14 @@ fn an_unknown_word_suggests_the_nearest() {
 #[test]
 fn a_fault_that_cannot_be_is_found_before_anything_runs() {
     insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\ncrash 1\ncrash 1\n"), @r#"
-      × node 1 is down already
+      × node 1 is already down
        ╭─[wrong.kdl:3:7]
      2 │ crash 1
      3 │ crash 1
        ·       ┬
-       ·       ╰── impossible
+       ·       ╰── invalid in this state
        ╰────
-      help: say `start 1` before
+      help: start it first with `start 1`
     "#);
 }
 
@@ -40,89 +40,92 @@ fn what_is_no_kdl_is_pointed_at() {
     assert!(told.contains("wrong.kdl:1:"), "{told}");
 }
 
-/// What the first mistake in a scenario with these lines says, and where.
+/// Returns the message and line number of the first error in a scenario with these lines.
 fn first(lines: &str) -> (String, usize) {
     let text = format!("scenario \"A\" title=\"a\"\n{lines}\n");
     let mistakes = check("wrong.kdl", &text).expect_err(lines);
-    let mistake = mistakes.iter().next().expect("it is wrong");
+    let mistake = mistakes.iter().next().expect("the scenario is invalid");
     (mistake.message.clone(), 1 + text[..mistake.span.start].matches('\n').count())
 }
 
 #[test]
 fn what_no_cluster_can_be_is_found_before_anything_runs() {
     for (lines, message, line) in [
-        ("cluster controllers=2\ncrash 1", "a cluster has 1 or 3 controllers", 2),
+        ("cluster controllers=2\ncrash 1", "a cluster must have 1 or 3 controllers", 2),
         ("config min.insync.replica=2\ncrash 1", "did you mean min.insync.replicas", 2),
         ("config min.insync.replicas=soon\ncrash 1", "Invalid value soon", 2),
         ("topic t retention.msec=1\ncrash 1", "a topic has no configuration key `retention.msec`", 2),
         ("topic t retention.ms=soon\ncrash 1", "Invalid value soon", 2),
-        ("topic t replication-factor=4", "from 1 to 3", 2),
+        ("topic t replication-factor=4", "between 1 and 3", 2),
         ("topic t\nalter-config t min.insync.replica=1", "a topic has no configuration key", 3),
-        ("wrong-certificate 1 other-host", "no client of a file speaks TLS", 2),
+        ("wrong-certificate 1 other-host", "the clients in a scenario file do not use TLS", 2),
         ("alter-config unclean.leader.election.enabled=#true", "a broker has no configuration key", 2),
     ] {
         let (told, at) = first(lines);
         assert!(told.contains(message), "{lines}: {told}");
         assert_eq!(at, line, "{lines}");
     }
-    // Unless an error is what the scenario is about.
+    // A step that expects the error is valid.
     let text = "scenario \"A\"\ncreate-topic t replication-factor=4 error=INVALID_REPLICATION_FACTOR\n";
-    check("right.kdl", text).expect("it can be run");
+    check("right.kdl", text).expect("the scenario is valid");
 }
 
 #[test]
 fn a_group_has_a_member_and_a_state_of_kafkas() {
     let head = "topic t\nconsumer c group=orders\n";
     let (told, at) = first(&format!("{head}expect {{ group order state=Stable; }}"));
-    assert_eq!((told.as_str(), at), ("no consumer is in a group `order`", 4));
-    assert_eq!(first("topic t\nforce-rebalance g").0, "no consumer is in a group `g`");
-    assert_eq!(first(&format!("{head}expect {{ group orders state=Stabel; }}")).0, "no group is ever Stabel");
+    assert_eq!((told.as_str(), at), ("no consumer is in group `order`", 4));
+    assert_eq!(first("topic t\nforce-rebalance g").0, "no consumer is in group `g`");
+    assert_eq!(
+        first(&format!("{head}expect {{ group orders state=Stabel; }}")).0,
+        "unknown group state `Stabel`"
+    );
 }
 
 #[test]
 fn a_members_protocol_has_its_own_settings() {
     let wrong = |consumer: &str| first(&format!("topic t\nconsumer c group=g {consumer}")).0;
-    assert_eq!(wrong("protocol=modern"), "there is no protocol `modern`");
+    assert_eq!(wrong("protocol=modern"), "unknown group protocol `modern`");
     assert_eq!(
         wrong("protocol=consumer heartbeat=1s"),
-        "with the consumer protocol `heartbeat` is the coordinator's"
+        "with the consumer protocol, `heartbeat` is set by the coordinator"
     );
     assert_eq!(
         wrong("protocol=consumer assignor=cooperative-sticky"),
-        "there is no assignor `cooperative-sticky`"
+        "unknown assignor `cooperative-sticky`"
     );
-    assert_eq!(wrong("assignor=uniform"), "there is no assignor `uniform`");
+    assert_eq!(wrong("assignor=uniform"), "unknown assignor `uniform`");
     let member = "topic t\nconsumer m group=g\n";
-    assert_eq!(first(&format!("{member}commit m t-0 generation=1")).0, "which offset does it claim?");
+    assert_eq!(first(&format!("{member}commit m t-0 generation=1")).0, "this commit requires an offset");
     let share = "topic t\nshare-consumer s group=g\n";
-    assert_eq!(first("topic t\nshare-consumer s").0, "a consumer of a share group needs its group");
-    assert_eq!(first(&format!("{share}share-poll r")).0, "there is no share consumer `r`");
-    assert_eq!(first(&format!("{share}acknowledge s accepted")).0, "a record cannot be `accepted`");
-    assert_eq!(first("topic t\nproducer p\nwrite-epoch p 3").0, "`p` sends in no transactions");
+    assert_eq!(first("topic t\nshare-consumer s").0, "a share consumer requires a group");
+    assert_eq!(first(&format!("{share}share-poll r")).0, "unknown share consumer `r`");
+    assert_eq!(first(&format!("{share}acknowledge s accepted")).0, "unknown acknowledgement type `accepted`");
+    assert_eq!(first("topic t\nproducer p\nwrite-epoch p 3").0, "`p` is not a transactional producer");
 }
 
 #[test]
 fn time_does_not_go_back() {
     let (told, at) = first("advance 3s\nat 5s {\n  advance 1s\n}\nat 5500ms {\n  crash 1\n}");
-    assert_eq!((told.as_str(), at), ("it is 6s or later here", 6));
-    assert!(first("advance -5s").0.contains("`-5s` is neither a number nor a time"));
-    assert!(first("advance 99999999999999h").0.contains("neither a number nor a time"));
+    assert_eq!((told.as_str(), at), ("at least 6s has already elapsed at this point", 6));
+    assert!(first("advance -5s").0.contains("`-5s` is not a valid number or duration"));
+    assert!(first("advance 99999999999999h").0.contains("not a valid number or duration"));
 }
 
 #[test]
 fn a_range_of_records_names_some() {
     let head = "topic t\nproducer p\n";
-    assert_eq!(first(&format!("{head}send p r9..r0")), ("the range `r9..r0` is upside down".to_owned(), 4));
+    assert_eq!(first(&format!("{head}send p r9..r0")), ("the range `r9..r0` is reversed".to_owned(), 4));
     assert!(first(&format!("{head}send p r0..r999999999")).0.contains("at most 100000"));
-    // As many records are sent as are awaited.
+    // `send` and `await` expand a range to the same records.
     check("right.kdl", &format!("scenario \"A\"\n{head}send p r0..r9\nawait p r0..r9 error=NONE\n"))
-        .expect("it can be run");
+        .expect("the scenario is valid");
 }
 
 #[test]
 fn lines_without_end_are_not_shown() {
     let told = told(&format!("scenario \"A\"\nnote \"{}\"\n  crahs 1\n", "x".repeat(5_000)));
-    assert!(told.contains("wrong.kdl:3:3: there is no word `crahs` here"), "{told}");
+    assert!(told.contains("wrong.kdl:3:3: unknown step `crahs`"), "{told}");
     assert!(told.contains("did you mean `crash`?") && told.len() < 500, "{told}");
 }
 
@@ -136,44 +139,44 @@ fn what_people_write_who_know_another_language_is_told_in_this_one() {
         assert_eq!(1 + text[..mistake.span.start].matches('\n').count(), 3, "{line}");
         mistake.help.clone().unwrap_or_default()
     };
-    assert_eq!(told("expect { partition isr=1,2,3; }"), "say `isr=\"1,2,3\"`");
+    assert_eq!(told("expect { partition isr=1,2,3; }"), "use `isr=\"1,2,3\"`");
     for list in ["[1,2,3]", "[1, 2, 3]", "[\"1\", \"2\", \"3\"]"] {
-        assert_eq!(told(&format!("expect {{ partition isr={list}; }}")), "say `isr=\"1,2,3\"`", "{list}");
+        assert_eq!(told(&format!("expect {{ partition isr={list}; }}")), "use `isr=\"1,2,3\"`", "{list}");
     }
-    assert_eq!(told("expect { broker 1 up=false; }"), "say `up=#false`");
-    assert_eq!(told("# the leader dies, and nobody's \"quote\" ends"), "a comment begins with //");
-    assert!(told("kill 1").starts_with("say `crash 1`"));
-    assert!(told("sleep 5s").starts_with("say `advance 5s`"));
-    // A text that is right may hold all of it.
+    assert_eq!(told("expect { broker 1 up=false; }"), "use `up=#false`");
+    assert_eq!(told("# the leader dies, and nobody's \"quote\" ends"), "comments start with //");
+    assert!(told("kill 1").starts_with("use `crash 1`"));
+    assert!(told("sleep 5s").starts_with("use `advance 5s`"));
+    // The same text is allowed in comments and strings.
     check("right.kdl", "scenario \"A\"\n// # isr=1,2,3\nnote #\"up=false\"# \"# kill\"\n")
-        .expect("it can be run");
+        .expect("the scenario is valid");
 }
 
 #[test]
 fn an_event_of_the_trace_has_a_name_of_its_kind() {
     insta::assert_snapshot!(told("scenario \"A\" title=\"a\"\nexpect { never LogTruncatd; }\n"), @r#"
-      × the trace has no events `LogTruncatd`
+      × unknown trace event `LogTruncatd`
        ╭─[wrong.kdl:2:16]
      1 │ scenario "A" title="a"
      2 │ expect { never LogTruncatd; }
        ·                ─────┬─────
-       ·                     ╰── unknown kind
+       ·                     ╰── unknown event kind
        ╰────
       help: did you mean `LogTruncated`?
     "#);
     let expect = |line: &str| first(&format!("topic t\nexpect {{ {line}; }}"));
     let (told, at) = expect("happened \"high watermark 0 -> 1\"");
-    assert_eq!((told.as_str(), at), ("the trace has no events `high watermark 0 -> 1`", 3));
-    assert_eq!(expect("happened LogTruncated of=u-0").0, "there is no topic `u`");
-    assert_eq!(expect("happened-before Appended \"0 -> 1\"").0, "`happened-before` compares two events");
+    assert_eq!((told.as_str(), at), ("unknown trace event `high watermark 0 -> 1`", 3));
+    assert_eq!(expect("happened LogTruncated of=u-0").0, "unknown topic `u`");
+    assert_eq!(expect("happened-before Appended \"0 -> 1\"").0, "`happened-before` takes exactly two events");
     assert_eq!(
         expect("happened-before Appended BecameLeader IsrChanged").0,
-        "`happened-before` compares two events"
+        "`happened-before` takes exactly two events"
     );
-    assert_eq!(expect("happened-before Appended BecameLeadr").0, "the trace has no events `BecameLeadr`");
+    assert_eq!(expect("happened-before Appended BecameLeadr").0, "unknown trace event `BecameLeadr`");
     assert_eq!(
         expect("happened-before Appended \"0 -> 1\" \"1 -> 2\" IsrChanged").0,
-        "the trace has no events `1 -> 2`"
+        "unknown trace event `1 -> 2`"
     );
 }
 
@@ -184,34 +187,34 @@ fn what_cannot_be_at_its_place_is_found_before_anything_runs() {
         ("move-leader t-0 3", "broker 3 has no replica of t-0", 4),
         ("set-isr t-0 \"1,3\"", "broker 3 has no replica of t-0", 4),
         ("disk 3 rot=5 of=t-0", "broker 3 has no replica of t-0", 4),
-        ("disk 100 full=#true of=t-0", "node 100 is a controller, and has no replica of t-0", 4),
+        ("disk 100 full=#true of=t-0", "node 100 is a controller and has no replica of t-0", 4),
         ("power-loss 2 3 {\n    keeps t-0 below=1\n}", "broker 3 has no replica of t-0", 5),
         ("expect { replica 3 log-end=0; }", "broker 3 has no replica of t-0", 4),
         ("expect {\n    log 1 2 3 a\n}", "broker 3 has no replica of t-0", 5),
         ("expect { same-logs 2 3; }", "broker 3 has no replica of t-0", 4),
-        ("crash 100\nmove-leader t-0 2", "no controller runs that could do `move-leader`", 5),
-        ("crash 100\nfence 2", "no controller runs that could do `fence`", 5),
-        ("force-rebalance g", "nobody is in group `g` here", 4),
-        ("expire-member g c", "nobody is in group `g` here", 4),
-        ("move-coordinator g 2", "there is no coordinator yet", 4),
+        ("crash 100\nmove-leader t-0 2", "`move-leader` requires a running controller", 5),
+        ("crash 100\nfence 2", "`fence` requires a running controller", 5),
+        ("force-rebalance g", "group `g` has no members at this point", 4),
+        ("expire-member g c", "group `g` has no members at this point", 4),
+        ("move-coordinator g 2", "there is no group coordinator yet", 4),
         ("heal", "there is nothing to heal", 4),
         ("cut 1 2\nheal\nheal", "there is nothing to heal", 6),
         ("reset 1 2\nheal", "there is nothing to heal", 5),
-        ("pause 1\nstop 1", "node 1 is paused, and cannot stop in order", 5),
-        ("fault Fetch from=2 to=2 do=drop", "node 2 asks itself nothing", 4),
-        ("fault Produce topic=tt do=drop", "no line creates a topic `tt`", 4),
-        ("expect { topic tt exists=#true; }", "no line creates a topic `tt`", 4),
-        ("add-partitions t 1", "topic `t` has 1 already", 4),
+        ("pause 1\nstop 1", "node 1 is paused and cannot shut down gracefully", 5),
+        ("fault Fetch from=2 to=2 do=drop", "node 2 does not send requests to itself", 4),
+        ("fault Produce topic=tt do=drop", "topic `tt` is never created", 4),
+        ("expect { topic tt exists=#true; }", "topic `tt` is never created", 4),
+        ("add-partitions t 1", "the partition count of topic `t` is already 1", 4),
         (
             "breakpoint b alterpartition_inflight node=100",
-            "a controller never comes to `alterpartition_inflight`",
+            "a controller never reaches the breakpoint `alterpartition_inflight`",
             4,
         ),
     ] {
         let (told, at) = first(&format!("{head}{lines}"));
         assert_eq!((told.as_str(), at), (message, line), "{lines}");
     }
-    // What may be, as far as the file alone tells.
+    // These cannot be ruled out statically.
     for lines in [
         "topic u replication-factor=2\nmove-leader u-0 3",
         "reassign t-0 to=\"2,3\"\nmove-leader t-0 3\nexpect { replica 3 log-end=0; }",

@@ -1,4 +1,5 @@
-//! `docs/scenarios.md`: its reference is the grammar's table, and every example in it is right.
+//! Checks that the reference in `docs/scenarios.md` matches the grammar table, and that all its
+//! examples are valid.
 
 use std::path::PathBuf;
 
@@ -19,18 +20,15 @@ fn read(path: &PathBuf) -> String {
 }
 
 #[test]
-#[expect(clippy::disallowed_methods, reason = "a test writes the page when it is told to")]
+#[expect(clippy::disallowed_methods, reason = "the test rewrites the page on request")]
 fn the_reference_is_the_grammar() {
     let (path, text) = page();
-    let (head, _) = text.split_once(BEGIN).expect("the page has the mark where the reference begins");
+    let (head, _) = text.split_once(BEGIN).expect("the page has the marker that starts the reference");
     let expected = format!("{head}{BEGIN}\n{}", reference());
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         crate::replace(&path, &expected);
     } else {
-        assert!(
-            text == expected,
-            "docs/scenarios.md is not the grammar's: run this test with KLAMM_WRITE_DOCS=1"
-        );
+        assert!(text == expected, "docs/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1");
     }
 }
 
@@ -48,7 +46,7 @@ fn every_example_reads() {
     assert!(count >= words().count(), "{count}");
 }
 
-/// What only a cluster that is served can be made to do.
+/// The only keyword that requires a cluster with real listeners.
 const SERVED: &str = "wrong-certificate";
 
 #[test]
@@ -60,8 +58,8 @@ fn every_example_of_a_word_runs() {
             Err(mistakes) => panic!("{text}\n{}", mistakes.render(false)),
             Ok(reports) => {
                 for report in reports {
-                    // What an example expects depends on what came before; that it can be carried
-                    // out does not.
+                    // An example's expectations may depend on earlier steps, but it must always be
+                    // able to run.
                     let trouble = report
                         .rows
                         .iter()
@@ -74,7 +72,7 @@ fn every_example_of_a_word_runs() {
     }
 }
 
-/// An example with everything that it refers to.
+/// Wraps an example in a scenario that declares everything it refers to.
 fn whole(place: Place, example: &str) -> String {
     let has = |word: &str| example.lines().any(|line| line.trim_start().starts_with(word));
     let mut text = String::new();
@@ -93,7 +91,7 @@ fn whole(place: Place, example: &str) -> String {
     if !has("consumer ") {
         text.push_str("consumer c\nconsumer grouped group=g\n");
     }
-    // The head's lines come first.
+    // Header lines must come first.
     if place == Place::Head || place == Place::Cluster || example.contains("variants ") {
         let (first, rest): (Vec<_>, Vec<_>) = text.lines().partition(|line| line.starts_with("scenario"));
         return format!("{}\n{example}\n{}\nadvance 1s\n", first.join("\n"), rest.join("\n"));

@@ -1,4 +1,4 @@
-//! Every file under `scenarios/` holds.
+//! Runs every file under `scenarios/`.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ fn all() -> Vec<(String, String)> {
     found
 }
 
-/// What no client and no command does: it follows from something that was decided before.
+/// The events that are never triggered directly by a client or a command, and so must have a cause.
 const FOLLOWS: &[EventKind] = &[
     EventKind::BrokerRegistered,
     EventKind::BrokerRunning,
@@ -57,7 +57,7 @@ fn all_scenarios_hold() {
                 for event in
                     events.filter(|event| event.cause.is_none() && FOLLOWS.contains(&event.kind.kind()))
                 {
-                    failed.push_str(&format!("{name}: nothing is said to have caused {event:#}\n"));
+                    failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
                 }
                 for report in reports.iter().filter(|report| !report.held()) {
                     failed.push_str(&text::render(report, text::Style::default()));
@@ -88,8 +88,8 @@ fn the_same_file_has_the_same_history() {
     }
 }
 
-/// The controller still has sessions with who they were before, and lets them in only when those
-/// are over.
+/// The controller still has sessions for the previous incarnations, and admits the new ones only
+/// after those expire.
 #[test]
 fn settle_waits_for_brokers_that_come_back_at_once() {
     let file =

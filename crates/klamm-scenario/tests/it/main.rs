@@ -1,5 +1,5 @@
-//! Scenarios through the crate's own door: texts in, reports and diagnostics out.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Tests through the crate's public API: source text in, reports and diagnostics out.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 mod concepts;
 mod course;
@@ -11,10 +11,10 @@ mod reports;
 mod users;
 mod words;
 
-/// Writes a page in one move: another test that reads it meanwhile sees the old one or the new one.
+/// Writes a file atomically, so that a concurrent test reads either the old or the new version.
 #[expect(
     clippy::disallowed_methods,
-    reason = "a test of files in the repository, which it writes when it is told to"
+    reason = "the tests check files in the repository, and rewrite them on request"
 )]
 fn replace(path: &std::path::Path, text: &str) {
     let beside = path.with_extension(format!("{}.new", std::process::id()));

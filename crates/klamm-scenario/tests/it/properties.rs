@@ -1,4 +1,4 @@
-//! Arbitrary texts, and arbitrary scenarios.
+//! Property tests with arbitrary source text and scenarios.
 
 use std::time::Duration;
 
@@ -17,14 +17,13 @@ fn value() -> impl Strategy<Value = Value> {
     ]
 }
 
-/// A note with any prose, or a line of the language with any values: what of it reads back is
-/// another question.
+/// Generates a note with arbitrary text.
 fn note() -> impl Strategy<Value = Line> {
     proptest::collection::vec(any::<String>(), 0..3)
         .prop_map(|prose| prose.into_iter().fold(Line::new("note"), |line, text| line.arg(text)))
 }
 
-/// Texts that look like scenarios.
+/// Generates source text that resembles a scenario.
 fn almost() -> impl Strategy<Value = String> {
     let word = proptest::sample::select(words().map(|word| word.name).collect::<Vec<_>>());
     let line = (

@@ -1,4 +1,4 @@
-//! What a run looks like.
+//! The text and JSON reports.
 
 use klamm_scenario::report::json;
 use klamm_scenario::report::text::{Style, render};
@@ -40,6 +40,6 @@ fn brokers_are_shown_while_no_controller_runs() {
         brokers.map(|broker| (broker["words"].as_str().unwrap(), &broker["fenced"])).collect();
     let unknown = &serde_json::Value::Null;
     assert_eq!(brokers, [("up", unknown), ("paused", unknown), ("down", unknown)]);
-    assert_eq!(last["failures"][0]["actual"], "fenced not known: no controller runs", "{last}");
-    assert!(!shown(text).contains("broker 1: "), "nothing has changed there");
+    assert_eq!(last["failures"][0]["actual"], "fenced unknown (no controller is running)", "{last}");
+    assert!(!shown(text).contains("broker 1: "), "the state of broker 1 did not change");
 }

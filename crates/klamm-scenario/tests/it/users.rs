@@ -1,4 +1,4 @@
-//! Users, logins and ACLs, where no file in `scenarios/security` is about them.
+//! Users, SASL authentication and ACLs, for cases that `scenarios/security` does not cover.
 
 use klamm_scenario::report::text::{Style, render};
 use klamm_scenario::report::{html, json};
@@ -73,38 +73,48 @@ fn no_report_and_no_mistake_shows_a_password() {
 #[test]
 fn what_cannot_be_is_said_before_anything_runs() {
     for (lines, told) in [
-        ("producer p user=alicf", "there is no user `alicf`; did you mean `alice`?"),
-        ("delete-user bob", "there is no user `bob`; known here: alice"),
-        ("alter-user alice", "a user has a password; "),
-        ("producer p password=x", "`password` is about a login; "),
+        ("producer p user=alicf", "unknown user `alicf`; did you mean `alice`?"),
+        ("delete-user bob", "unknown user `bob`; expected one of: alice"),
+        ("alter-user alice", "a user requires a password; "),
+        ("producer p password=x", "`password` requires SASL authentication; "),
         (
             "producer p user=alice mechanism=SCRAM-SHA-265",
-            "there is no mechanism `SCRAM-SHA-265`; did you mean `SCRAM-SHA-256`?",
+            "unknown SASL mechanism `SCRAM-SHA-265`; did you mean `SCRAM-SHA-256`?",
         ),
-        ("create-acl alow alice Read topic=t", "an ACL allows or denies; did you mean `allow`?"),
-        ("create-acl allow alice Raed topic=t", "nobody does `Raed` with a topic; did you mean `Read`?"),
+        (
+            "create-acl alow alice Read topic=t",
+            "an ACL's permission must be `allow` or `deny`; did you mean `allow`?",
+        ),
+        (
+            "create-acl allow alice Raed topic=t",
+            "`Raed` is not an operation on a topic; did you mean `Read`?",
+        ),
         (
             "create-acl allow alice Read transactional-id=T",
-            "nobody does `Read` with a transactional id; known here: All, Write, Describe, TwoPhaseCommit",
+            "`Read` is not an operation on a transactional id; expected one of: All, Write, Describe, \
+             TwoPhaseCommit",
         ),
         (
             "create-acl allow alice Read",
-            "an ACL is about one thing; add `topic=`, `group=`, `transactional-id=` or `cluster=#true`",
+            "an ACL requires exactly one resource; use one of `topic=`, `group=`, `transactional-id=` \
+             and `cluster=#true`",
         ),
         (
             "create-acl allow alice Read topic=t group=g",
-            "an ACL is about one thing; add `topic=`, `group=`, `transactional-id=` or `cluster=#true`",
+            "an ACL requires exactly one resource; use one of `topic=`, `group=`, `transactional-id=` \
+             and `cluster=#true`",
         ),
         (
             "delete-acl allow alice Read topic=t",
-            "there is no such ACL; say it as it was created, word for word",
+            "this ACL does not exist; specify the ACL exactly as it was created",
         ),
         (
             "advance 1s\nuser bob password=x",
-            "`user` comes before the first step; `alter-user` gives a user a password while the scenario runs",
+            "`user` must come before the first step; use `alter-user` to set a user's password during \
+             the run",
         ),
-        ("grant alice", "there is no word `grant` here; say `create-acl allow alice Write topic=t`"),
-        ("passwd alice", "there is no word `passwd` here; say `alter-user alice password=new`"),
+        ("grant alice", "unknown step `grant`; use `create-acl allow alice Write topic=t`"),
+        ("passwd alice", "unknown step `passwd`; use `alter-user alice password=new`"),
     ] {
         let mistakes = check("wrong.kdl", &format!("scenario \"A\"\n{HEAD}{lines}\n")).expect_err(lines);
         let mistake = mistakes.iter().next().unwrap().clone();
@@ -118,5 +128,8 @@ fn clients_log_in_to_clusters_of_klamms_own() {
     assert!(portable("alter-user alice password=secret\nproducer p\nproduce p a").is_ok());
     let mistakes =
         portable("alter-user alice password=secret\nproducer p user=alice\nproduce p a").unwrap_err();
-    assert_eq!(mistakes.iter().next().unwrap().message, "clients log in to clusters of klamm's own only");
+    assert_eq!(
+        mistakes.iter().next().unwrap().message,
+        "scenario clients can authenticate only to a klamm cluster"
+    );
 }

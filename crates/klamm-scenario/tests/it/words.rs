@@ -1,4 +1,4 @@
-//! What steps and expectations do, where no file in `scenarios/` is about it.
+//! Steps and expectations, for cases that no file in `scenarios/` covers.
 
 use klamm_scenario::report::text::{Style, render};
 use klamm_scenario::{Options, Report, check, check_portable, run};
@@ -14,7 +14,7 @@ fn held(lines: &str) -> Report {
     report
 }
 
-/// What is said of the step that fails.
+/// Returns the failure of the step that fails.
 fn fails(lines: &str) -> String {
     let report = reports(lines).remove(0);
     let failures = &report.rows.last().unwrap().failures;
@@ -26,16 +26,16 @@ fn fails(lines: &str) -> String {
 fn an_offset_is_what_the_leader_says() {
     let head = "topic t\nproducer p\nconsumer c\nproduce p a b\n";
     let report = held(&format!("{head}list-offsets c t-0 offset=2"));
-    assert_eq!(report.rows.last().unwrap().told, ["c is told of t-0 latest: 2"]);
+    assert_eq!(report.rows.last().unwrap().told, ["c looks up t-0 latest: 2"]);
     assert_eq!(
         fails(&format!("{head}list-offsets c time=earliest offset=1")),
-        "earliest of t-0: expected offset 1, actual offset 0"
+        "offset lookup for t-0 (earliest): expected offset 1, actual offset 0"
     );
     assert_eq!(
         fails(&format!("{head}list-offsets c broker=2")),
-        "latest of t-0: expected NONE, actual NOT_LEADER_OR_FOLLOWER"
+        "offset lookup for t-0 (latest): expected NONE, actual NOT_LEADER_OR_FOLLOWER"
     );
-    // Who leads, another broker knows too.
+    // The consumer gets the leader from another broker.
     held(&format!(
         "{head}consumer q request-timeout=2s\nmove-leader t-0 2\npause 1\nlist-offsets q offset=2"
     ));
@@ -95,7 +95,7 @@ fn an_event_that_never_happened_is_told_with_those_that_nearly_did() {
         "topic t\nproducer p\nproduce p a\nexpect { happened HighWatermarkMoved \"0 -> 2\" of=t-0 node=1; }";
     let told = fails(lines);
     assert!(
-        told.contains("0 times; nearly:\n+0.000s [1] HighWatermarkMoved: t-0 high watermark 0 -> 1"),
+        told.contains("0 times; similar events:\n+0.000s [1] HighWatermarkMoved: t-0 high watermark 0 -> 1"),
         "{told}"
     );
     let never = fails("topic t\nexpect { happened LogTruncated; }");
@@ -115,8 +115,8 @@ fn a_paused_broker_is_paused_and_one_that_starts_waits() {
 
 #[test]
 fn a_producer_numbers_its_batches_anew_after_a_gap() {
-    // The first batch is lost on its way; the second shows the gap, and both are sent again in the
-    // next epoch.
+    // The first batch is dropped. The second reveals the gap, and both are resent in the next
+    // epoch.
     let lines = "topic t\nproducer p retries=5 request-timeout=2s\nproduce p a offset=0\nfault Produce nth=1 do=drop\nsend p b\nsend p c\n\
                  await p b c within=20s\nexpect { log 1 \"a@0\" \"b@0\" \"c@0\"; }";
     held(lines);
@@ -131,20 +131,23 @@ fn new_words_are_checked_before_anything_runs() {
         format!("{}; {}", mistake.message, mistake.help.unwrap_or_default())
     };
     for (lines, told) in [
-        ("load p every=1us", "a load is at most a thousand records a second; "),
-        ("end-load p", "`p` sends nothing in the background; say `load p` before"),
-        ("load p\nsettle", "`p` still sends in the background; say `end-load p` before"),
+        ("load p every=1us", "a load is limited to 1000 records per second; "),
+        ("end-load p", "`p` has no background load; start one first with `load p`"),
+        ("load p\nsettle", "the load of `p` is still running; stop it first with `end-load p`"),
         (
             "producer x transactional-id=X\nload x",
-            "`x` sends in transactions; give the load a producer of its own, without `transactional-id`",
+            "`x` is a transactional producer; use a separate producer without `transactional-id` for \
+             the load",
         ),
         (
             "list-offsets c time=latset",
-            "`time` is earliest, latest, max-timestamp, or a time ago, such as 30s; did you mean `latest`?",
+            "`time` must be earliest, latest, max-timestamp, or an age, such as 30s; did you mean \
+             `latest`?",
         ),
         (
             "commit c t-0 offset=1 wait=#false error=NONE",
-            "nobody waits for the result; leave out `wait=#false`, or expect later what must have come of it",
+            "`error` cannot be checked with `wait=#false`; remove `wait=#false`, or check the effect \
+             with a later expectation",
         ),
     ] {
         assert_eq!(wrong(lines), told, "{lines}");
@@ -159,5 +162,5 @@ fn a_client_can_send_a_load_and_ask_for_offsets_anywhere() {
     };
     assert!(portable("at-least=1 failed=0").is_ok());
     let mistakes = portable("lost=0").unwrap_err();
-    assert_eq!(mistakes.iter().next().unwrap().message, "a client cannot see a load's `lost`");
+    assert_eq!(mistakes.iter().next().unwrap().message, "a client cannot observe a load's `lost`");
 }

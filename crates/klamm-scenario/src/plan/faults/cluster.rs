@@ -1,4 +1,4 @@
-//! Lines that move the cluster, or hold a node at a point.
+//! Plans cluster-level faults and breakpoints.
 
 use klamm_node::TopicPartition;
 use klamm_node::pause::PausePoint;
@@ -28,7 +28,11 @@ impl Planner<'_> {
             isr.push(broker);
         }
         if isr.is_empty() {
-            self.wrong("an ISR has a member at least", arg.span, "the leader is always in it");
+            self.wrong(
+                "an ISR must have at least one member",
+                arg.span,
+                "the ISR always includes the leader",
+            );
         }
         self.one(line, ClusterFault::SetIsr { partition, isr }.into())
     }
@@ -36,8 +40,11 @@ impl Planner<'_> {
     pub(super) fn breakpoint(&mut self, line: &Line) -> Option<Step> {
         let (name, point) = (line.text(0), line.text(1));
         let Ok(at) = point.parse::<PausePoint>() else {
-            let mistake =
-                Mistake::new(format!("there is no point `{point}`"), line.args.get(1)?.span, "unknown point");
+            let mistake = Mistake::new(
+                format!("unknown breakpoint `{point}`"),
+                line.args.get(1)?.span,
+                "unknown breakpoint",
+            );
             self.mistakes.push(mistake.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
             return None;
         };
@@ -53,7 +60,9 @@ impl Planner<'_> {
         match line.prop_int("nth").map(u32::try_from) {
             None => {}
             Some(Ok(nth)) if nth > 0 => breakpoint = breakpoint.nth(nth),
-            Some(_) => self.wrong("arrivals are counted from 1", line.span, "`nth` is too small"),
+            Some(_) => {
+                self.wrong("`nth` must be at least 1", line.span, "breakpoint hits are counted from 1")
+            }
         }
         self.name_fault(&name, line.args.first()?.span);
         let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(false);

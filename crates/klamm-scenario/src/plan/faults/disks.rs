@@ -1,4 +1,4 @@
-//! Lines about nodes' disks.
+//! Plans disk faults.
 
 use klamm_world::Fault;
 use klamm_world::fault::{DiskFault, DiskOperation, DiskScope, Place};
@@ -16,8 +16,11 @@ impl Planner<'_> {
             "write" => DiskOperation::Write,
             "flush" => DiskOperation::Flush,
             other => {
-                let mistake =
-                    Mistake::new(format!("a disk does not `{other}`"), line.get(name)?.span, "unknown");
+                let mistake = Mistake::new(
+                    format!("unknown disk operation `{other}`"),
+                    line.get(name)?.span,
+                    "unknown",
+                );
                 self.mistakes.push(mistake.suggest(other, ["read", "write", "flush"]));
                 return None;
             }
@@ -67,11 +70,11 @@ impl Planner<'_> {
         if faults.len() != 1 {
             self.mistakes.push(
                 Mistake::new(
-                    "a disk's fault is exactly one thing",
+                    "`disk` requires exactly one kind of fault",
                     line.span,
-                    format!("this is {}", faults.len()),
+                    format!("found {}", faults.len()),
                 )
-                .help("one of: full=#true, error=write, slow=2s, lost=#true, rot=5"),
+                .help("use one of: full=#true, error=write, slow=2s, lost=#true, rot=5"),
             );
             return None;
         }

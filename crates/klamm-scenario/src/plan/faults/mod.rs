@@ -1,4 +1,4 @@
-//! Lines that make something go wrong.
+//! Plans fault injection steps.
 
 mod cluster;
 mod disks;
@@ -107,12 +107,12 @@ impl Planner<'_> {
                 within: line.prop_time("within").unwrap_or(Duration::from_secs(60)),
             },
             "heal" => self.heal(line),
-            // The head's words, which were read before.
+            // Header keywords were handled earlier.
             _ => return None,
         })
     }
 
-    /// One fault, with the name that the line gives it.
+    /// Returns a step that injects one fault, under the name given by `as=`.
     fn one(&mut self, line: &Line, fault: Fault) -> Option<Step> {
         let name = line.prop_text("as");
         if let Some(name) = &name {
@@ -128,7 +128,11 @@ impl Planner<'_> {
     fn name_fault(&mut self, name: &str, span: Span) {
         let again = !self.names.faults.insert(name.to_owned());
         if again && (!self.names.reused || self.names.armed.contains(name)) {
-            self.wrong(format!("there was a fault `{name}` before"), span, "a name is one fault's for ever");
+            self.wrong(
+                format!("the fault name `{name}` is already used"),
+                span,
+                "fault names must be unique",
+            );
         }
         self.names.armed.insert(name.to_owned());
     }
@@ -139,9 +143,9 @@ impl Planner<'_> {
             return Some(name);
         }
         let mistake =
-            Mistake::new(format!("there is no fault `{name}`"), line.args.get(at)?.span, "unknown fault");
+            Mistake::new(format!("unknown fault `{name}`"), line.args.get(at)?.span, "not declared");
         self.mistakes.push(if self.names.faults.is_empty() {
-            mistake.help("a fault is named with `as=`")
+            mistake.help("name a fault with `as=`")
         } else {
             mistake.suggest(&name, self.names.faults.iter().map(String::as_str))
         });
@@ -153,13 +157,13 @@ impl Planner<'_> {
         for (at, arg) in line.args.iter().enumerate() {
             let Some(name) = self.known_fault(line, at) else { continue };
             if !self.names.armed.remove(&name) {
-                self.wrong(format!("fault `{name}` is healed already"), arg.span, "impossible");
+                self.wrong(format!("fault `{name}` is already healed"), arg.span, "not active");
             }
             names.push(name);
         }
         if line.args.is_empty() {
             if !std::mem::take(&mut self.names.broken) {
-                self.wrong("there is nothing to heal", line.span, "no fault lasts here");
+                self.wrong("there is nothing to heal", line.span, "no fault is active here");
             }
             self.names.armed.clear();
         }

@@ -1,4 +1,4 @@
-//! Lines about the network between nodes, and what is on its way.
+//! Plans network faults.
 
 use klamm_node::NodeId;
 use klamm_wire::ApiKey;
@@ -27,7 +27,11 @@ impl Planner<'_> {
             both_ways: !line.prop_flag("one-way").unwrap_or(false),
         };
         if link.from == link.to && link.from != Peer::Anyone {
-            self.wrong(format!("{} has no link to itself", link.from), line.args.get(to)?.span, "impossible");
+            self.wrong(
+                format!("{} has no link to itself", link.from),
+                line.args.get(to)?.span,
+                "same at both ends",
+            );
             return None;
         }
         Some(link)
@@ -44,7 +48,7 @@ impl Planner<'_> {
             Some("answers") => Messages::Answers,
             Some(other) => {
                 let span = line.get("messages")?.span;
-                let mistake = Mistake::new(format!("there are no messages `{other}`"), span, "unknown");
+                let mistake = Mistake::new(format!("unknown message kind `{other}`"), span, "unknown");
                 self.mistakes.push(mistake.suggest(other, ["all", "requests", "answers"]));
                 return None;
             }
@@ -71,14 +75,18 @@ impl Planner<'_> {
             for id in ids {
                 let peer = Peer::Node(self.known_node(id.into(), arg.span)?);
                 if group.contains(&peer) || groups.iter().flatten().any(|other| *other == peer) {
-                    self.wrong(format!("node {id} is in two groups"), arg.span, "it can be on one side only");
+                    self.wrong(
+                        format!("node {id} is in two groups"),
+                        arg.span,
+                        "a node can be on only one side",
+                    );
                 }
                 group.push(peer);
             }
             groups.push(group);
         }
         if groups.iter().filter(|group| !group.is_empty()).count() < 2 {
-            self.wrong("a partition of the network has two groups at least", line.span, "from whom?");
+            self.wrong("a network partition requires at least two groups", line.span, "add another group");
         }
         self.one(line, NetworkFault::Partition { groups, fate: fate(line) }.into())
     }
@@ -95,11 +103,12 @@ impl Planner<'_> {
             _ => {
                 self.mistakes.push(
                     Mistake::new(
-                        "`delay-link` needs one of latency, jitter and bytes-per-second",
+                        "`delay-link` requires exactly one of `latency`, `jitter` and \
+                         `bytes-per-second`",
                         line.span,
-                        "how slow?",
+                        "specify exactly one",
                     )
-                    .help("a link with no bandwidth at all is a `cut`"),
+                    .help("for a link with zero bandwidth, use `cut`"),
                 );
                 return None;
             }
@@ -113,10 +122,14 @@ impl Planner<'_> {
         for node in self.brokers(line) {
             let name = fetches_of(node);
             if !self.names.armed.insert(name.clone()) {
-                self.wrong(format!("the fetches of broker {node} are held already"), line.span, "impossible");
+                self.wrong(
+                    format!("the fetches of broker {node} are already held"),
+                    line.span,
+                    "already held",
+                );
             }
             for to in self.names.brokers.iter().filter(|to| **to != node) {
-                // Its fetches of metadata go to controllers, and are not meant.
+                // Metadata fetches go to controllers and are not affected.
                 let fault =
                     RequestMatch::api(ApiKey::Fetch).from_node(node).to(*to).then(RequestAction::Hold).into();
                 all.push(Inject { name: Some(name.clone()), fault, may_not_fire });
@@ -148,7 +161,7 @@ impl Planner<'_> {
     }
 }
 
-/// What the held fetches of a broker are known by.
+/// Returns the name of the fault that holds a broker's fetches.
 fn fetches_of(node: NodeId) -> String {
     format!("fetches of {node}")
 }

@@ -1,4 +1,4 @@
-//! Lines about nodes: their processes, power, pace and clocks.
+//! Plans node faults: process state, power loss, slowness and clocks.
 
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ use crate::plan::read::Read;
 use crate::step::{Inject, Step};
 
 impl Planner<'_> {
-    /// The same for each node; up, down and paused are kept account of, so that what cannot be is
-    /// found here.
+    /// Applies a fault to each node. Tracks which nodes are up, down and paused, so that impossible
+    /// transitions are rejected here.
     pub(super) fn each_node(&mut self, line: &Line, fault: NodeFault) -> Step {
         let nodes = self.nodes(line);
         for (at, node) in nodes.iter().enumerate() {
@@ -27,21 +27,21 @@ impl Planner<'_> {
 
     fn turn(&mut self, node: NodeId, fault: NodeFault, waits: bool, span: Span) {
         let (down, paused) = (self.names.down.contains(&node), self.names.paused.contains(&node));
-        let start_first = format!("say `start {node}` before");
+        let start_first = format!("start it first with `start {node}`");
         let problem = match fault {
-            NodeFault::Start if !down => Some(("runs already", "nothing to start", None)),
+            NodeFault::Start if !down => Some(("is already running", "nothing to start", None)),
             NodeFault::Stop | NodeFault::Crash | NodeFault::PowerLoss | NodeFault::Pause if down => {
-                Some(("is down already", "impossible", Some(start_first)))
+                Some(("is already down", "invalid in this state", Some(start_first)))
             }
             NodeFault::Stop | NodeFault::Restart if paused && waits => Some((
-                "is paused, and cannot stop in order",
-                "impossible",
-                Some(format!("say `resume {node}` before")),
+                "is paused and cannot shut down gracefully",
+                "invalid in this state",
+                Some(format!("resume it first with `resume {node}`")),
             )),
-            NodeFault::Pause if paused => Some(("is paused already", "impossible", None)),
+            NodeFault::Pause if paused => Some(("is already paused", "invalid in this state", None)),
             NodeFault::Resume if !paused => Some(("is not paused", "nothing to resume", None)),
             NodeFault::ExpireSession if self.names.controllers.contains(&node) => {
-                Some(("is a controller, which has no session", "name a broker", None))
+                Some(("is a controller and has no broker session", "expected a broker", None))
             }
             _ => None,
         };
@@ -74,7 +74,7 @@ impl Planner<'_> {
         let disk = |node, scope, keep| Inject {
             name: None,
             fault: Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } },
-            // It fires only where something was not flushed.
+            // Fires only if there is unflushed data.
             may_not_fire: true,
         };
         for child in &line.block {
@@ -84,7 +84,7 @@ impl Planner<'_> {
                 self.may_host(*node, &partition, span);
             }
             let Some(offset) = child.prop_int("below") else {
-                self.wrong("`keeps` needs to know up to where", child.span, "for example below=5");
+                self.wrong("`keeps` requires `below`", child.span, "for example: below=5");
                 continue;
             };
             let keep = match child.prop_int("torn-bytes").and_then(|bytes| u64::try_from(bytes).ok()) {
@@ -99,8 +99,11 @@ impl Planner<'_> {
             Some("everything") => Some(Keep::Everything),
             Some(other) => {
                 let span = line.get("keeps")?.span;
-                let mistake = Mistake::new(format!("a power loss cannot keep `{other}`"), span, "unknown");
-                self.mistakes.push(mistake.help("nothing or everything; or a block that says which records"));
+                let mistake = Mistake::new(format!("invalid value `{other}` for `keeps`"), span, "unknown");
+                self.mistakes.push(
+                    mistake
+                        .help("use `nothing` or `everything`, or a block that lists the surviving records"),
+                );
                 None
             }
         };
@@ -116,15 +119,19 @@ impl Planner<'_> {
     pub(super) fn wrong_certificate(&mut self, line: &Line) -> Option<Step> {
         let (node, said) = (self.broker(line, 0)?, line.text(1));
         if !self.names.reused {
-            let mistake = Mistake::new("no client of a file speaks TLS", line.span, "nobody would see it");
+            let mistake = Mistake::new(
+                "the clients in a scenario file do not use TLS",
+                line.span,
+                "this would have no effect",
+            );
             self.mistakes.push(mistake.help(
-                "say it to a cluster that is served: `klamm serve --secure ssl --http 0` takes it as a step",
+                "send this step to a running cluster instead, such as `klamm serve --secure ssl \
+                 --http 0`",
             ));
         }
         let Some(wrong) = WrongCertificate::ALL.into_iter().find(|wrong| wrong.name() == said) else {
             let span = line.args.get(1)?.span;
-            let mistake =
-                Mistake::new(format!("a certificate cannot be wrong like `{said}`"), span, "unknown");
+            let mistake = Mistake::new(format!("unknown certificate fault `{said}`"), span, "unknown");
             self.mistakes.push(mistake.suggest(&said, WrongCertificate::ALL.map(WrongCertificate::name)));
             return None;
         };
@@ -153,7 +160,7 @@ impl Planner<'_> {
                 "skew" => "either `ahead` or `behind`",
                 _ => "`by`",
             };
-            self.wrong(format!("`{}` needs {needs}", line.word), line.span, "how much?");
+            self.wrong(format!("`{}` requires {needs}", line.word), line.span, "missing or invalid amount");
             return None;
         };
         self.one(line, Fault::Node { node, fault })

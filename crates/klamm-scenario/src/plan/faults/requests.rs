@@ -1,4 +1,4 @@
-//! Lines about requests and their answers.
+//! Plans request and response faults.
 
 use klamm_wire::api::APIS;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -16,12 +16,12 @@ impl Planner<'_> {
         if let Some(arg) = line.args.first() {
             let name = line.text(0);
             let Some(api) = APIS.iter().find(|api| api.name == name) else {
-                let mistake = Mistake::new(format!("Kafka has no API `{name}`"), arg.span, "unknown API");
+                let mistake = Mistake::new(format!("unknown Kafka API `{name}`"), arg.span, "unknown API");
                 self.mistakes.push(mistake.suggest(&name, APIS.iter().map(|api| api.name)));
                 return None;
             };
             if !api.served {
-                self.wrong(format!("klamm does not serve `{name}`"), arg.span, "no request of it can be hit");
+                self.wrong(format!("klamm does not support `{name}`"), arg.span, "no request would match");
                 return None;
             }
             on.api = Some(api.key);
@@ -33,9 +33,11 @@ impl Planner<'_> {
                 ("nodes", _) => RequestOrigin::Nodes,
                 (_, Ok(id)) => RequestOrigin::Node(self.known_node(id, span)?),
                 _ => {
-                    let mistake = Mistake::new(format!("no request comes from `{from}`"), span, "unknown");
-                    self.mistakes
-                        .push(mistake.help("clients, nodes, or a node's id; a client is named with client="));
+                    let mistake = Mistake::new(format!("unknown request origin `{from}`"), span, "unknown");
+                    self.mistakes.push(
+                        mistake
+                            .help("use `clients`, `nodes` or a node id; to match one client, use `client=`"),
+                    );
                     return None;
                 }
             });
@@ -47,7 +49,11 @@ impl Planner<'_> {
         if let (Some(RequestOrigin::Node(from)), Some(to), Some(value)) = (on.from, on.to, line.get("to"))
             && from == to
         {
-            self.wrong(format!("node {from} asks itself nothing"), value.span, "no request is hit");
+            self.wrong(
+                format!("node {from} does not send requests to itself"),
+                value.span,
+                "no request would match",
+            );
         }
         on.topic = line.prop_text("topic").map(StrBytes::from);
         if let (Some(topic), Some(value)) = (line.prop_text("topic"), line.get("topic")) {
@@ -63,11 +69,7 @@ impl Planner<'_> {
         on.skip = count("skip").unwrap_or(on.skip);
         on.count = count("first").or(on.count);
         if on.count == Some(0) || count("nth") == Some(0) {
-            self.wrong(
-                "a fault that hits no request at all is no fault",
-                line.span,
-                "requests are counted from 1",
-            );
+            self.wrong("`first` and `nth` must be at least 1", line.span, "requests are counted from 1");
         }
         on.chance = match line.get("chance").map(|value| &value.value) {
             Some(Value::Real(share)) => Some(Chance::millionths((share * 1e6) as u32)),
@@ -90,8 +92,11 @@ impl Planner<'_> {
                 "close-before" => RequestAction::CloseBefore,
                 "close-after" => RequestAction::CloseAfter,
                 _ => {
-                    let mistake =
-                        Mistake::new(format!("a fault cannot do `{what}`"), line.get("do")?.span, "unknown");
+                    let mistake = Mistake::new(
+                        format!("unknown fault action `{what}`"),
+                        line.get("do")?.span,
+                        "unknown",
+                    );
                     let known = ["drop", "drop-answer", "hold", "hold-answer", "close-before", "close-after"];
                     self.mistakes.push(mistake.suggest(&what, known));
                     return None;
@@ -110,8 +115,12 @@ impl Planner<'_> {
             return Some(action);
         }
         self.mistakes.push(
-            Mistake::new("a fault does exactly one thing", line.span, format!("this does {}", actions.len()))
-                .help("one of: do, answer, delay, delay-answer, truncate, corrupt, throttle"),
+            Mistake::new(
+                "`fault` requires exactly one action",
+                line.span,
+                format!("found {}", actions.len()),
+            )
+            .help("use one of: do, answer, delay, delay-response, truncate, corrupt, throttle"),
         );
         None
     }

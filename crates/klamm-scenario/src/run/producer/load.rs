@@ -1,4 +1,4 @@
-//! Records that a producer sends at a steady pace, whatever else the scenario does.
+//! Background loads: records that a producer sends at a fixed rate, independently of the steps.
 
 use std::fmt::Write as _;
 
@@ -9,21 +9,20 @@ use klamm_wire::ErrorCode;
 use super::{Batch, Producer, State};
 use crate::step::LoadSpec;
 
-/// The most records of a load that may be under way.
+/// Maximum number of pending records in a load.
 const MOST: usize = 100;
 
-/// What a producer sends in the background, and what came of it.
+/// A producer's background load and its results.
 #[derive(Debug, Default)]
 pub(super) struct Load {
-    /// What it sends, and when the next record is due; `None` while it sends nothing.
+    /// The running load, if any.
     going: Option<Going>,
-    /// How many records it has sent, which the next one is named by.
+    /// The number of records sent so far, which is the suffix of the next record's name.
     sent: u64,
-    /// The records that were acknowledged: their partition, their offset where the broker told it,
-    /// their value.
+    /// The partition, offset (or -1) and value of each acknowledged record.
     acknowledged: Vec<(TopicPartition, i64, String)>,
     failed: u64,
-    /// How many records ended in what, since anybody asked.
+    /// The number of records per result since the last report.
     told: SortedMap<String, u64>,
 }
 
@@ -35,13 +34,12 @@ struct Going {
 }
 
 impl Load {
-    /// When the next record is due.
+    /// Returns the time at which the next record is due.
     pub(super) fn next_at(&self) -> Option<Timestamp> {
         self.going.as_ref().map(|going| going.next)
     }
 
-    /// The value of the record that is due, if one is. While there is no `room` for it, its place
-    /// in time passes.
+    /// Returns the record that is due, if any. Without `room`, its time slot is skipped.
     fn next(&mut self, now: Timestamp, room: bool) -> Option<(TopicPartition, String)> {
         self.going.take_if(|going| going.until.is_some_and(|until| going.next >= until));
         let going = self.going.as_mut().filter(|going| going.next <= now)?;
@@ -55,7 +53,7 @@ impl Load {
         Some((going.spec.to.clone(), value))
     }
 
-    /// Takes what came of some of its records.
+    /// Records the result of a batch.
     pub(super) fn ended(&mut self, to: &TopicPartition, records: &[String], error: &str, offset: i64) {
         *self.told.entry(error.to_owned()).or_default() += records.len() as u64;
         if error != ErrorCode::None.name() {
@@ -67,13 +65,13 @@ impl Load {
         self.acknowledged.extend(acknowledged.map(|(value, offset)| (to.clone(), offset, value.clone())));
     }
 
-    /// What came of its records since this was last called.
+    /// Takes a summary of the results since the last call.
     pub(super) fn take_told(&mut self, client: &str) -> Option<String> {
         let told = std::mem::take(&mut self.told);
         let mut line = format!("{client}'s load:");
         for (at, (error, count)) in told.iter().enumerate() {
             let comma = if at == 0 { "" } else { "," };
-            // Writing to a string does not fail.
+            // Writing to a `String` cannot fail.
             let _ = write!(line, "{comma} {count} {error}");
         }
         (!told.is_empty()).then_some(line)
@@ -81,36 +79,35 @@ impl Load {
 }
 
 impl Producer {
-    /// Begins to send in the background, or does so in another way.
+    /// Starts the load, or replaces the running one.
     pub(crate) fn begin_load(&mut self, spec: &LoadSpec, now: Timestamp) {
         let until = spec.during.map(|during| now + during);
         self.load.going = Some(Going { spec: spec.clone(), next: now, until });
     }
 
-    /// Sends nothing more in the background.
+    /// Stops the load.
     pub(crate) fn end_load(&mut self) {
         self.load.going = None;
     }
 
-    /// How many records of its load have no result yet.
+    /// Returns the number of load records that have no result yet.
     pub(crate) fn load_under_way(&self) -> usize {
         let under_way = |batch: &&Batch| batch.is_load && !matches!(batch.state, State::Done(_));
         self.batches.iter().filter(under_way).count()
     }
 
-    /// The acknowledged records of its load: partition, offset (-1 where the broker told none),
-    /// value.
+    /// Returns the partition, offset (or -1) and value of each acknowledged load record.
     pub(crate) fn load_acknowledged(&self) -> &[(TopicPartition, i64, String)] {
         &self.load.acknowledged
     }
 
-    /// How many records of its load failed.
+    /// Returns the number of load records that failed.
     pub(crate) const fn load_failed(&self) -> u64 {
         self.load.failed
     }
 
-    /// Has every record of the load that is due leave, unless too many are under way: as `send`
-    /// does while the buffer is full.
+    /// Queues all load records that are due, unless too many are pending. This mimics `send` with a
+    /// full buffer.
     pub(super) fn send_load(&mut self, now: Timestamp) {
         if self.load.next_at().is_none_or(|at| at > now) {
             return;

@@ -1,5 +1,5 @@
-//! What a producer asks before a batch can leave: who it is, who coordinates its transactions, who
-//! leads.
+//! The requests that precede a Produce: InitProducerId, FindCoordinator, AddPartitionsToTxn and
+//! Metadata.
 
 use klamm_node::{NodeId, Timestamp};
 use klamm_wire::{ApiKey, ErrorCode, Request};
@@ -8,18 +8,18 @@ use super::{Batch, Producer, State};
 use crate::run::{ask, txn};
 use crate::theatre::{Answer, Ticket, Wire};
 
-/// What came of a question.
+/// The state of a discovery request.
 #[derive(Debug)]
 pub(super) enum Heard {
-    /// Nothing yet.
+    /// Still in flight.
     Nothing,
     Answer(Answer),
-    /// No answer within `request.timeout.ms`: its connection is given up.
+    /// No response within `request.timeout.ms`. The connection was closed.
     Silence,
 }
 
 impl Producer {
-    /// Asks a broker something for a batch.
+    /// Sends a discovery request for a batch.
     fn question(
         &mut self,
         at: usize,
@@ -32,13 +32,13 @@ impl Producer {
         wire.ask(self.client, broker, key, version, request)
     }
 
-    /// Takes the answer to a question.
+    /// Polls a discovery request.
     pub(super) fn hear(&mut self, at: usize, ticket: Ticket, wire: &mut impl Wire) -> Heard {
         let Batch { asked, patience, .. } = self.batches[at];
         match wire.answer(ticket) {
             Some(Answer::Response(response)) if ask::refusal(&response).is_some() => {
                 let error = ask::refusal(&response).map_or("", ErrorCode::name);
-                // Kafka's producer does not try again with the same password.
+                // Kafka's producer does not retry after an authentication failure.
                 self.failed(at, error.to_owned(), false, wire.now());
                 Heard::Nothing
             }
@@ -57,15 +57,15 @@ impl Producer {
         }
     }
 
-    /// The broker at a place of the list, at whose end those stand that did not answer: as Kafka's
-    /// producer does, it turns to another (`NetworkClient.leastLoadedNode`).
+    /// Returns the broker at an index, with unresponsive brokers ordered last. Kafka's producer
+    /// also moves on to another broker (`NetworkClient.leastLoadedNode`).
     fn any_broker(&self, place: usize, wire: &impl Wire) -> Option<NodeId> {
         let mut brokers = wire.brokers();
         brokers.sort_by_key(|broker| self.silent.contains(broker));
         brokers.get(place).copied()
     }
 
-    /// When a question has waited for long enough.
+    /// Returns the deadline of a batch's discovery request.
     pub(super) fn patience(batch: &Batch) -> Timestamp {
         batch.patience.min(batch.delivered_by)
     }
@@ -93,8 +93,8 @@ impl Producer {
                 self.identity = Some(identity);
                 self.ask(at, wire)
             }
-            // A broker that fetches its first block of producer ids. Kafka's producer asks again
-            // whatever its `retries` are.
+            // The broker is fetching its first block of producer ids. Kafka's producer retries this
+            // regardless of `retries`.
             Err(error) if error == ErrorCode::CoordinatorLoadInProgress.name() => {
                 self.batches[at].state = State::Waiting(wire.now() + self.spec.retry_backoff);
                 false
@@ -103,7 +103,7 @@ impl Producer {
         }
     }
 
-    /// Whether partitions are added to transactions by the leaders that are written to (KIP-890).
+    /// Returns `true` if leaders add their partitions to transactions (KIP-890).
     pub(super) fn leaders_add(&self) -> bool {
         self.spec.transactional.as_ref().is_some_and(|transactional| transactional.v2)
     }
@@ -162,7 +162,7 @@ impl Producer {
         }
     }
 
-    /// Tries again in a moment: that is no retry of the batch.
+    /// Retries after a short backoff, without counting it against `retries`.
     pub(super) fn later(&mut self, at: usize, now: Timestamp) -> bool {
         self.batches[at].state = State::Waiting(now + txn::BACKOFF);
         false

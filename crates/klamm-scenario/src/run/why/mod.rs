@@ -1,4 +1,4 @@
-//! Why a partition is not as it was expected to be.
+//! Adds explanations to failed expectations about partitions.
 
 use klamm_node::TopicPartition;
 use klamm_world::Question;
@@ -9,8 +9,8 @@ use crate::report::Failure;
 use crate::theatre::Theatre;
 
 impl<T: Theatre> Runner<T> {
-    /// What of an expectation does not hold; with the reason, where it is about a leader, an ISR or
-    /// a high watermark.
+    /// Returns the failures of an expectation, with an explanation for those about a leader, an ISR
+    /// or a high watermark.
     pub(super) fn check_and_explain(&self, expectation: &Expectation) -> Vec<Failure> {
         let explained = |(part, question): (Expectation, Option<Question>)| {
             let mut failures = self.check_one(&part);
@@ -21,12 +21,12 @@ impl<T: Theatre> Runner<T> {
             failures
         };
         let mut failures: Vec<_> = self.parts(expectation).into_iter().flat_map(explained).collect();
-        // A partition that is not there fails each fact alike.
+        // A missing partition fails every property in the same way.
         failures.dedup();
         failures
     }
 
-    /// An expectation fact by fact, each with the question that asks why it is not so.
+    /// Splits an expectation into one per property, each with the query that explains its failure.
     fn parts(&self, expectation: &Expectation) -> Vec<(Expectation, Option<Question>)> {
         match expectation {
             Expectation::Partition { partition, facts } => {

@@ -1,4 +1,4 @@
-//! Questions to a cluster to which steps have happened, and what it answers, word for word.
+//! Checks the exact text of the explanations for cluster states that are set up by steps.
 
 use klamm_node::{NodeId, TopicPartition};
 use klamm_world::{LinkSettings, Question};
@@ -8,7 +8,7 @@ use crate::run::Session;
 use crate::run::stage::Stage;
 use crate::theatre::Theatre as _;
 
-/// A cluster of three brokers, after steps that all went as they should.
+/// Returns a session on three brokers after running the steps, which must pass.
 fn after(steps: &str) -> Session<Stage> {
     let mut cluster = ClusterSpec::default();
     cluster.configs.insert("offsets.topic.num.partitions".to_owned(), "1".to_owned());
@@ -60,7 +60,7 @@ If replica 3 does not catch up, it leaves the ISR in 34.4 s: the leader finds th
     assert_eq!(why(&mut session, &consume(2, false)), format!("{unseen}\n{held_back}"));
     assert_eq!(why(&mut session, &Question::Isr(t0(), None)), "Every replica of t-0 is in its ISR.");
 
-    // It comes as it was said.
+    // The prediction comes true.
     play(&mut session, "expect-always during=34.3s { partition isr=\"1,2,3\" high-watermark=2; }");
     play(&mut session, "advance 200ms\nexpect { partition isr=\"1,2\" high-watermark=3; }");
     assert_eq!(
@@ -260,7 +260,7 @@ fn a_failed_expectation_says_why() {
     );
 }
 
-/// The id that the coordinator gave the member with a `client.id`.
+/// Returns the member id that the coordinator assigned to the client with this `client.id`.
 fn member(session: &mut Session<Stage>, client: &str) -> String {
     let groups = session.stage().groups();
     let members = groups.values().flat_map(|group| &group.group.members);

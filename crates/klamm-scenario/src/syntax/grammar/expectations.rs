@@ -1,4 +1,4 @@
-//! Words of what must hold.
+//! The keywords for expectations.
 
 use super::{Kind, Place, WORD, Word, any, arg, optional, prop, some};
 
@@ -8,25 +8,34 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[optional("partition", Kind::Partition)],
         props: &[
-            prop("leader", Kind::NodeOrNone, "the leader"),
-            prop("leader-epoch", Kind::Count, "the leader's epoch"),
-            prop("partition-epoch", Kind::Count, "the partition's epoch"),
+            prop("leader", Kind::NodeOrNone, "the leader's node id"),
+            prop("leader-epoch", Kind::Count, "the leader epoch"),
+            prop("partition-epoch", Kind::Count, "the partition epoch"),
             prop("isr", Kind::Nodes, "the in-sync replicas, in any order"),
             prop("elr", Kind::Nodes, "the eligible leader replicas, in any order"),
-            prop("last-known-leader", Kind::NodeOrNone, "the last leader, kept while ISR and ELR are empty"),
-            prop("replicas", Kind::Nodes, "the replicas, the preferred leader first"),
-            prop("adding", Kind::Nodes, "the replicas that a reassignment brings in"),
-            prop("removing", Kind::Nodes, "the replicas that a reassignment takes away"),
-            prop("recovering", Kind::Flag, "whether the leader recovers from an unclean election"),
-            prop("log-end", Kind::Count, "the leader's log end"),
+            prop(
+                "last-known-leader",
+                Kind::NodeOrNone,
+                "the last known leader, which is kept while the ISR and ELR are empty",
+            ),
+            prop(
+                "replicas",
+                Kind::Nodes,
+                "the replicas in assignment order, starting with the preferred leader",
+            ),
+            prop("adding", Kind::Nodes, "the replicas that a reassignment is adding"),
+            prop("removing", Kind::Nodes, "the replicas that a reassignment is removing"),
+            prop("recovering", Kind::Flag, "whether the leader is recovering from an unclean election"),
+            prop("log-end", Kind::Count, "the leader's log end offset"),
             prop("high-watermark", Kind::Count, "the leader's high watermark"),
             prop(
                 "last-stable-offset",
                 Kind::Count,
-                "where the first open transaction begins on the leader, or its high watermark",
+                "the leader's last stable offset: the start of the first open transaction, or else \
+                 the high watermark",
             ),
         ],
-        doc: "A partition, as the controller has it; log end and high watermark as its leader has them.",
+        doc: "Checks a partition's state according to the controller. Offsets are read from the leader.",
         example: "expect { partition t-0 leader=1 leader-epoch=0 partition-epoch=0 isr=\"1,2,3\" elr=none; }",
         ..WORD
     },
@@ -35,20 +44,25 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[some("broker", Kind::Node)],
         props: &[
-            prop("of", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("log-start", Kind::Count, "the first offset of the log"),
-            prop("log-end", Kind::Count, "the next offset of the log"),
-            prop("high-watermark", Kind::Count, "its high watermark"),
+            prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop("log-start", Kind::Count, "the log start offset"),
+            prop("log-end", Kind::Count, "the log end offset"),
+            prop("high-watermark", Kind::Count, "the replica's high watermark"),
             prop(
                 "last-stable-offset",
                 Kind::Count,
-                "where the first open transaction begins in it, or its high watermark",
+                "the replica's last stable offset: the start of the first open transaction, or else \
+                 the high watermark",
             ),
-            prop("leader-epoch", Kind::Count, "the leader's epoch that the broker knows"),
-            prop("epochs", Kind::Text, "the leader-epoch cache: `epoch@offset` each, such as \"0@0 1@10\""),
-            prop("hosted", Kind::Flag, "whether the broker runs and has the replica at all"),
+            prop("leader-epoch", Kind::Count, "the leader epoch known to this broker"),
+            prop(
+                "epochs",
+                Kind::Text,
+                "the leader epoch cache as `epoch@offset` entries, such as \"0@0 1@10\"",
+            ),
+            prop("hosted", Kind::Flag, "whether the broker is running and hosts the replica"),
         ],
-        doc: "A replica of a partition, as its broker has it; of several brokers, each.",
+        doc: "Checks a partition's replica on each of the given brokers.",
         example: "expect { replica 2 3 log-end=0 high-watermark=0 log-start=0; }",
         ..WORD
     },
@@ -57,11 +71,17 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[some("broker", Kind::Node), any("record", Kind::Text)],
         props: &[
-            prop("of", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("from", Kind::Count, "only the log from this offset on (its start)"),
+            prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop(
+                "from",
+                Kind::Count,
+                "compare only the records from this offset on (default: the log start offset)",
+            ),
         ],
-        doc: "The whole log of a replica (of several brokers, each): every record by its value, with the leader epoch of its \
-              batch after an `@`. `r0..r9@0` is ten records, and `(marker)` the end of a transaction. A record without `@` may have any epoch.",
+        doc: "Checks the complete log of a replica on each of the given brokers. Write each record as \
+             its value, optionally followed by `@` and the leader epoch of its batch. `r0..r9@0` is a \
+             range of ten records, and `(marker)` is a transaction marker. A record without `@` \
+             matches any epoch.",
         example: "produce p a b\nexpect { log 1 \"a@0\" \"b@0\"; }",
         ..WORD
     },
@@ -69,8 +89,9 @@ pub(super) const WORDS: &[Word] = &[
         name: "same-logs",
         place: Place::Expect,
         args: &[some("broker", Kind::Node)],
-        props: &[prop("of", Kind::Partition, "the partition; may be left out where the file has only one")],
-        doc: "These brokers' replicas hold the same records with the same epochs.",
+        props: &[prop("of", Kind::Partition, "the partition; optional if the scenario has only one")],
+        doc: "Checks that the replicas on these brokers contain the same records with the same leader \
+             epochs.",
         example: "expect-eventually { same-logs 1 2 3; }",
         ..WORD
     },
@@ -79,19 +100,23 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("producer", Kind::Name), some("record", Kind::Text)],
         props: &[
-            prop("error", Kind::Error, "the result by Kafka's name, NONE for success, PENDING for none yet"),
+            prop(
+                "error",
+                Kind::Error,
+                "the expected error: NONE for success, or PENDING if there is no result yet",
+            ),
             prop(
                 "offset",
                 Kind::Int,
-                "the offset that the broker told; of several records, the first's, the others follow on",
+                "the offset returned for the first record; the other records must follow consecutively",
             ),
             prop(
                 "throttle",
                 Kind::Time,
-                "for how long the broker says that it has the producer wait; 0s for not at all",
+                "the throttle time in the response; 0s if the producer was not throttled",
             ),
         ],
-        doc: "What came of records that were sent.",
+        doc: "Checks the results of records that a producer has sent.",
         example: "send p a\nexpect { result p a error=NONE offset=0; }",
         ..WORD
     },
@@ -99,7 +124,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "disconnected",
         place: Place::Expect,
         args: &[arg("producer", Kind::Name), arg("times", Kind::Count)],
-        doc: "How often a broker closed a producer's connection instead of an answer, or where none is due (acks=0).",
+        doc: "Checks how many times a broker closed a producer's connection instead of responding, \
+             including after requests with acks=0, which have no response.",
         example: "expect { disconnected p 0; }",
         ..WORD
     },
@@ -108,10 +134,10 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("consumer", Kind::Name), any("record", Kind::Text)],
         props: &[
-            prop("of", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("error", Kind::Error, "what the last `consume` ended in"),
+            prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop("error", Kind::Error, "the error that the last `consume` ended with"),
         ],
-        doc: "Every record that a consumer has read of a partition, in order.",
+        doc: "Checks all records that a consumer has read from a partition, in order.",
         example: "produce p a b\nconsume c\nexpect { consumed c a b; }",
         ..WORD
     },
@@ -120,12 +146,12 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[some("broker", Kind::Node)],
         props: &[
-            prop("up", Kind::Flag, "whether its process runs"),
-            prop("fenced", Kind::Flag, "whether the controller has fenced it"),
-            prop("registered", Kind::Flag, "whether the controller knows it"),
-            prop("shutting-down", Kind::Flag, "whether it is in controlled shutdown"),
+            prop("up", Kind::Flag, "whether the broker's process is running"),
+            prop("fenced", Kind::Flag, "whether the controller has fenced the broker"),
+            prop("registered", Kind::Flag, "whether the broker is registered with the controller"),
+            prop("shutting-down", Kind::Flag, "whether the broker is in controlled shutdown"),
         ],
-        doc: "A broker; of several, each.",
+        doc: "Checks the state of each of the given brokers.",
         example: "expect { broker 1 2 3 up=#true fenced=#false; }",
         ..WORD
     },
@@ -134,15 +160,19 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[some("controller", Kind::Node)],
         props: &[
-            prop("up", Kind::Flag, "whether its process runs"),
-            prop("active", Kind::Flag, "whether it decides for the cluster"),
-            prop("state", Kind::Text, "Unattached, Prospective, Candidate, Leader, Follower or Resigned"),
-            prop("epoch", Kind::Count, "the epoch of the quorum that it knows"),
-            prop("leader", Kind::NodeOrNone, "the leader of the quorum that it knows"),
-            prop("log-end", Kind::Count, "the end of its metadata log"),
-            prop("high-watermark", Kind::Count, "the end of what it knows to be committed"),
+            prop("up", Kind::Flag, "whether the controller's process is running"),
+            prop("active", Kind::Flag, "whether it is the active controller"),
+            prop(
+                "state",
+                Kind::Text,
+                "the Raft state: Unattached, Prospective, Candidate, Leader, Follower or Resigned",
+            ),
+            prop("epoch", Kind::Count, "the quorum epoch known to this controller"),
+            prop("leader", Kind::NodeOrNone, "the quorum leader known to this controller"),
+            prop("log-end", Kind::Count, "the end offset of its metadata log"),
+            prop("high-watermark", Kind::Count, "the high watermark of its metadata log"),
         ],
-        doc: "A controller, as it sees itself and the metadata quorum; of several, each.",
+        doc: "Checks each given controller's own view of its state and of the metadata quorum.",
         example: "expect { controller 100 up=#true active=#true state=Leader leader=100; }",
         ..WORD
     },
@@ -151,10 +181,10 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("name", Kind::Name)],
         props: &[
-            prop("exists", Kind::Flag, "whether the controller knows it"),
-            prop("partitions", Kind::Count, "how many it has"),
+            prop("exists", Kind::Flag, "whether the topic exists"),
+            prop("partitions", Kind::Count, "the number of partitions"),
         ],
-        doc: "A topic, as the controller has it.",
+        doc: "Checks a topic according to the controller.",
         example: "expect { topic t exists=#true partitions=1; }",
         ..WORD
     },
@@ -163,12 +193,17 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("group", Kind::Text)],
         props: &[
-            prop("state", Kind::Text, "Empty, PreparingRebalance, CompletingRebalance, Stable, Dead"),
-            prop("generation", Kind::Int, "its generation"),
-            prop("members", Kind::Count, "how many it has"),
-            prop("coordinator", Kind::Node, "the broker that coordinates it"),
+            prop(
+                "state",
+                Kind::Text,
+                "the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, \
+                 Assigning or Reconciling",
+            ),
+            prop("generation", Kind::Int, "the group's generation"),
+            prop("members", Kind::Count, "the number of members"),
+            prop("coordinator", Kind::Node, "the broker that coordinates the group"),
         ],
-        doc: "A group, as its coordinator has it.",
+        doc: "Checks a group according to its coordinator.",
         example: "expect-eventually { group g state=Stable; }",
         ..WORD
     },
@@ -176,7 +211,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "committed",
         place: Place::Expect,
         args: &[arg("group", Kind::Text), arg("partition", Kind::Partition), optional("offset", Kind::Count)],
-        doc: "The offset that a group has committed; without one, that it has committed nothing.",
+        doc: "Checks a group's committed offset for a partition. Omit the offset to check that none is \
+             committed.",
         example: "expect { committed g t-0 10; }",
         ..WORD
     },
@@ -184,8 +220,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "fired",
         place: Place::Expect,
         args: &[arg("fault", Kind::Name)],
-        props: &[prop("times", Kind::Count, "exactly so often (at least once)")],
-        doc: "A fault has fired.",
+        props: &[prop("times", Kind::Count, "the exact number of times (default: at least once)")],
+        doc: "Checks that a named fault has fired.",
         example: "fault Produce nth=1 delay=10ms as=late\nproduce p a\nexpect { fired late times=1; }",
         ..WORD
     },
@@ -194,11 +230,13 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("event", Kind::Text), optional("text", Kind::Text)],
         props: &[
-            prop("of", Kind::Partition, "about this partition"),
-            prop("node", Kind::Node, "the node that decided it"),
-            prop("times", Kind::Count, "exactly so often"),
+            prop("of", Kind::Partition, "match only events about this partition"),
+            prop("node", Kind::Node, "match only events on this node"),
+            prop("times", Kind::Count, "the exact number of matching events (default: at least one)"),
         ],
-        doc: "A trace event of this kind, since the first step, whose line has the text in it. The kinds are those of the trace: LeaderElected, IsrChanged, LogTruncated … (`klamm trace --json` shows them).",
+        doc: "Checks that a trace event of this kind has occurred since the first step. If a text is \
+             given, the event's description must contain it. Event kinds include LeaderElected, \
+             IsrChanged and LogTruncated; `klamm trace --json` shows the kind of each event.",
         example: "produce p a\nexpect { happened HighWatermarkMoved \"0 -> 1\" of=t-0 node=1; }",
         ..WORD
     },
@@ -206,7 +244,9 @@ pub(super) const WORDS: &[Word] = &[
         name: "happened-before",
         place: Place::Expect,
         args: &[some("event", Kind::Text)],
-        doc: "Two trace events, each a kind and perhaps a text that its line has: the first such one before the first such other.",
+        doc: "Checks the order of two trace events. Give each as a kind, optionally followed by a text \
+             that its description must contain. The first match of the first event must precede the \
+             first match of the second.",
         example: "produce p a\nexpect { happened-before Appended \"0 -> 1\" HighWatermarkMoved \"0 -> 1\"; }",
         ..WORD
     },
@@ -215,10 +255,11 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("event", Kind::Text), optional("text", Kind::Text)],
         props: &[
-            prop("of", Kind::Partition, "about this partition"),
-            prop("node", Kind::Node, "the node that decided it"),
+            prop("of", Kind::Partition, "match only events about this partition"),
+            prop("node", Kind::Node, "match only events on this node"),
         ],
-        doc: "There was no trace event of this kind, with this text in its line, since the first step.",
+        doc: "Checks that no trace event of this kind has occurred since the first step. If a text is \
+             given, only events whose description contains it count.",
         example: "expect { never LogTruncated; }",
         ..WORD
     },

@@ -1,4 +1,4 @@
-//! Words for what a producer sends in the background.
+//! The keywords for background loads.
 
 use super::{Kind, Place, WORD, Word, arg, prop};
 
@@ -7,14 +7,23 @@ pub(super) const WORDS: &[Word] = &[
         name: "load",
         args: &[arg("producer", Kind::Name)],
         props: &[
-            prop("to", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("every", Kind::Time, "how long from one record to the next, 1ms or more (100ms)"),
-            prop("during", Kind::Time, "for how long (until `end-load`, or the end of the file)"),
-            prop("prefix", Kind::Name, "what the records begin with, before a number from 0 (load)"),
+            prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop("every", Kind::Time, "the interval between records, at least 1ms (default: 100ms)"),
+            prop(
+                "during",
+                Kind::Time,
+                "the duration of the load (default: until `end-load` or the end of the scenario)",
+            ),
+            prop(
+                "prefix",
+                Kind::Name,
+                "the prefix of the record values, which are numbered from 0 (default: load)",
+            ),
         ],
-        doc: "A producer sends at a steady pace from here on, while the steps go on: a record a batch, none in a transaction. While 100 of \
-              them wait for their results it sends no more. How it goes is one line of each step in the report. Said again, it goes on at \
-              the new pace. `settle` needs it to have ended.",
+        doc: "Starts producing at a fixed rate in the background while the following steps run. Each \
+             record is sent in its own batch, outside any transaction. The load pauses while 100 \
+             records are pending. The report summarizes its results in one line per step. Repeat the \
+             step to change the rate. The load must end before `settle`.",
         example: "producer steady retries=1000\nload steady every=50ms\nadvance 10s\nend-load steady\nexpect { load steady at-least=190 failed=0 lost=0; }",
         ..WORD
     },
@@ -24,9 +33,10 @@ pub(super) const WORDS: &[Word] = &[
         props: &[prop(
             "within",
             Kind::Time,
-            "how long to wait for the results (the producer's delivery timeout)",
+            "the maximum time to wait for the results (default: the producer's delivery timeout)",
         )],
-        doc: "Ends what a producer sends in the background, and waits until each of its records has a result, whatever that is.",
+        doc: "Stops a producer's background load, and waits until each of its records has succeeded or \
+             failed.",
         example: "load p\nadvance 1s\nend-load p",
         ..WORD
     },
@@ -35,15 +45,15 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("producer", Kind::Name)],
         props: &[
-            prop("at-least", Kind::Count, "so many of its records were acknowledged, or more"),
-            prop("failed", Kind::Count, "so many failed"),
+            prop("at-least", Kind::Count, "the minimum number of acknowledged records"),
+            prop("failed", Kind::Count, "the number of failed records"),
             prop(
                 "lost",
                 Kind::Count,
-                "so many were acknowledged and are not in the log of their partition's leader",
+                "the number of acknowledged records that are missing from the leader's log",
             ),
         ],
-        doc: "What came of the records that a producer has sent in the background, of all its loads together.",
+        doc: "Checks the combined results of all background loads of a producer.",
         example: "load p\nadvance 1s\nend-load p\nexpect { load p at-least=9 failed=0; }",
         ..WORD
     },

@@ -1,4 +1,5 @@
-//! Words for consumers that behave as Kafka's own: positions, validation, groups.
+//! The keywords for consumers that behave like Kafka's own, with positions, position validation and
+//! groups.
 
 use super::{Kind, Place, WORD, Word, arg, optional, prop, some};
 
@@ -6,21 +7,21 @@ pub(super) const WORDS: &[Word] = &[
     Word {
         name: "subscribe",
         args: &[arg("consumer", Kind::Name), some("topic", Kind::Name)],
-        doc: "Subscribes a consumer with a group to topics. It joins while it polls.",
+        doc: "Subscribes a consumer to topics. The consumer must have a group, which it joins during `poll`.",
         example: "consumer m group=g reset=earliest\nsubscribe m t\npoll m within=10s",
         ..WORD
     },
     Word {
         name: "unsubscribe",
         args: &[arg("consumer", Kind::Name)],
-        doc: "The consumer leaves its group in order.",
+        doc: "Unsubscribes a consumer, which leaves its group gracefully.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nunsubscribe m",
         ..WORD
     },
     Word {
         name: "assign",
         args: &[arg("consumer", Kind::Name), some("partition", Kind::Partition)],
-        doc: "Gives a consumer partitions to read, without a group's help.",
+        doc: "Assigns partitions to a consumer manually, without group management.",
         example: "consumer m reset=earliest\nassign m t-0\nproduce p a\npoll m at-least=1",
         ..WORD
     },
@@ -28,17 +29,24 @@ pub(super) const WORDS: &[Word] = &[
         name: "poll",
         args: &[arg("consumer", Kind::Name)],
         props: &[
-            prop("at-least", Kind::Count, "it is over with so many records (0: it lasts for the whole time)"),
-            prop("within", Kind::Time, "how long it may take (5s)"),
+            prop(
+                "at-least",
+                Kind::Count,
+                "return as soon as this many records are read (default: 0, which polls for the whole \
+                 duration)",
+            ),
+            prop("within", Kind::Time, "the maximum time to poll (default: 5s)"),
             prop(
                 "error",
                 Kind::Text,
-                "what it ends in: Kafka's name of an error, LOG_TRUNCATION, NO_OFFSET_FOR_PARTITION (NONE)",
+                "the expected error: a Kafka error name, LOG_TRUNCATION or NO_OFFSET_FOR_PARTITION \
+                 (default: NONE)",
             ),
-            prop("wait", Kind::Flag, "whether the next step waits for its end (#true)"),
+            prop("wait", Kind::Flag, "wait for the poll to finish before the next step (default: #true)"),
         ],
-        doc: "A consumer that was subscribed or assigned reads on, as Kafka's consumer does: it looks its position up, validates it after \
-              an election, resets it, joins and heartbeats.",
+        doc: "Polls a consumer that has a subscription or an assignment. Like Kafka's consumer, it \
+             joins its group, sends heartbeats, looks up its positions, validates them after a leader \
+             change and resets them if necessary.",
         example: "consumer m reset=earliest\nassign m t-0\nproduce p a b\npoll m at-least=2\nexpect { consumed m a b; }",
         ..WORD
     },
@@ -46,15 +54,15 @@ pub(super) const WORDS: &[Word] = &[
         name: "seek",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
-            prop("to", Kind::Text, "beginning or end"),
-            prop("offset", Kind::Count, "or an offset"),
+            prop("to", Kind::Text, "seek to the beginning or the end"),
+            prop("offset", Kind::Count, "seek to this offset"),
             prop(
                 "epoch",
                 Kind::Count,
-                "with offset: the leader epoch of the record before it, by which it is validated",
+                "with `offset`: the leader epoch of the previous record, used to validate the position",
             ),
         ],
-        doc: "Moves a consumer's position.",
+        doc: "Sets a consumer's position in a partition.",
         example: "consumer m\nassign m t-0\nseek m t-0 offset=0",
         ..WORD
     },
@@ -62,16 +70,24 @@ pub(super) const WORDS: &[Word] = &[
         name: "commit",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
-            prop("offset", Kind::Count, "this offset of the partition (its positions, when there is none)"),
+            prop(
+                "offset",
+                Kind::Count,
+                "the offset to commit for the partition (default: the consumer's current positions)",
+            ),
             prop(
                 "generation",
                 Kind::Int,
-                "claims to be in this generation, or member epoch, whatever the consumer itself knows by now",
+                "send this generation or member epoch instead of the consumer's own",
             ),
-            prop("error", Kind::Text, "what it ends in: Kafka's name of an error, or COMMIT_FAILED (NONE)"),
-            prop("wait", Kind::Flag, "whether the next step waits for its end (#true)"),
+            prop(
+                "error",
+                Kind::Text,
+                "the expected error: a Kafka error name or COMMIT_FAILED (default: NONE)",
+            ),
+            prop("wait", Kind::Flag, "wait for the commit to finish before the next step (default: #true)"),
         ],
-        doc: "A consumer commits for its group.",
+        doc: "Commits offsets for a consumer's group.",
         example: "consumer m group=g\nassign m t-0\ncommit m t-0 offset=3\nexpect { committed g t-0 3; }",
         ..WORD
     },
@@ -79,24 +95,30 @@ pub(super) const WORDS: &[Word] = &[
         name: "heartbeat",
         args: &[arg("consumer", Kind::Name)],
         props: &[
-            prop("generation", Kind::Int, "claims to be in this generation (the one that it is in)"),
-            prop("error", Kind::Error, "the answer must be this (NONE)"),
+            prop(
+                "generation",
+                Kind::Int,
+                "the generation to send (default: the member's current generation)",
+            ),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "A heartbeat of the classic protocol in a member's name, besides those that it sends by itself: shows what the coordinator answers.",
+        doc: "Sends an extra classic-protocol heartbeat on behalf of a member, and checks the \
+             coordinator's response.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nheartbeat m\nheartbeat m generation=0 error=ILLEGAL_GENERATION",
         ..WORD
     },
     Word {
         name: "fetch-from",
         args: &[arg("consumer", Kind::Name), optional("broker", Kind::Node)],
-        doc: "A consumer reads from this broker, whoever leads; from the leader again, when there is none.",
+        doc: "Makes a consumer fetch from the given broker, even if it is not the leader. Omit the \
+             broker to fetch from the leader again.",
         example: "consumer m\nassign m t-0\nfetch-from m 2",
         ..WORD
     },
     Word {
         name: "end",
         args: &[arg("consumer", Kind::Name)],
-        doc: "A consumer's process dies: it leaves no group in order.",
+        doc: "Kills a consumer's process, so that it does not leave its group gracefully.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nend m",
         ..WORD
     },
@@ -104,7 +126,7 @@ pub(super) const WORDS: &[Word] = &[
         name: "position",
         place: Place::Expect,
         args: &[arg("consumer", Kind::Name), arg("partition", Kind::Partition), arg("offset", Kind::Count)],
-        doc: "The offset that a consumer reads next.",
+        doc: "Checks a consumer's position, which is the next offset that it reads.",
         example: "consumer m\nassign m t-0\nseek m t-0 offset=0\nexpect { position m t-0 0; }",
         ..WORD
     },
@@ -113,12 +135,12 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("consumer", Kind::Name)],
         props: &[
-            prop("generation", Kind::Int, "the generation, or member epoch, it is in; -1 for none"),
-            prop("leads", Kind::Flag, "whether it leads the group"),
-            prop("coordinator", Kind::NodeOrNone, "the broker that it believes to be the coordinator"),
-            prop("assigned", Kind::Text, "its partitions, such as \"t-0 t-1\", or none"),
+            prop("generation", Kind::Int, "the member's generation or member epoch; -1 if it has none"),
+            prop("leads", Kind::Flag, "whether the member is the group leader"),
+            prop("coordinator", Kind::NodeOrNone, "the coordinator known to the member"),
+            prop("assigned", Kind::Text, "the assigned partitions, such as \"t-0 t-1\", or none"),
         ],
-        doc: "A consumer's place in its group, as it sees itself.",
+        doc: "Checks a consumer's own view of its group membership.",
         example: "consumer m group=g\nsubscribe m t\npoll m within=10s\nexpect { member m generation=1 leads=#true assigned=t-0; }",
         ..WORD
     },

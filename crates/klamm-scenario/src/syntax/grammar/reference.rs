@@ -1,19 +1,19 @@
-//! The grammar's table as a page.
+//! Renders the grammar table as reference documentation.
 
 use std::fmt::Write as _;
 
 use super::{Arg, Count, Place, Word, words};
 
-/// The reference of every word, as Markdown.
+/// Returns the reference of all keywords, as Markdown.
 pub fn reference() -> String {
     let mut out = String::new();
     for (place, title) in [
-        (Place::Head, "At the head of a file"),
-        (Place::Cluster, "In the block of `cluster`"),
-        (Place::Topic, "In the block of `topic` and `create-topic`"),
+        (Place::Head, "File header"),
+        (Place::Cluster, "Inside `cluster`"),
+        (Place::Topic, "Inside `topic` and `create-topic`"),
         (Place::Step, "Steps"),
-        (Place::PowerLoss, "In the block of `power-loss`"),
-        (Place::Expect, "In the blocks of `expect`, `expect-eventually` and `expect-always`"),
+        (Place::PowerLoss, "Inside `power-loss`"),
+        (Place::Expect, "Expectations"),
     ] {
         let words: Vec<_> = words().filter(|word| word.place == place).collect();
         if words.is_empty() {
@@ -40,7 +40,7 @@ fn entry(word: &Word, out: &mut String) {
         let _ = writeln!(out, "- `{}=`: {}. {}", prop.name, prop.doc, capital(prop.kind.describe()));
     }
     if word.configs {
-        let _ = writeln!(out, "- any property with a dot in its name: a configuration key");
+        let _ = writeln!(out, "- any property with a dot in its name: a Kafka configuration key");
     }
     if !word.args.is_empty() || !word.props.is_empty() || word.configs {
         out.push('\n');

@@ -1,4 +1,4 @@
-//! Words of a file's head: what the cluster is made of.
+//! The header keywords, which define the cluster and its clients.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
 use super::{Kind, Place, WORD, Word, any, arg, prop, some};
@@ -8,8 +8,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "scenario",
         place: Place::Head,
         args: &[arg("id", Kind::Text)],
-        props: &[prop("title", Kind::Text, "what it shows, in one line")],
-        doc: "Names the scenario. The first line of every file.",
+        props: &[prop("title", Kind::Text, "a one-line description")],
+        doc: "Names the scenario. This must be the first line of the file.",
         example: "scenario \"ACK-02\" title=\"acks=1: an acknowledged record is lost on failover\"",
         ..WORD
     },
@@ -17,7 +17,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "versions",
         place: Place::Head,
         args: &[some("release", Kind::Version)],
-        doc: "The Kafka releases whose behaviour the file is run with, one run each. Without it, the newest.",
+        doc: "Runs the scenario once for each of these Kafka versions, emulating that version's \
+             behavior. Defaults to the latest version.",
         example: "versions \"3.6\" \"4.4\"",
         ..WORD
     },
@@ -25,7 +26,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "variants",
         place: Place::Head,
         args: &[some("name", Kind::Name)],
-        doc: "The file is run once for each name; a `when` block belongs to the runs it names.",
+        doc: "Runs the scenario once for each variant name. Use `when` for the lines that apply only \
+             to some variants.",
         example: "variants idempotent plain",
         ..WORD
     },
@@ -33,14 +35,18 @@ pub(super) const WORDS: &[Word] = &[
         name: "cluster",
         place: Place::Head,
         props: &[
-            prop("brokers", Kind::Count, "how many, with the node ids 1, 2, 3 … (3)"),
-            prop("controllers", Kind::Count, "how many, with the node ids 100, 101 … (1)"),
-            prop("seed", Kind::Count, "the root of every random draw (0)"),
-            prop("latency", Kind::Time, "how long each message between nodes takes (0s)"),
-            prop("jitter", Kind::Time, "how much longer it may take, drawn evenly (0s)"),
+            prop("brokers", Kind::Count, "the number of brokers, with node ids 1, 2, 3 … (default: 3)"),
+            prop(
+                "controllers",
+                Kind::Count,
+                "the number of controllers, 1 or 3, with node ids 100, 101 … (default: 1)",
+            ),
+            prop("seed", Kind::Count, "the seed for all randomness (default: 0)"),
+            prop("latency", Kind::Time, "the latency of each message between nodes (default: 0s)"),
+            prop("jitter", Kind::Time, "the maximum extra latency, uniformly distributed (default: 0s)"),
         ],
         block: Some(Place::Cluster),
-        doc: "What the cluster is made of. Without it: three brokers, one controller.",
+        doc: "Defines the cluster. The default is three brokers and one controller.",
         example: "cluster brokers=3 latency=1ms",
         ..WORD
     },
@@ -48,8 +54,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "broker",
         place: Place::Cluster,
         args: &[arg("broker", Kind::Node)],
-        props: &[prop("rack", Kind::Text, "its `broker.rack`")],
-        doc: "Something about one broker.",
+        props: &[prop("rack", Kind::Text, "the broker's `broker.rack`")],
+        doc: "Configures one broker.",
         example: "cluster brokers=2 {\n    broker 1 rack=a\n    broker 2 rack=b\n}",
         ..WORD
     },
@@ -57,8 +63,9 @@ pub(super) const WORDS: &[Word] = &[
         name: "era",
         place: Place::Head,
         args: &[some("switch", Kind::Text)],
-        doc: "Brings single rules of older releases back, or takes newer ones: `NAME`, `NAME=on` or `NAME=off` in quotes. The \
-              switches are listed in [Kafka's releases](kafka-versions.md).",
+        doc: "Turns individual legacy behaviors of older Kafka releases on or off. Write `NAME`, or \
+             `NAME=on` or `NAME=off` in quotes. The behaviors are listed in [Kafka \
+             versions](kafka-versions.md).",
         example: "era truncate_to_hw \"elr=off\"",
         ..WORD
     },
@@ -66,7 +73,7 @@ pub(super) const WORDS: &[Word] = &[
         name: "config",
         place: Place::Head,
         configs: true,
-        doc: "Server properties of every node, by Kafka's names.",
+        doc: "Sets server properties on every node, using Kafka's configuration keys.",
         example: "config min.insync.replicas=2 unclean.leader.election.enable=#true",
         ..WORD
     },
@@ -75,22 +82,31 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Head,
         args: &[arg("name", Kind::Name)],
         props: &[
-            prop("partitions", Kind::Count, "how many (1)"),
-            prop("replication-factor", Kind::Count, "how many replicas each has, placed by the controller"),
-            prop("replicas", Kind::Nodes, "the replicas of each partition, the preferred leader first"),
+            prop("partitions", Kind::Count, "the number of partitions (default: 1)"),
+            prop(
+                "replication-factor",
+                Kind::Count,
+                "the number of replicas per partition, placed by the controller",
+            ),
+            prop(
+                "replicas",
+                Kind::Nodes,
+                "the replicas of every partition, starting with the preferred leader",
+            ),
         ],
         configs: true,
         block: Some(Place::Topic),
-        doc: "A topic that is there when the steps begin. Without replicas, every broker has one of each partition, in the \
-              order of node ids. Properties with a dot are the topic's configuration.",
+        doc: "Creates a topic before the first step. By default, each partition has a replica on every \
+             broker, in node id order. Properties with a dot in their name set the topic's \
+             configuration.",
         example: "topic t replicas=\"1,2,3\" min.insync.replicas=2",
     },
     Word {
         name: "partition",
         place: Place::Topic,
         args: &[arg("index", Kind::Count)],
-        props: &[prop("replicas", Kind::Nodes, "its replicas, the preferred leader first")],
-        doc: "One partition's replicas.",
+        props: &[prop("replicas", Kind::Nodes, "the replicas, starting with the preferred leader")],
+        doc: "Assigns the replicas of one partition.",
         example: "topic t {\n    partition 0 replicas=\"1,2\"\n    partition 1 replicas=\"2,3\"\n}",
         ..WORD
     },
@@ -99,26 +115,35 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Head,
         args: &[arg("name", Kind::Name)],
         props: &[
-            prop("acks", Kind::Acks, "`acks` (all)"),
-            prop("idempotence", Kind::Flag, "`enable.idempotence` (#true with acks=all, else #false)"),
-            prop("retries", Kind::Count, "how often a send is tried again after a retriable error (0)"),
-            prop("retry-backoff", Kind::Time, "`retry.backoff.ms` (100ms)"),
-            prop("request-timeout", Kind::Time, "`request.timeout.ms` (30s)"),
-            prop("delivery-timeout", Kind::Time, "`delivery.timeout.ms` (2m)"),
-            prop("transactional-id", Kind::Text, "`transactional.id`: it sends in transactions"),
-            prop("transaction-timeout", Kind::Time, "`transaction.timeout.ms` (1m)"),
+            prop("acks", Kind::Acks, "`acks` (default: all)"),
+            prop(
+                "idempotence",
+                Kind::Flag,
+                "`enable.idempotence` (default: #true with acks=all, otherwise #false)",
+            ),
+            prop("retries", Kind::Count, "the number of retries after a retriable error (default: 0)"),
+            prop("retry-backoff", Kind::Time, "`retry.backoff.ms` (default: 100ms)"),
+            prop("request-timeout", Kind::Time, "`request.timeout.ms` (default: 30s)"),
+            prop("delivery-timeout", Kind::Time, "`delivery.timeout.ms` (default: 2m)"),
+            prop(
+                "transactional-id",
+                Kind::Text,
+                "`transactional.id`, which makes the producer transactional",
+            ),
+            prop("transaction-timeout", Kind::Time, "`transaction.timeout.ms` (default: 1m)"),
             prop(
                 "transaction-version",
                 Kind::Count,
-                "the protocol of its transactions: 2 (KIP-890), or 1 as clients before 4.0 have it (2 from release 4.0 on)",
+                "the transaction protocol: 2 (KIP-890), or 1 as in clients before 4.0 (default: 2 for \
+                 Kafka 4.0 and later, otherwise 1)",
             ),
             USER,
             PASSWORD,
             MECHANISM,
             RENEWS,
         ],
-        doc: "A producer that is told step by step what to send. It tries once unless `retries` says otherwise, so that each \
-              error can be seen.",
+        doc: "Declares a producer, which sends records only when a step requests it. By default it \
+             does not retry, so that every error is visible.",
         example: "producer p acks=1",
         ..WORD
     },
@@ -130,45 +155,47 @@ pub(super) const WORDS: &[Word] = &[
             prop(
                 "isolation",
                 Kind::Text,
-                "`isolation.level`: read_uncommitted or read_committed (read_uncommitted)",
+                "`isolation.level`: read_uncommitted or read_committed (default: read_uncommitted)",
             ),
             prop("rack", Kind::Text, "`client.rack`"),
-            prop("reset", Kind::Text, "`auto.offset.reset`: latest, earliest or none (latest)"),
+            prop("reset", Kind::Text, "`auto.offset.reset`: latest, earliest or none (default: latest)"),
             prop("group", Kind::Text, "`group.id`"),
             prop("instance", Kind::Text, "`group.instance.id`"),
-            prop("protocol", Kind::Text, "`group.protocol`: classic or consumer (classic)"),
+            prop("protocol", Kind::Text, "`group.protocol`: classic or consumer (default: classic)"),
             prop(
                 "session-timeout",
                 Kind::Time,
-                "`session.timeout.ms` (45s); with protocol=consumer it is the broker's",
+                "`session.timeout.ms` (default: 45s); with protocol=consumer, the broker sets it",
             ),
             prop(
                 "heartbeat",
                 Kind::Time,
-                "`heartbeat.interval.ms` (3s); with protocol=consumer it is the broker's",
+                "`heartbeat.interval.ms` (default: 3s); with protocol=consumer, the broker sets it",
             ),
-            prop("max-poll-interval", Kind::Time, "`max.poll.interval.ms` (5m)"),
+            prop("max-poll-interval", Kind::Time, "`max.poll.interval.ms` (default: 5m)"),
             prop(
                 "assignor",
                 Kind::Text,
-                "range or cooperative-sticky (range); with protocol=consumer `group.remote.assignor`: uniform or range (uniform)",
+                "the assignor: range (default) or cooperative-sticky; with protocol=consumer, \
+                 `group.remote.assignor`: uniform (default) or range",
             ),
-            prop("request-timeout", Kind::Time, "`request.timeout.ms` (30s)"),
+            prop("request-timeout", Kind::Time, "`request.timeout.ms` (default: 30s)"),
             USER,
             PASSWORD,
             MECHANISM,
             RENEWS,
         ],
-        doc: "A consumer that is told step by step what to do. `consume` has it send nothing but fetches, so that each error can be seen; \
-              with `assign`, `subscribe` and `poll` it behaves as Kafka's consumer.",
+        doc: "Declares a consumer, which acts only when a step requests it. With `consume`, it sends \
+             plain fetches, so that every error is visible. With `assign`, `subscribe` and `poll`, it \
+             behaves like Kafka's consumer.",
         example: "consumer c",
         ..WORD
     },
     Word {
         name: "note",
         args: &[any("prose", Kind::Text)],
-        doc: "Prose. It stands in every report. A line of nothing but a quoted text is a note as well.",
-        example: "note \"Nobody has fetched the two records yet.\"\n\"And nobody will.\"",
+        doc: "Adds a note to the report. A line that consists only of a quoted string is also a note.",
+        example: "note \"No follower has fetched the two records yet.\"\n\"The leader is about to crash.\"",
         ..WORD
     },
 ];

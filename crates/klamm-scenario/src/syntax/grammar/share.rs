@@ -1,4 +1,4 @@
-//! Words for consumers of share groups.
+//! The keywords for share consumers.
 
 use super::users::{MECHANISM, PASSWORD, RENEWS, USER};
 use super::{Kind, Place, WORD, Word, any, arg, optional, prop, some};
@@ -9,8 +9,8 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Head,
         args: &[arg("name", Kind::Name)],
         props: &[prop("group", Kind::Text, "`group.id` (required)"), USER, PASSWORD, MECHANISM, RENEWS],
-        doc: "A consumer of a share group (KIP-932) that is told step by step what to do. Its name is its member id. It sends a heartbeat with \
-              each of its steps, and none between them.",
+        doc: "Declares a share consumer (KIP-932), which acts only when a step requests it. Its name \
+             is its member id. It sends a heartbeat with each of its steps, and none in between.",
         example: "share-consumer s group=work",
         ..WORD
     },
@@ -18,37 +18,38 @@ pub(super) const WORDS: &[Word] = &[
         name: "share-join",
         args: &[arg("share-consumer", Kind::Name), some("topic", Kind::Name)],
         props: &[
-            prop("error", Kind::Error, "the result must be this (NONE)"),
-            prop("within", Kind::Time, "how long it may take (60s)"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
+            prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
         ],
-        doc: "Joins its share group for these topics, and waits until it may read a partition. A new group begins where the log ends when somebody \
-              first asks for records.",
+        doc: "Joins the share group with a subscription to these topics, and waits until a partition \
+             is assigned. A new group starts at the end of the log as of its first fetch.",
         example: "share-consumer s group=work\nshare-join s t",
         ..WORD
     },
     Word {
         name: "share-poll",
         args: &[arg("share-consumer", Kind::Name), optional("partition", Kind::Partition)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Asks a partition's leader for records. Those that it is given are its own until it acknowledges them or their lock expires \
-              (`group.share.record.lock.duration.ms`).",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Acquires records from a partition's leader. They stay locked for this consumer until it \
+             acknowledges them or the lock expires (`group.share.record.lock.duration.ms`).",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a b\nshare-poll s\nexpect { acquired s a b deliveries=1; }",
         ..WORD
     },
     Word {
         name: "acknowledge",
         args: &[arg("share-consumer", Kind::Name), arg("how", Kind::Text), any("record", Kind::Text)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Says what became of records that it was given, of all of them when none is named: `accept` (done), `release` (somebody may try \
-              again), `reject` (nobody shall). With `renew` it keeps them, and their locks begin anew.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Acknowledges the given acquired records, or all of them if none are given. The types are \
+             `accept` (processed), `release` (available for redelivery), `reject` (never redelivered) \
+             and `renew` (keep the records and extend their locks).",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a b\nshare-poll s\nacknowledge s accept a\nacknowledge s release b",
         ..WORD
     },
     Word {
         name: "share-leave",
         args: &[arg("share-consumer", Kind::Name)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Leaves its share group in order.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Leaves the share group gracefully.",
         example: "share-consumer s group=work\nshare-join s t\nshare-leave s",
         ..WORD
     },
@@ -57,10 +58,11 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Expect,
         args: &[arg("share-consumer", Kind::Name), any("record", Kind::Text)],
         props: &[
-            prop("of", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("deliveries", Kind::Count, "how often each was delivered, to whomever"),
+            prop("of", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop("deliveries", Kind::Count, "the delivery count of each record, across all consumers"),
         ],
-        doc: "The records that a consumer of a share group was given and has not acknowledged, in order of their offsets.",
+        doc: "Checks the records that a share consumer has acquired and not yet acknowledged, in \
+             offset order.",
         example: "share-consumer s group=work\nshare-join s t\nshare-poll s\nproduce p a\nshare-poll s\nexpect { acquired s a deliveries=1; }",
         ..WORD
     },

@@ -1,28 +1,32 @@
-//! Words that make something happen.
+//! The keywords for client operations, admin operations and control flow.
 
 use super::{Kind, Place, Prop, WORD, Word, any, arg, optional, prop, some};
 
 const SENDING: &[Prop] = &[
-    prop("to", Kind::Partition, "the partition; may be left out where the file has only one"),
-    prop("count", Kind::Count, "sends so many records, named by `prefix` and a number from 0"),
-    prop("prefix", Kind::Name, "what the names of `count` records begin with (r)"),
-    prop("acks", Kind::Acks, "other than the producer's"),
-    prop("broker", Kind::Node, "asks this broker, whoever leads: a producer whose metadata is stale"),
-    prop("batch", Kind::Flag, "all in one batch (#false: one batch a record)"),
+    prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
+    prop("count", Kind::Count, "send this many generated records, named with `prefix` and numbered from 0"),
+    prop("prefix", Kind::Name, "with `count`: the prefix of the record names (default: r)"),
+    prop("acks", Kind::Acks, "override the producer's `acks`"),
+    prop(
+        "broker",
+        Kind::Node,
+        "send to this broker even if it is not the leader, to simulate stale metadata",
+    ),
+    prop("batch", Kind::Flag, "send all records in one batch (default: #false, one batch per record)"),
     prop(
         "key",
         Kind::Text,
-        "the records' key; without `to`, it says which partition they go to, as in Kafka's own producer",
+        "the key of the records; without `to`, it selects the partition as in Kafka's producer",
     ),
-    prop("age", Kind::Time, "how long ago the records were made, by their timestamp (0s)"),
-    prop("ahead", Kind::Time, "how far in the future the records were made, by their timestamp (0s)"),
-    prop("tombstone", Kind::Flag, "the records have no value: their key is deleted (#false)"),
+    prop("age", Kind::Time, "set the record timestamps this far in the past (default: 0s)"),
+    prop("ahead", Kind::Time, "set the record timestamps this far in the future (default: 0s)"),
+    prop("tombstone", Kind::Flag, "send null values, which delete the key (default: #false)"),
     prop(
         "sequence",
         Kind::Count,
-        "claims this sequence for the first record, and leaves the producer's own count alone",
+        "use this sequence number for the first record, without changing the producer's own sequence",
     ),
-    prop("producer-epoch", Kind::Count, "claims this producer epoch"),
+    prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
 ];
 
 pub(super) const WORDS: &[Word] = &[
@@ -30,8 +34,9 @@ pub(super) const WORDS: &[Word] = &[
         name: "send",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
         props: SENDING,
-        doc: "Sends records, and does not wait for their results. A record is its value, which is also the name that \
-              `await` and `expect result` know it by; the next record leaves when it was sent, not when it was answered.",
+        doc: "Sends records without waiting for their results. Each record is given as its value, \
+             which is also its name in `await` and in the `result` expectation. A record is sent as \
+             soon as the previous one has been sent, without waiting for its response.",
         example: "send p a b",
         ..WORD
     },
@@ -39,31 +44,49 @@ pub(super) const WORDS: &[Word] = &[
         name: "produce",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
         props: &[
-            prop("to", Kind::Partition, "the partition; may be left out where the file has only one"),
-            prop("count", Kind::Count, "sends so many records, named by `prefix` and a number from 0"),
-            prop("prefix", Kind::Name, "what the names of `count` records begin with (r)"),
-            prop("acks", Kind::Acks, "other than the producer's"),
-            prop("broker", Kind::Node, "asks this broker, whoever leads: a producer whose metadata is stale"),
-            prop("batch", Kind::Flag, "all in one batch (#false: one batch a record)"),
+            prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop(
+                "count",
+                Kind::Count,
+                "send this many generated records, named with `prefix` and numbered from 0",
+            ),
+            prop("prefix", Kind::Name, "with `count`: the prefix of the record names (default: r)"),
+            prop("acks", Kind::Acks, "override the producer's `acks`"),
+            prop(
+                "broker",
+                Kind::Node,
+                "send to this broker even if it is not the leader, to simulate stale metadata",
+            ),
+            prop(
+                "batch",
+                Kind::Flag,
+                "send all records in one batch (default: #false, one batch per record)",
+            ),
             prop(
                 "key",
                 Kind::Text,
-                "the records' key; without `to`, it says which partition they go to, as in Kafka's own producer",
+                "the key of the records; without `to`, it selects the partition as in Kafka's producer",
             ),
-            prop("age", Kind::Time, "how long ago the records were made, by their timestamp (0s)"),
-            prop("ahead", Kind::Time, "how far in the future the records were made, by their timestamp (0s)"),
-            prop("tombstone", Kind::Flag, "the records have no value: their key is deleted (#false)"),
+            prop("age", Kind::Time, "set the record timestamps this far in the past (default: 0s)"),
+            prop("ahead", Kind::Time, "set the record timestamps this far in the future (default: 0s)"),
+            prop("tombstone", Kind::Flag, "send null values, which delete the key (default: #false)"),
             prop(
                 "sequence",
                 Kind::Count,
-                "claims this sequence for the first record, and leaves the producer's own count alone",
+                "use this sequence number for the first record, without changing the producer's own \
+                 sequence",
             ),
-            prop("producer-epoch", Kind::Count, "claims this producer epoch"),
-            prop("error", Kind::Error, "each result must be this (NONE)"),
-            prop("offset", Kind::Count, "the first record's offset must be this"),
-            prop("within", Kind::Time, "how long to wait for the results (the producer's delivery timeout)"),
+            prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
+            prop("error", Kind::Error, "the expected error for every record (default: NONE)"),
+            prop("offset", Kind::Count, "the expected offset of the first record"),
+            prop(
+                "within",
+                Kind::Time,
+                "the maximum time to wait for the results (default: the producer's delivery timeout)",
+            ),
         ],
-        doc: "Sends records, one batch each, and waits for each result, which must be NONE unless `error` says otherwise.",
+        doc: "Sends records, by default one per batch, and waits for their results. Every record must \
+             succeed unless `error` is given.",
         example: "produce p a10 a11 offset=10\nproduce p count=10\nproduce p late error=NOT_ENOUGH_REPLICAS",
         ..WORD
     },
@@ -71,11 +94,11 @@ pub(super) const WORDS: &[Word] = &[
         name: "await",
         args: &[arg("producer", Kind::Name), any("record", Kind::Text)],
         props: &[
-            prop("error", Kind::Error, "each result must be this (NONE)"),
-            prop("offset", Kind::Count, "the first record's offset must be this"),
-            prop("within", Kind::Time, "how long to wait (the producer's delivery timeout)"),
+            prop("error", Kind::Error, "the expected error for every record (default: NONE)"),
+            prop("offset", Kind::Count, "the expected offset of the first record"),
+            prop("within", Kind::Time, "the maximum time to wait (default: the producer's delivery timeout)"),
         ],
-        doc: "Waits for the results of records that were sent; of all that are pending, when none is named.",
+        doc: "Waits for the results of the given records, or of all pending records if none are given.",
         example: "send p a b\nawait p a b",
         ..WORD
     },
@@ -83,14 +106,20 @@ pub(super) const WORDS: &[Word] = &[
         name: "transaction",
         args: &[arg("producer", Kind::Name), arg("what", Kind::Text)],
         props: &[
-            prop("error", Kind::Error, "the result must be this (NONE)"),
-            prop("retry", Kind::Flag, "tries again after a retriable error (#true)"),
-            prop("wait", Kind::Flag, "waits for the result; else only sends the request (#true)"),
-            prop("within", Kind::Time, "how long it may take (60s)"),
-            prop("producer-epoch", Kind::Count, "claims this producer epoch"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
+            prop("retry", Kind::Flag, "retry after a retriable error (default: #true)"),
+            prop(
+                "wait",
+                Kind::Flag,
+                "wait for the result; if #false, only send the request (default: #true)",
+            ),
+            prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
+            prop("producer-epoch", Kind::Count, "send this producer epoch instead of the producer's own"),
         ],
-        doc: "Has a producer with a `transactional-id` do its part: `init` asks for its id and epoch, and fences who had it; `begin` begins a \
-              transaction, to which what it sends from then on belongs; `commit` and `abort` wait for what was sent, and end it.",
+        doc: "Runs a transaction operation on a producer with a `transactional-id`. `init` gets a \
+             producer id and epoch, and fences earlier producers with the same transactional id. \
+             `begin` starts a transaction, which includes all records sent afterwards. `commit` and \
+             `abort` wait for the pending records and end the transaction.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nproduce tp a\ntransaction tp commit",
         ..WORD
     },
@@ -99,32 +128,34 @@ pub(super) const WORDS: &[Word] = &[
         args: &[arg("producer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
             prop("group", Kind::Text, "`group.id` (required)"),
-            prop("offset", Kind::Count, "the offset to read from next (required)"),
+            prop("offset", Kind::Count, "the offset to commit, which is the next offset to read (required)"),
             prop(
                 "as",
                 Kind::Name,
-                "a consumer of the group: with its generation, member id and instance (`groupMetadata`)",
+                "use the generation, member id and instance id of this consumer (`groupMetadata`)",
             ),
             prop(
                 "generation",
                 Kind::Int,
-                "the generation, or member epoch, of the member that has read up to there (-1)",
+                "the generation or member epoch of the member that consumed the records (default: -1)",
             ),
-            prop("member", Kind::Text, "that member's id"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
-            prop("retry", Kind::Flag, "tries again after a retriable error (#true)"),
-            prop("within", Kind::Time, "how long it may take (60s)"),
+            prop("member", Kind::Text, "the id of the member that consumed the records"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
+            prop("retry", Kind::Flag, "retry after a retriable error (default: #true)"),
+            prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
         ],
-        doc: "Commits a position of a group in a producer's transaction.",
+        doc: "Commits a group's offset as part of a producer's transaction.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nsend-offset tp t-0 group=g offset=5\ntransaction tp commit",
         ..WORD
     },
     Word {
         name: "write-epoch",
         args: &[arg("producer", Kind::Name), arg("epoch", Kind::Count)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Writes into `__transaction_state`, as an administrator can, that the producer of a transactional id has this epoch. Its coordinator \
-              finds it when it loads its log the next time. It stands for as many transactions.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Writes a record with this producer epoch for the producer's transactional id directly to \
+             `__transaction_state`, as an admin client can. The coordinator picks it up the next time \
+             that it loads its log. Use it to reach a high epoch without running that many \
+             transactions.",
         example: "producer tp transactional-id=T\ntransaction tp init\nwrite-epoch tp 32765",
         ..WORD
     },
@@ -132,19 +163,29 @@ pub(super) const WORDS: &[Word] = &[
         name: "consume",
         args: &[arg("consumer", Kind::Name), optional("partition", Kind::Partition)],
         props: &[
-            prop("from", Kind::Count, "the offset to read from (where it stopped; first 0)"),
-            prop("broker", Kind::Node, "asks this broker, whoever leads"),
-            prop("epoch", Kind::Int, "the leader epoch that it claims to know"),
+            prop(
+                "from",
+                Kind::Count,
+                "the offset to fetch from (default: where the last `consume` stopped, initially 0)",
+            ),
+            prop("broker", Kind::Node, "fetch from this broker even if it is not the leader"),
+            prop("epoch", Kind::Int, "the current leader epoch to send in the request"),
             prop(
                 "last-epoch",
                 Kind::Int,
-                "the epoch of the record before: where the log says otherwise, it is told where that epoch ended (DIVERGING_EPOCH)",
+                "the epoch of the last fetched record; if the log diverges, the result is \
+                 DIVERGING_EPOCH with the end offset of that epoch",
             ),
-            prop("max-wait", Kind::Time, "how long the broker may wait for a record (0s)"),
-            prop("wait", Kind::Flag, "waits until it is over; else `consumed` tells how it ended (#true)"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("max-wait", Kind::Time, "the maximum time that the broker waits for records (default: 0s)"),
+            prop(
+                "wait",
+                Kind::Flag,
+                "wait for the read to finish; if #false, check the result later with `consumed` \
+                 (default: #true)",
+            ),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "Reads a partition to the end that the broker shows it.",
+        doc: "Reads a partition up to the last offset that is visible to the consumer.",
         example: "consume c t-0\nconsume c from=0\nconsume c from=0 max-wait=1s wait=#false",
         ..WORD
     },
@@ -155,33 +196,33 @@ pub(super) const WORDS: &[Word] = &[
             prop(
                 "time",
                 Kind::Moment,
-                "which offset: where the log begins or ends, the record with the largest timestamp, or the first record whose timestamp is at \
-                 most so long ago (latest)",
+                "the offset to look up: the earliest, the latest, that of the record with the largest \
+                 timestamp, or that of the first record no older than a duration (default: latest)",
             ),
-            prop("offset", Kind::Int, "the answer must be this; -1 for no such record"),
-            prop("broker", Kind::Node, "asks this broker, whoever leads"),
-            prop("epoch", Kind::Int, "the leader epoch that it claims to know"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("offset", Kind::Int, "the expected offset; -1 if no record matches"),
+            prop("broker", Kind::Node, "send to this broker even if it is not the leader"),
+            prop("epoch", Kind::Int, "the current leader epoch to send in the request"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "Asks a partition's leader for an offset (ListOffsets), as `offsetsForTimes`, `beginningOffsets`, `endOffsets` and \
-              `kafka-get-offsets.sh` do. The log ends at the high watermark; for a consumer with isolation=read_committed, at the last stable \
-              offset.",
+        doc: "Looks up an offset at a partition's leader (ListOffsets), like `offsetsForTimes`, \
+             `beginningOffsets`, `endOffsets` and `kafka-get-offsets.sh`. The latest offset is the \
+             high watermark, or the last stable offset for a consumer with isolation=read_committed.",
         example: "produce p old age=2h\nproduce p young\nlist-offsets c t-0 offset=2\nlist-offsets c time=earliest offset=0\nlist-offsets c time=1h offset=1",
         ..WORD
     },
     Word {
         name: "advance",
         args: &[arg("time", Kind::Time)],
-        doc: "Lets time pass. Of ten minutes or more, stretches are passed over in which nothing happens but what always does: fetches \
-              without an answer, heartbeats, checks that find nothing.",
+        doc: "Advances time. For ten minutes or more, it skips idle periods that contain only routine \
+             activity, such as empty fetches, heartbeats and periodic checks.",
         example: "advance 30s",
         ..WORD
     },
     Word {
         name: "settle",
-        props: &[prop("within", Kind::Time, "how long it may take (60s)")],
-        doc: "Lets time pass until every replica that runs is in sync and all of them have what the leader has, its high watermark \
-              included.",
+        props: &[prop("within", Kind::Time, "the maximum time to wait (default: 60s)")],
+        doc: "Waits until every running replica is in sync and has the same log end offset and high \
+             watermark as its leader.",
         example: "settle",
         ..WORD
     },
@@ -189,7 +230,7 @@ pub(super) const WORDS: &[Word] = &[
         name: "at",
         args: &[arg("time", Kind::Time)],
         block: Some(Place::Step),
-        doc: "Lets time pass until this long after the first step, and then carries the block out.",
+        doc: "Advances time until this long after the first step, then runs the block.",
         example: "at 1234ms {\n    crash 1\n}",
         ..WORD
     },
@@ -197,12 +238,28 @@ pub(super) const WORDS: &[Word] = &[
         name: "create-topic",
         args: &[arg("name", Kind::Name)],
         props: &[
-            prop("partitions", Kind::Count, "how many (1)"),
-            prop("replication-factor", Kind::Count, "how many replicas each has, placed by the controller"),
-            prop("replicas", Kind::Nodes, "the replicas of each partition, the preferred leader first"),
-            prop("api-version", Kind::Count, "the version of CreateTopics, as an older client speaks it (7)"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
-            prop("wait", Kind::Flag, "waits for the result; else only sends the request (#true)"),
+            prop("partitions", Kind::Count, "the number of partitions (default: 1)"),
+            prop(
+                "replication-factor",
+                Kind::Count,
+                "the number of replicas per partition, placed by the controller",
+            ),
+            prop(
+                "replicas",
+                Kind::Nodes,
+                "the replicas of every partition, starting with the preferred leader",
+            ),
+            prop(
+                "api-version",
+                Kind::Count,
+                "the CreateTopics version to use, to simulate an older client (default: 7)",
+            ),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
+            prop(
+                "wait",
+                Kind::Flag,
+                "wait for the result; if #false, only send the request (default: #true)",
+            ),
         ],
         configs: true,
         block: Some(Place::Topic),
@@ -213,7 +270,7 @@ pub(super) const WORDS: &[Word] = &[
     Word {
         name: "delete-topic",
         args: &[arg("name", Kind::Name)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
         doc: "Deletes a topic.",
         example: "delete-topic t",
         ..WORD
@@ -222,12 +279,17 @@ pub(super) const WORDS: &[Word] = &[
         name: "alter-config",
         args: &[optional("topic", Kind::Name)],
         props: &[
-            prop("broker", Kind::Node, "of this broker, not of a topic"),
-            prop("group", Kind::Text, "of this group, which need not be there yet"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("broker", Kind::Node, "alter the configuration of this broker"),
+            prop(
+                "group",
+                Kind::Text,
+                "alter the configuration of this group, which does not have to exist yet",
+            ),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
         configs: true,
-        doc: "Sets configuration keys of a topic, of a group, of one broker, or else of all brokers.",
+        doc: "Sets configuration keys of a topic, a group or one broker. If none of these is given, \
+             sets them for all brokers.",
         example: "alter-config t min.insync.replicas=1\nalter-config group=work share.delivery.count.limit=2\n\
                   alter-config unclean.leader.election.enable=#true",
         ..WORD
@@ -235,27 +297,32 @@ pub(super) const WORDS: &[Word] = &[
     Word {
         name: "alter-quota",
         props: &[
-            prop("user", Kind::Text, "of this user, or of each that has none of its own: <default>"),
-            prop("client-id", Kind::Text, "of this client, by its name in the file; or <default>"),
-            prop("producer_byte_rate", Kind::Count, "bytes that it may produce, a second, at each broker"),
-            prop("consumer_byte_rate", Kind::Count, "bytes that it may fetch, a second, at each broker"),
+            prop("user", Kind::Text, "the user, or <default> for every user without a specific quota"),
+            prop(
+                "client-id",
+                Kind::Text,
+                "the client id, which is the client's name in the scenario, or <default>",
+            ),
+            prop("producer_byte_rate", Kind::Count, "the produce limit in bytes per second, per broker"),
+            prop("consumer_byte_rate", Kind::Count, "the fetch limit in bytes per second, per broker"),
             prop(
                 "controller_mutation_rate",
                 Kind::Count,
-                "partitions that it may create and delete, a second",
+                "the limit on partitions created and deleted per second",
             ),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "Sets quotas of a user, of a client, or of a client of a user's; 0 removes one. Clients that do not log in \
-              are the user ANONYMOUS, and an administrator's `client.id` is klamm.",
+        doc: "Sets the quotas of a user, a client id, or a combination of both. A value of 0 removes \
+             the quota. Unauthenticated clients are the user ANONYMOUS, and admin steps use the \
+             `client.id` klamm.",
         example: "producer p\nalter-quota client-id=p producer_byte_rate=1000",
         ..WORD
     },
     Word {
         name: "add-partitions",
         args: &[arg("topic", Kind::Name), arg("count", Kind::Count)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Gives a topic more partitions, so that it has this many.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Increases a topic's partition count to the given total.",
         example: "add-partitions t 3",
         ..WORD
     },
@@ -263,15 +330,17 @@ pub(super) const WORDS: &[Word] = &[
         name: "metadata",
         args: &[arg("topic", Kind::Name)],
         props: &[
-            prop("create", Kind::Flag, "has the topic created where there is none (#false)"),
-            prop("broker", Kind::Node, "asks this broker (the first that answers)"),
+            prop("create", Kind::Flag, "auto-create the topic if it does not exist (default: #false)"),
+            prop("broker", Kind::Node, "the broker to query (default: the first that responds)"),
             prop(
                 "error",
                 Kind::Error,
-                "the result must be this (NONE); a topic's error, else the first that one of its partitions has",
+                "the expected error: the topic's error, or else the first partition error (default: \
+                 NONE)",
             ),
         ],
-        doc: "Asks a broker who leads a topic's partitions, as clients do before they produce or fetch.",
+        doc: "Requests a topic's metadata from a broker, as clients do to find the leaders before they \
+             produce or fetch.",
         example: "metadata t\nmetadata late create=#true error=UNKNOWN_TOPIC_OR_PARTITION",
         ..WORD
     },
@@ -279,10 +348,10 @@ pub(super) const WORDS: &[Word] = &[
         name: "delete-records",
         args: &[arg("partition", Kind::Partition)],
         props: &[
-            prop("before", Kind::Count, "the first offset that stays (the high watermark)"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("before", Kind::Count, "the first offset to keep (default: the high watermark)"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "Deletes the records below an offset.",
+        doc: "Deletes the records of a partition below an offset.",
         example: "produce p a b\ndelete-records t-0 before=1",
         ..WORD
     },
@@ -290,23 +359,29 @@ pub(super) const WORDS: &[Word] = &[
         name: "abort-transaction",
         args: &[optional("partition", Kind::Partition)],
         props: &[
-            prop("start", Kind::Count, "the offset that it begins at (the first that is open)"),
+            prop(
+                "start",
+                Kind::Count,
+                "the start offset of the transaction (default: the earliest open transaction)",
+            ),
             prop(
                 "error",
                 Kind::Error,
-                "the result must be this (NONE); INVALID_TXN_STATE where none is open",
+                "the expected error, which is INVALID_TXN_STATE if no transaction is open (default: \
+                 NONE)",
             ),
         ],
-        doc: "Ends a transaction in one partition by hand, as `kafka-transactions.sh abort` does (KIP-664): the leader tells whose it is, and is sent \
-              the marker for which it waits. The transaction's coordinator is not asked.",
+        doc: "Manually aborts a transaction in one partition, like `kafka-transactions.sh abort` \
+             (KIP-664). It looks up the producer at the partition's leader and writes an abort marker \
+             there, bypassing the transaction coordinator.",
         example: "producer tp transactional-id=T\ntransaction tp init\ntransaction tp begin\nproduce tp a offset=0\nabort-transaction t-0 start=0",
         ..WORD
     },
     Word {
         name: "elect",
         args: &[arg("how", Kind::Text), optional("partition", Kind::Partition)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Asks for an election: `preferred` or `unclean`.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Triggers a leader election of the given type: `preferred` or `unclean`.",
         example: "elect preferred t-0 error=ELECTION_NOT_NEEDED",
         ..WORD
     },
@@ -314,19 +389,19 @@ pub(super) const WORDS: &[Word] = &[
         name: "reassign",
         args: &[optional("partition", Kind::Partition)],
         props: &[
-            prop("to", Kind::Nodes, "the new replicas, the preferred leader first"),
-            prop("cancel", Kind::Flag, "cancels the reassignment that is going on instead (#false)"),
-            prop("error", Kind::Error, "the result must be this (NONE)"),
+            prop("to", Kind::Nodes, "the target replicas, starting with the preferred leader"),
+            prop("cancel", Kind::Flag, "cancel the ongoing reassignment instead (default: #false)"),
+            prop("error", Kind::Error, "the expected error (default: NONE)"),
         ],
-        doc: "Begins to move a partition's replicas, or cancels it.",
+        doc: "Starts or cancels a partition reassignment.",
         example: "cluster brokers=4\ntopic t replicas=\"1,2,3\"\nreassign t-0 to=\"1,2,4\"",
         ..WORD
     },
     Word {
         name: "unregister",
         args: &[arg("broker", Kind::Node)],
-        props: &[prop("error", Kind::Error, "the result must be this (NONE)")],
-        doc: "Removes a broker's registration.",
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Unregisters a broker from the cluster.",
         example: "crash 3\nunregister 3",
         ..WORD
     },
@@ -334,7 +409,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "profile",
         args: &[some("release", Kind::Version)],
         block: Some(Place::Step),
-        doc: "The block belongs only to runs with one of these releases: \"3.6\", \">=3.7\", \"<4.0\".",
+        doc: "Applies the block only to runs whose Kafka version matches one of the conditions, such \
+             as \"3.6\", \">=3.7\" or \"<4.0\".",
         example: "profile \">=3.7\" {\n    expect { partition high-watermark=0; }\n}",
         ..WORD
     },
@@ -342,33 +418,33 @@ pub(super) const WORDS: &[Word] = &[
         name: "when",
         args: &[some("variant", Kind::Name)],
         block: Some(Place::Step),
-        doc: "The block belongs only to runs of these variants.",
+        doc: "Applies the block only to runs of these variants.",
         example: "variants idempotent plain\nwhen plain {\n    producer p idempotence=#false\n}\nwhen idempotent {\n    producer p\n}",
         ..WORD
     },
     Word {
         name: "expect",
         block: Some(Place::Expect),
-        doc: "What must hold now.",
+        doc: "Checks that all expectations in the block pass now.",
         example: "expect {\n    partition t-0 leader=1 isr=\"1,2,3\"\n}",
         ..WORD
     },
     Word {
         name: "expect-eventually",
         props: &[
-            prop("within", Kind::Time, "how long it may take (60s)"),
-            prop("not-before", Kind::Time, "how long it must take at least"),
+            prop("within", Kind::Time, "the maximum time to wait (default: 60s)"),
+            prop("not-before", Kind::Time, "the minimum time before the expectations may pass"),
         ],
         block: Some(Place::Expect),
-        doc: "Lets time pass until all of it holds at once.",
+        doc: "Waits until all expectations in the block pass at the same time.",
         example: "crash 1\nexpect-eventually within=11s not-before=9s {\n    partition t-0 leader=2\n}",
         ..WORD
     },
     Word {
         name: "expect-always",
-        props: &[prop("during", Kind::Time, "how long (required)")],
+        props: &[prop("during", Kind::Time, "the duration of the check (required)")],
         block: Some(Place::Expect),
-        doc: "Lets time pass, during which all of it must hold at every moment.",
+        doc: "Advances time, and checks that all expectations in the block pass at every moment.",
         example: "expect-always during=20s {\n    partition t-0 leader=1\n}",
         ..WORD
     },

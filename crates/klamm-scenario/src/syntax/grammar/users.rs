@@ -1,28 +1,36 @@
-//! Words that say who there is, and who may do what.
+//! The keywords for users and ACLs.
 
 use super::{Kind, Place, Prop, WORD, Word, arg, prop, some};
 
-/// Who a client is.
+/// The SASL properties of a client.
 pub(super) const USER: Prop =
-    prop("user", Kind::Text, "logs in as this user (nobody: it comes by a listener without logins)");
+    prop("user", Kind::Text, "authenticate as this user with SASL (default: connect without authentication)");
 pub(super) const PASSWORD: Prop =
-    prop("password", Kind::Text, "its password (the one that the user has at this line)");
-pub(super) const MECHANISM: Prop =
-    prop("mechanism", Kind::Text, "`sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (SCRAM-SHA-256)");
+    prop("password", Kind::Text, "the password (default: the user's password at this point of the scenario)");
+pub(super) const MECHANISM: Prop = prop(
+    "mechanism",
+    Kind::Text,
+    "`sasl.mechanism`: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 (default: SCRAM-SHA-256)",
+);
 pub(super) const RENEWS: Prop = prop(
     "renews",
     Kind::Flag,
-    "logs in again before its session ends, as clients do since Kafka 2.2 (#true)",
+    "re-authenticate before the session expires, as clients do since Kafka 2.2 (default: #true)",
 );
 
-const TOPIC: Prop = prop("topic", Kind::Text, "about this topic; \"*\" for all");
-const GROUP: Prop = prop("group", Kind::Text, "about this group");
-const TRANSACTIONAL_ID: Prop = prop("transactional-id", Kind::Text, "about this transactional id");
-const CLUSTER: Prop = prop("cluster", Kind::Flag, "about the cluster itself");
-const PREFIXED: Prop = prop("prefixed", Kind::Flag, "about all whose names begin so (#false)");
-const HOST: Prop = prop("host", Kind::Text, "for whoever comes from this address or network (from anywhere)");
-const ERROR: Prop = prop("error", Kind::Error, "the result must be this (NONE)");
-/// What an ACL is about.
+const TOPIC: Prop = prop("topic", Kind::Text, "apply to this topic, or \"*\" for all topics");
+const GROUP: Prop = prop("group", Kind::Text, "apply to this group");
+const TRANSACTIONAL_ID: Prop = prop("transactional-id", Kind::Text, "apply to this transactional id");
+const CLUSTER: Prop = prop("cluster", Kind::Flag, "apply to the cluster resource");
+const PREFIXED: Prop = prop(
+    "prefixed",
+    Kind::Flag,
+    "match all resources whose names start with the given name (default: #false)",
+);
+const HOST: Prop =
+    prop("host", Kind::Text, "apply only to clients from this address or network (default: any host)");
+const ERROR: Prop = prop("error", Kind::Error, "the expected error (default: NONE)");
+/// The properties that select an ACL's resource and host.
 const ACL: &[Prop] = &[TOPIC, GROUP, TRANSACTIONAL_ID, CLUSTER, PREFIXED, HOST];
 const ACL_STEP: &[Prop] = &[TOPIC, GROUP, TRANSACTIONAL_ID, CLUSTER, PREFIXED, HOST, ERROR];
 
@@ -31,8 +39,9 @@ pub(super) const WORDS: &[Word] = &[
         name: "user",
         place: Place::Head,
         args: &[arg("name", Kind::Text)],
-        props: &[prop("password", Kind::Text, "the password (required); no report shows it")],
-        doc: "A user who can log in when the steps begin, with PLAIN or SCRAM. Clients say `user=`.",
+        props: &[prop("password", Kind::Text, "the password (required); it is hidden in reports")],
+        doc: "Creates a user before the first step, for both PLAIN and SCRAM. Clients authenticate \
+             with `user=`.",
         example: "user alice password=secret\nproducer a user=alice",
         ..WORD
     },
@@ -41,19 +50,20 @@ pub(super) const WORDS: &[Word] = &[
         place: Place::Head,
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL,
-        doc: "An ACL for each operation that is there when the steps begin: `allow` or `deny`, a user or \"*\", and what is done, in the words of \
-              `kafka-acls`: Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, IdempotentWrite, ClusterAction, \
-              TwoPhaseCommit, All. In a file with ACLs the cluster has Kafka's authorizer. Clients that do not log in are super users there, as is \
-              the administrator of steps.",
+        doc: "Creates one ACL per operation before the first step. The arguments are `allow` or \
+             `deny`, a user or \"*\", and operations as named by `kafka-acls`: Read, Write, Create, \
+             Delete, Alter, Describe, DescribeConfigs, AlterConfigs, IdempotentWrite, ClusterAction, \
+             TwoPhaseCommit, All. A scenario with ACLs enables Kafka's authorizer. Unauthenticated \
+             clients and admin steps then act as super users.",
         example: "user alice password=secret\nacl allow alice Read Write topic=t\nacl deny alice Write topic=orders- prefixed=#true",
         ..WORD
     },
     Word {
         name: "alter-user",
         args: &[arg("user", Kind::Text)],
-        props: &[prop("password", Kind::Text, "the new password (required); no report shows it"), ERROR],
-        doc: "Gives a user another password for SCRAM; who is not there yet is from then on. Clients keep the password that they began with, and \
-              PLAIN goes by the passwords that the cluster began with.",
+        props: &[prop("password", Kind::Text, "the new password (required); it is hidden in reports"), ERROR],
+        doc: "Sets a user's SCRAM password, creating the user if necessary. Existing clients keep \
+             their old password, and PLAIN keeps the passwords that the cluster started with.",
         example: "alter-user alice password=changed\nproducer b user=alice",
         ..WORD
     },
@@ -61,7 +71,8 @@ pub(super) const WORDS: &[Word] = &[
         name: "delete-user",
         args: &[arg("user", Kind::Text)],
         props: &[ERROR],
-        doc: "Deletes a user's passwords for SCRAM. Who is logged in stays so until the session ends.",
+        doc: "Deletes a user's SCRAM credentials. Authenticated connections remain valid until their \
+             sessions expire.",
         example: "alter-user bob password=secret\ndelete-user bob",
         ..WORD
     },
@@ -69,7 +80,7 @@ pub(super) const WORDS: &[Word] = &[
         name: "create-acl",
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL_STEP,
-        doc: "Creates ACLs, as `acl` says them.",
+        doc: "Creates ACLs, with the same syntax as `acl`.",
         example: "create-acl allow \"*\" Read topic=t",
         ..WORD
     },
@@ -77,7 +88,7 @@ pub(super) const WORDS: &[Word] = &[
         name: "delete-acl",
         args: &[arg("permission", Kind::Text), arg("user", Kind::Text), some("operation", Kind::Text)],
         props: ACL_STEP,
-        doc: "Deletes ACLs that are there, said as they were created.",
+        doc: "Deletes existing ACLs. Specify them exactly as they were created.",
         example: "create-acl allow \"*\" Read Write topic=t\ndelete-acl allow \"*\" Write topic=t",
         ..WORD
     },

@@ -1,8 +1,9 @@
-//! A served cluster of this process that lives on by itself: steps come to it beside real clients.
+//! A backend that attaches to a running cluster in this process, so that steps run alongside real
+//! clients.
 //!
-//! Its time passes as its clock says. A step that waits lets real time pass, so that real clients
-//! can do their part; where the clock is paused, it is moved ahead meanwhile as fast as real time.
-//! Only `advance` and `at` move the clock at once.
+//! The cluster keeps its own clock. A waiting step lets real time pass so that real clients can
+//! make progress; if the clock is paused, the step advances it at the speed of real time. Only
+//! `advance` and `at` jump the clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,29 +20,29 @@ use klamm_world::{Command, FaultId, FaultStatus, World};
 
 use crate::sockets::{Sockets, address_of};
 
-/// How long a look around waits for the next.
+/// The interval between polls while a step waits.
 const PAUSE: Duration = Duration::from_micros(500);
-/// How much real time clients of the cluster have to hear what has happened.
+/// The real time that the cluster's clients get to observe a change.
 const LEEWAY: Duration = Duration::from_secs(1);
 
-/// A cluster that lives on.
+/// A backend for a running cluster in this process.
 pub struct Beside {
     server: Arc<Server>,
     sockets: Sockets,
-    /// The names that faults have in the cluster, by those that they were promised. Others may have
-    /// injected some between.
+    /// The cluster's fault ids, keyed by the ids that the runner expected. They differ if others
+    /// injected faults in between.
     faults: BTreeMap<FaultId, FaultId>,
-    /// The clients that log in.
+    /// The clients that use SASL.
     users: BTreeSet<u32>,
     trouble: Vec<String>,
     refusals: Vec<String>,
-    /// Whether whoever asked for the steps has gone.
+    /// Whether the caller has cancelled the steps.
     gone: Arc<AtomicBool>,
-    /// How much time steps did not wait for that nobody waits for any more.
+    /// The waiting time that cancelled steps have skipped.
     skipped: Duration,
 }
 
-/// The brokers' addresses at a listener where clients log in, or at one where they need not.
+/// Returns the brokers' addresses at a listener that does or does not require SASL.
 fn endpoints(server: &Server, login: bool) -> Option<&[BrokerEndpoint]> {
     if server.users().is_some() == login {
         return Some(server.brokers());
@@ -50,7 +51,7 @@ fn endpoints(server: &Server, login: bool) -> Option<&[BrokerEndpoint]> {
     listener.map(|listener| listener.brokers.as_slice())
 }
 
-/// Clients that speak TLS where the brokers do, with what the first user has.
+/// Creates the sockets. They use TLS, with the first user's certificate, if the brokers do.
 fn sockets(server: &Server) -> Sockets {
     let Some(ClientCertificates { authority, certificate, key }) = server.certificates() else {
         return Sockets::default();
@@ -62,7 +63,8 @@ fn sockets(server: &Server) -> Sockets {
         ("ssl.key.pem", key),
     ];
     let tls = tls.map(|(key, value)| (key.to_owned(), value.to_owned()));
-    // What the cluster has made can be read, but by a klamm-access that was built without TLS.
+    // This fails only in a build without TLS support: the cluster generated these certificates
+    // itself.
     let access = Access::of(&tls.into_iter().collect()).unwrap_or_default();
     let further = server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
     let open = further.flat_map(|listener| &listener.brokers).map(address_of);
@@ -70,7 +72,7 @@ fn sockets(server: &Server) -> Sockets {
 }
 
 impl Beside {
-    /// A cluster that is up.
+    /// Attaches to a running cluster.
     pub fn new(server: Arc<Server>) -> Self {
         Self {
             sockets: sockets(&server),
@@ -84,18 +86,17 @@ impl Beside {
         }
     }
 
-    /// Whoever asks for the next steps. They are given up once `gone` says that nobody waits for
-    /// them any more.
+    /// Sets the cancellation flag for the next steps. They are abandoned once it is set.
     pub fn ask_for(&mut self, gone: Arc<AtomicBool>) {
         self.gone = gone;
     }
 
-    /// Whether nobody waits for the steps, or nothing can come of them.
+    /// Returns `true` if the steps were cancelled or the cluster has terminated.
     fn is_given_up(&self) -> bool {
         self.gone.load(Ordering::Relaxed) || self.server.death().is_some()
     }
 
-    /// Real time as cluster time.
+    /// Converts real time to cluster time.
     fn scaled(&self, time: Duration) -> Duration {
         time.mul_f64(self.server.clock_scale().clamp(1.0, 1e6))
     }
@@ -197,7 +198,7 @@ impl Theatre for Beside {
                 return;
             }
             Command::Heal(id) => {
-                // The only errors there are say that there is nothing to heal.
+                // The only possible errors mean that there is nothing to heal.
                 let _ = self.server.heal(self.named(id));
                 return;
             }
@@ -232,7 +233,7 @@ impl Theatre for Beside {
 
     fn take_trouble(&mut self) -> Vec<String> {
         let mut trouble = std::mem::take(&mut self.trouble);
-        trouble.extend(self.server.death().map(|why| format!("it is dead: {why}")));
+        trouble.extend(self.server.death().map(|why| format!("the cluster has terminated: {why}")));
         trouble
     }
 

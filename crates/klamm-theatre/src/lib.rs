@@ -1,6 +1,6 @@
-//! Where scenarios happen outside of virtual time: on listeners of this process, on those of a
-//! klamm that is served elsewhere, and on any Kafka cluster, each reached over [sockets](Sockets).
-//! Steps can also be taken [beside](Beside) the clients of a cluster that lives on.
+//! Scenario backends that use real [sockets](Sockets): a klamm cluster in this process or in
+//! another one, any external Kafka cluster, and a running cluster that is shared with real clients
+//! ([`Beside`]).
 
 mod beside;
 mod remote;

@@ -1,4 +1,4 @@
-//! Any cluster that is reached by its listeners: what a client can do there, in real time.
+//! A backend for any external cluster. It supports only client operations, in real time.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -16,17 +16,17 @@ use klamm_world::{Command, PartitionStatus, World};
 
 use crate::sockets::Sockets;
 
-/// The client that looks around.
+/// The client number used to observe the cluster.
 const ONLOOKER: u32 = u32::MAX;
 const METADATA_VERSION: i16 = 12;
-/// How long an answer to a look may take.
+/// The timeout for an observation request.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How long a broker may take to say why it does not answer.
+/// The timeouts for diagnosing why a broker does not respond.
 const PATIENCE_TO_ASK: Patience =
     Patience { connect: Duration::from_secs(5), answer: Duration::from_secs(5) };
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// A cluster somewhere.
+/// A backend for an external cluster.
 pub struct Remote {
     began: Instant,
     bootstrap: String,
@@ -35,10 +35,12 @@ pub struct Remote {
 }
 
 impl Remote {
-    /// Looks for a cluster, which lets clients in as `access` says.
+    /// Connects to a cluster with the given security settings.
     ///
     /// # Errors
-    /// When no broker answers at any of these addresses (`HOST:PORT`, separated by commas).
+    ///
+    /// Returns an error if no broker responds at any of the addresses (`HOST:PORT`, separated by
+    /// commas).
     pub fn open(bootstrap: &str, access: &Access) -> Result<Self, String> {
         let remote = Self {
             began: Instant::now(),
@@ -49,13 +51,14 @@ impl Remote {
         remote.metadata(Some(Vec::new())).map(|_| remote).ok_or_else(|| {
             let why = Channel::why_silent(bootstrap, access, PATIENCE_TO_ASK);
             format!(
-                "no Kafka broker answers at {bootstrap}{}",
+                "no Kafka broker responded at {bootstrap}{}",
                 why.map_or_else(String::new, |why| format!(": {why}"))
             )
         })
     }
 
-    /// The metadata of these topics, or of all; `None` when no broker answers.
+    /// Returns the metadata of these topics, or of all topics. Returns `None` if no broker
+    /// responds.
     pub fn metadata(&self, topics: Option<Vec<&str>>) -> Option<MetadataResponse> {
         let topics = topics.map(|topics| {
             let named = |topic: &str| {
@@ -74,7 +77,8 @@ impl Remote {
         Some(metadata)
     }
 
-    /// What a broker answers, or any; `None` when none does.
+    /// Sends a request to the given broker, or to any broker. Returns `None` if there is no
+    /// response.
     pub fn ask_broker(
         &self,
         broker: Option<NodeId>,
@@ -154,7 +158,7 @@ impl Theatre for Remote {
     }
 
     fn command(&mut self, _: Command) {
-        // Every step that is one was refused before anything was run.
+        // The portability check has already rejected every step that issues a command.
     }
 
     fn name_client(&mut self, client: u32, name: &str) {

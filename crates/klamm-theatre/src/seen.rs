@@ -1,29 +1,28 @@
-//! What a served cluster was seen to do.
+//! Tracks the inputs and outputs of a mirrored cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_node::ConnectionId;
 use klamm_world::{Input, Output};
 
-/// What the cluster has done that this side has to wait for, or to tell of.
+/// The cluster activity that the runner must wait for or report.
 #[derive(Debug, Default)]
 pub(super) struct Seen {
-    /// The request that is on its way now, by its correlation id.
+    /// The correlation id of the request that is being sent.
     pub(super) expected: Option<i32>,
-    /// The requests that were taken in, and the connections that they came over, until they are
-    /// answered.
+    /// The requests that the cluster has received, with their connections, until they complete.
     pub(super) taken: BTreeMap<i32, ConnectionId>,
-    /// The requests that were answered, until the answer is here.
+    /// The requests whose responses were sent but have not arrived here yet.
     pub(super) answered: BTreeSet<i32>,
-    /// The requests that were handled and have no answer.
+    /// The requests that were handled without a response.
     pub(super) unanswered: BTreeSet<i32>,
-    /// The connection that the last expected request came over.
+    /// The connection that the last expected request arrived on.
     pub(super) came_by: Option<ConnectionId>,
-    /// The connections that the cluster closed, until that is known here.
+    /// The connections that the cluster closed, until the close is observed here.
     pub(super) closed: BTreeSet<ConnectionId>,
-    /// Every connection that the cluster ever closed.
+    /// All connections that the cluster has ever closed.
     pub(super) over: BTreeSet<ConnectionId>,
-    /// The connections that the cluster knows to be gone.
+    /// The connections whose disconnect the cluster has noticed.
     pub(super) gone: BTreeSet<ConnectionId>,
     pub(super) trouble: Vec<String>,
     pub(super) refusals: Vec<String>,

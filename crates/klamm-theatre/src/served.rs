@@ -1,9 +1,10 @@
-//! A served cluster whose time the scenario moves: clients come over sockets, and what happens in
-//! the cluster is gone through again on this side, so that it can be looked at.
+//! A backend that drives a served cluster in lockstep. The scenario controls the clock, clients
+//! connect over sockets, and the runner replays the cluster's inputs in a local mirror in order to
+//! inspect it.
 //!
-//! The cluster is in this process (`--live`) or behind the control door of another (`--control`).
-//! Either way nothing goes by real time: what was sent is taken in when the cluster says so, and
-//! what the cluster answered is waited for until it is here.
+//! The cluster runs in this process (`--live`) or in another one (`--scenario-server`). Nothing
+//! depends on real time: the runner waits until the cluster has received each request, and until
+//! each response has arrived.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -19,37 +20,37 @@ use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings
 use crate::seen::Seen;
 use crate::sockets::{Sockets, correlation_id};
 
-/// How long anything may take that has nothing to wait for but the machine, in real time.
+/// The real-time limit for anything that depends only on the speed of the machine.
 const PATIENCE: Duration = Duration::from_secs(90);
 const PAUSE: Duration = Duration::from_micros(50);
-/// What wall clocks show when a cluster begins: 2024-01-01.
+/// The initial wall-clock time of a cluster: 2024-01-01.
 const WALL_EPOCH: i64 = 1_704_067_200_000;
-/// The listener for clients that log in.
+/// The listener for clients that use SASL.
 const LOGINS: &str = "SASL_PLAINTEXT=127.0.0.1:0";
-/// Trace events that are kept.
+/// The number of trace events to retain.
 const TRACE_CAPACITY: usize = 1 << 20;
 
-/// A served cluster.
+/// A backend for a served cluster whose clock the scenario controls.
 pub struct Served {
     way: Way,
     mirror: Mirror,
     seen: Seen,
     sockets: Sockets,
-    /// Where clients log in, if they can.
+    /// The addresses of the SASL listener, if there is one.
     logins: Vec<String>,
-    /// Those that do, and the connection that each has to a broker.
+    /// The clients that use SASL, and each client's connection to each broker.
     users: BTreeSet<u32>,
     open: BTreeMap<(u32, NodeId), ConnectionId>,
     trouble: Vec<String>,
 }
 
-/// The way to the cluster.
+/// The channel that controls the cluster.
 enum Way {
     Here { server: Box<Server>, told: Receiver<Followed> },
     Door(Visit),
 }
 
-/// The world that a scenario asks for.
+/// Returns the world settings for a run.
 fn settings(setting: &Setting<'_>) -> WorldSettings {
     let cluster = setting.cluster;
     let broker = |id: i32| BrokerSpec {
@@ -78,13 +79,13 @@ fn settings(setting: &Setting<'_>) -> WorldSettings {
 }
 
 impl Way {
-    /// What is told next; `None` when nothing is within `wait`.
+    /// Returns the next message from the cluster, or `None` if none arrives within `wait`.
     fn next(&self, wait: Duration) -> Result<Option<Followed>, String> {
         match self {
             Self::Here { told, .. } => match told.recv_timeout(wait) {
                 Ok(told) => Ok(Some(told)),
                 Err(RecvTimeoutError::Timeout) => Ok(None),
-                Err(RecvTimeoutError::Disconnected) => Err("the cluster is gone".to_owned()),
+                Err(RecvTimeoutError::Disconnected) => Err("the cluster has shut down".to_owned()),
             },
             Self::Door(visit) => visit.next(wait),
         }
@@ -92,7 +93,7 @@ impl Way {
 }
 
 impl Served {
-    /// A cluster in this process.
+    /// Starts a cluster in this process.
     pub fn here(setting: &Setting<'_>) -> Result<Self, String> {
         let world = settings(setting);
         let (follow, told) = channel();
@@ -123,14 +124,14 @@ impl Served {
         Self::begin(Way::Here { server, told })
     }
 
-    /// The cluster behind a control door, made anew.
+    /// Resets and connects to the cluster at a `--scenario-port` address.
     pub fn behind(door: &str, setting: &Setting<'_>) -> Result<Self, String> {
         Self::begin(Way::Door(Visit::begin(door, &settings(setting))?))
     }
 
     fn begin(way: Way) -> Result<Self, String> {
         let Some(Followed::Inputs(first)) = way.next(PATIENCE)? else {
-            return Err("the cluster does not say what it is made of".to_owned());
+            return Err("the cluster did not send its settings".to_owned());
         };
         let mirror = Mirror::begin(first).map_err(|error| error.to_string())?;
         let (seen, sockets) = (Seen::default(), Sockets::default());
@@ -139,14 +140,14 @@ impl Served {
         let began = Instant::now();
         while !served.mirror.world().is_ready() {
             if !served.follow(Duration::from_millis(10)) && began.elapsed() > PATIENCE {
-                return Err(format!("the cluster did not come up:\n{}", served.mirror.world().status()));
+                return Err(format!("the cluster did not start:\n{}", served.mirror.world().status()));
             }
         }
         Ok(served)
     }
 
-    /// Goes through the next thing that the cluster went through; whether there was any within
-    /// `wait`.
+    /// Applies the next message from the cluster to the mirror. Returns `false` if none arrives
+    /// within `wait`.
     fn follow(&mut self, wait: Duration) -> bool {
         match self.way.next(wait) {
             Ok(Some(followed)) => {
@@ -161,7 +162,8 @@ impl Served {
         }
     }
 
-    /// Goes through something; whether it is as far as was asked.
+    /// Applies a message to the mirror. Returns `true` if the cluster has reached the requested
+    /// point.
     fn take(&mut self, followed: Followed) -> bool {
         match followed {
             Followed::Inputs(bytes) => {
@@ -178,7 +180,8 @@ impl Served {
             Followed::Reached { events, hash } => {
                 if !self.mirror.is(events, hash) {
                     self.fail(format!(
-                        "the cluster decided {events} times, and going through the same again {} times or otherwise: klamm has a bug",
+                        "the mirror diverged from the cluster (the cluster has {events} trace events, \
+                         the mirror has {}, or their hashes differ); this is a bug in klamm",
                         self.mirror.world().trace().recorded()
                     ));
                 }
@@ -193,13 +196,13 @@ impl Served {
         }
     }
 
-    /// Lets time pass until `at` and `input` happen, and goes through all of it.
+    /// Advances the cluster to `at`, applies `input`, and waits for the mirror to catch up.
     fn play(&mut self, at: Timestamp, input: Input) {
         match &mut self.way {
             Way::Here { server, .. } => server.play(at, input),
             Way::Door(visit) => {
                 if let Err(error) = visit.play(at, &input) {
-                    return self.fail(format!("the control door is gone: {error}"));
+                    return self.fail(format!("lost the connection to the scenario server: {error}"));
                 }
             }
         }
@@ -212,20 +215,20 @@ impl Served {
                     }
                 }
                 Ok(None) if began.elapsed() < PATIENCE => {}
-                Ok(None) => self.fail("the cluster does not answer its owner".to_owned()),
+                Ok(None) => self.fail("the cluster did not respond to the scenario runner".to_owned()),
                 Err(why) => self.fail(why),
             }
         }
         self.settle();
     }
 
-    /// Goes through everything that has happened by now. No time passes.
+    /// Brings the mirror up to date without advancing time.
     fn sync(&mut self) {
         let now = self.now();
         self.play(now, Input::Tick);
     }
 
-    /// Waits until this side knows what the cluster has told its clients.
+    /// Waits until all responses and disconnects from the cluster have arrived here.
     fn settle(&mut self) {
         let began = Instant::now();
         while !self.has_arrived() {
@@ -233,7 +236,7 @@ impl Served {
                 std::thread::sleep(PAUSE);
             }
             if began.elapsed() > PATIENCE {
-                return self.fail("what a broker answered does not arrive".to_owned());
+                return self.fail("a broker's response did not arrive".to_owned());
             }
         }
     }
@@ -244,7 +247,7 @@ impl Served {
         let waits = |id: &i32| ticket(*id).is_some_and(|ticket| sockets.is_waiting(ticket));
         seen.taken.retain(|id, _| waits(id));
         seen.answered.retain(waits);
-        // Where no request waits, it is noticed with the next one.
+        // If no request is pending on a closed connection, the next request notices the close.
         seen.closed.retain(|connection| seen.taken.values().any(|taken| taken == connection));
         let arrived = seen.answered.is_empty() && seen.closed.is_empty();
         for correlation_id in std::mem::take(&mut seen.unanswered) {
@@ -267,7 +270,8 @@ impl Served {
         found.map(|spec| klamm_node::host_port(&spec.host, spec.port)).unwrap_or_default()
     }
 
-    /// Sends a request until the cluster has taken it in, or cannot be reached.
+    /// Sends a request, retrying until the cluster has received it. Returns `false` if the broker
+    /// is unreachable.
     fn send(
         &mut self,
         ticket: Ticket,
@@ -285,15 +289,15 @@ impl Served {
                 self.follow(PAUSE);
                 self.sockets.pump();
                 if began.elapsed() > PATIENCE {
-                    self.fail(format!("broker {broker} does not take in what it is asked"));
+                    self.fail(format!("broker {broker} did not receive the request"));
                     return false;
                 }
             }
             if self.seen.expected.is_none() {
                 return true;
             }
-            // The connection was refused, or closed: the broker is down, or its listener a moment
-            // behind.
+            // The connection was rejected or closed: the broker is down, or its listener is not
+            // ready yet.
             self.sync();
             if self.seen.expected.is_none() {
                 return true;
@@ -301,7 +305,8 @@ impl Served {
             if let Some(answer) = self.sockets.answer(ticket)
                 && !matches!(answer, Answer::Closed)
             {
-                // It was answered without the world, which does not know the version.
+                // The server responded without involving the world, which does not support this API
+                // version.
                 self.sockets.end(ticket, answer);
                 return true;
             }
@@ -309,7 +314,7 @@ impl Served {
                 return false;
             }
             if began.elapsed() > PATIENCE {
-                self.fail(format!("broker {broker} is up, and nothing gets to {address}"));
+                self.fail(format!("broker {broker} is running, but {address} is unreachable"));
             }
             std::thread::sleep(Duration::from_millis(1));
         }
@@ -317,7 +322,7 @@ impl Served {
     }
 }
 
-/// The ticket of a correlation id.
+/// Returns the ticket for a correlation id.
 fn ticket(correlation_id: i32) -> Option<Ticket> {
     u64::try_from(correlation_id).ok().map(Ticket)
 }
@@ -359,13 +364,13 @@ impl Wire for Served {
         {
             self.follow(PAUSE);
             if began.elapsed() > PATIENCE {
-                self.fail("a broker does not notice that its client is gone".to_owned());
+                self.fail("a broker did not notice that its client disconnected".to_owned());
             }
         }
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
-        // What the cluster has closed may not have arrived here.
+        // A close by the cluster may not have arrived here yet.
         if self.open.get(&(client, broker)).is_some_and(|open| self.seen.over.contains(open)) {
             self.sockets.close(client, broker);
         }
@@ -416,7 +421,7 @@ impl Theatre for Served {
     }
 
     fn take_trouble(&mut self) -> Vec<String> {
-        // What this side has no way around stays.
+        // The backend's own failures are permanent.
         let mut trouble = self.trouble.clone();
         trouble.append(&mut self.seen.trouble);
         trouble

@@ -1,4 +1,5 @@
-//! Requests of scripted clients over real sockets: sent at once, answered whenever.
+//! Non-blocking requests over real sockets: each is sent immediately, and its response is collected
+//! later.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,16 +19,16 @@ use klamm_wire::{
     ApiKey, ErrorCode, FetchPartition, FetchResponse, FetchTopic, Request, RequestHeader, Response, StrBytes,
 };
 
-/// How long a broker may take to let a client in.
+/// The timeouts for connecting and authenticating to a broker.
 const PATIENCE: Patience = Patience { connect: Duration::from_secs(5), answer: Duration::from_secs(10) };
-/// Larger than any answer that a scenario asks for.
+/// Larger than any response that a scenario can request.
 const MAX_FRAME: usize = 256 << 20;
 
-/// Every connection, and what waits for an answer.
+/// The connections of all scenario clients, and their in-flight requests.
 #[derive(Debug, Default)]
 pub struct Sockets {
     access: Access,
-    /// The addresses where no TLS is spoken, though `access` speaks it.
+    /// The addresses that use plaintext even if the security settings enable TLS.
     open: BTreeSet<String>,
     names: BTreeMap<u32, String>,
     connections: BTreeMap<(u32, NodeId), Connection>,
@@ -38,39 +39,40 @@ pub struct Sockets {
 
 #[derive(Debug)]
 struct Connection {
-    /// No other has it.
+    /// A unique number.
     number: u64,
     channel: Channel,
     received: BytesMut,
     open: BTreeMap<i32, (Ticket, ApiKey, i16)>,
-    /// Requests that no answer comes to: they are over when the connection closes, if it does.
+    /// The `acks=0` requests. They complete only if the connection closes.
     unanswered: Vec<Ticket>,
 }
 
 impl Sockets {
-    /// Clients that brokers let in as `access` says.
+    /// Creates sockets that use the given security settings.
     pub fn entering(access: Access) -> Self {
         Self { access, ..Self::default() }
     }
 
-    /// Clients that speak no TLS at these addresses, whatever they speak elsewhere.
+    /// Uses plaintext for these addresses, regardless of the security settings.
     pub(crate) fn but_open(self, open: BTreeSet<String>) -> Self {
         Self { open, ..self }
     }
 
-    /// Gives a client its `client.id`.
+    /// Sets a client's `client.id`.
     pub fn name(&mut self, client: u32, name: &str) {
         self.names.insert(client, name.to_owned());
     }
 
-    /// A ticket for a request.
+    /// Allocates a ticket for a request.
     pub(crate) const fn ticket(&mut self) -> Ticket {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
         ticket
     }
 
-    /// Sends a request to a broker at `address`. Where that cannot be, its connection is closed.
+    /// Sends a request to the broker at `address`. If that fails, the request completes as
+    /// disconnected.
     pub fn ask(
         &mut self,
         client: u32,
@@ -86,7 +88,7 @@ impl Sockets {
         ticket
     }
 
-    /// Sends a request to one of these brokers.
+    /// Sends a request to `broker`, looking up its address in `brokers`.
     pub fn ask_one_of(
         &mut self,
         brokers: &[BrokerEndpoint],
@@ -100,7 +102,8 @@ impl Sockets {
         self.ask(client, broker, &address.unwrap_or_default(), api, request)
     }
 
-    /// Sends a request that has a ticket; false when the connection cannot be made, or is broken.
+    /// Sends a request under an existing ticket. Returns `false` if the connection fails or is
+    /// broken.
     pub(crate) fn send(
         &mut self,
         ticket: Ticket,
@@ -154,7 +157,7 @@ impl Sockets {
         connection.send(&frame).ok()
     }
 
-    /// Takes what has arrived; whether anything has.
+    /// Reads from all connections. Returns `true` if anything arrived.
     pub fn pump(&mut self) -> bool {
         let mut any = false;
         let mut broken = Vec::new();
@@ -171,18 +174,18 @@ impl Sockets {
         any
     }
 
-    /// The connection that a client has to a broker, by its number.
+    /// Returns the number of a client's connection to a broker.
     pub fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
         self.pump();
         self.connections.get(&(client, broker)).map(|connection| connection.number)
     }
 
-    /// Takes the answer to a request, if there is one.
+    /// Takes the outcome of a request, if it has completed.
     pub fn answer(&mut self, ticket: Ticket) -> Option<Answer> {
         self.answers.remove(&ticket)
     }
 
-    /// Answers a request in the place of its broker, which does not.
+    /// Completes a request that the broker will not respond to.
     pub(crate) fn end(&mut self, ticket: Ticket, answer: Answer) {
         for connection in self.connections.values_mut() {
             connection.unanswered.retain(|unanswered| *unanswered != ticket);
@@ -191,7 +194,7 @@ impl Sockets {
         self.answers.insert(ticket, answer);
     }
 
-    /// Whether a request waits for its answer, or for the news that its connection is closed.
+    /// Returns `true` if a request is waiting for its response, or for its connection to close.
     pub(crate) fn is_waiting(&self, ticket: Ticket) -> bool {
         self.connections.values().any(|connection| {
             connection.open.values().any(|(open, ..)| *open == ticket)
@@ -199,7 +202,7 @@ impl Sockets {
         })
     }
 
-    /// Closes the connection that a request waits on.
+    /// Cancels a request by closing its connection.
     pub fn give_up(&mut self, ticket: Ticket) {
         let of = self
             .connections
@@ -213,8 +216,8 @@ impl Sockets {
 
     pub(crate) fn close(&mut self, client: u32, broker: NodeId) {
         let Some(connection) = self.connections.remove(&(client, broker)) else { return };
-        // Both ends know at once: a broker that still owes an answer would take the end of the
-        // stream for patience.
+        // Send an RST. A broker that still owes a response would treat a FIN as a half-close and
+        // keep the connection.
         let _ = SockRef::from(connection.channel.socket()).set_linger(Some(Duration::ZERO));
         let tickets = connection.open.into_values().map(|(ticket, ..)| ticket).chain(connection.unanswered);
         self.answers.extend(tickets.map(|ticket| (ticket, Answer::Closed)));
@@ -233,7 +236,7 @@ impl Connection {
         Ok(Self { number, channel, received: BytesMut::new(), open, unanswered })
     }
 
-    /// Logs in again, if it is time and no answer is under way.
+    /// Re-authenticates if that is due and no request is in flight.
     fn stay(&mut self) -> Result<(), Failure> {
         if !self.channel.is_due() || !self.open.is_empty() || !self.received.is_empty() {
             return Ok(());
@@ -250,8 +253,8 @@ impl Connection {
         self.channel.socket().set_nonblocking(true)
     }
 
-    /// Reads what is there; whether anything was. An error when the connection is closed or says
-    /// what no broker says.
+    /// Reads the available data and returns `true` if there was any. Returns an error if the
+    /// connection is closed or the data is invalid.
     fn receive(&mut self, answers: &mut BTreeMap<Ticket, Answer>) -> std::io::Result<bool> {
         let mut any = false;
         let mut chunk = [0; 1 << 16];
@@ -293,12 +296,12 @@ impl Connection {
     }
 }
 
-/// The correlation id of a request: its ticket.
+/// Returns the correlation id for a ticket.
 pub(crate) const fn correlation_id(ticket: Ticket) -> i32 {
     (ticket.0 & 0x7fff_ffff) as i32
 }
 
-/// A decoded response as the world has it.
+/// Converts a decoded response to the world's representation.
 fn response(kind: ResponseKind) -> Response {
     let ResponseKind::Fetch(fetch) = kind else { return kind.into() };
     let topics = fetch.responses.into_iter().map(|topic| {

@@ -1,7 +1,7 @@
-//! How a page reaches the engine: four functions, and JSON in the module's memory.
+//! The functions exported to JavaScript. Requests and responses are JSON in the module's memory.
 //!
-//! The page asks for room, writes its request there, and asks. It reads the answer before it asks
-//! for anything else. Nothing here trusts an address or a length that comes from the page.
+//! The caller allocates a buffer, writes the request into it and calls `klamm_ask`. It must read
+//! the response before the next call. No address or length from the caller is trusted.
 
 use std::cell::RefCell;
 use std::panic::PanicHookInfo;
@@ -18,11 +18,12 @@ struct Door {
 
 thread_local! {
     static DOOR: RefCell<Door> = RefCell::default();
-    /// Apart from the rest: it is written while a panic has the rest in its hand.
+    /// Separate from the other state, because the panic hook writes it while that state is
+    /// borrowed.
     static ANSWER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Makes room for a request of so many bytes, and says where.
+/// Allocates a request buffer of `len` bytes and returns its address.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_allocate(len: usize) -> *mut u8 {
     std::panic::set_hook(Box::new(tell));
@@ -32,10 +33,10 @@ extern "C" fn klamm_allocate(len: usize) -> *mut u8 {
     })
 }
 
-/// Answers the request that was written there. Returns how many bytes the answer has.
+/// Handles the request in the buffer and returns the length of the response in bytes.
 ///
-/// A panic ends the instance with a trap. What happened is its last answer then, and can still be
-/// read.
+/// A panic ends the instance with a trap. The panic message then becomes the last response, which
+/// can still be read.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_ask() -> usize {
     let answer = DOOR.with_borrow_mut(|door| {
@@ -46,26 +47,26 @@ extern "C" fn klamm_ask() -> usize {
     klamm_answer_len()
 }
 
-/// Where the last answer is.
+/// Returns the address of the last response.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_answer() -> *const u8 {
     ANSWER.with_borrow(|answer| answer.as_ptr())
 }
 
-/// How many bytes the last answer has.
+/// Returns the length of the last response, in bytes.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_answer_len() -> usize {
     ANSWER.with_borrow(Vec::len)
 }
 
-/// Forgets the last answer.
+/// Frees the last response.
 #[unsafe(no_mangle)]
 extern "C" fn klamm_free() {
     ANSWER.take();
 }
 
-/// Leaves a panic as the last answer.
+/// Stores a panic as the last response.
 fn tell(panic: &PanicHookInfo<'_>) {
-    let answer = json!({ "error": format!("klamm has a bug: {panic}"), "panicked": true });
+    let answer = json!({ "error": format!("internal error in klamm: {panic}"), "panicked": true });
     ANSWER.set(answer.to_string().into_bytes());
 }

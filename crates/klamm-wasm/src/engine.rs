@@ -1,4 +1,4 @@
-//! From a request to its answer.
+//! Dispatches requests.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,7 @@ use crate::request::{Open, Request, options};
 use crate::texts::Texts;
 use crate::{look, words};
 
-/// All that a page has of klamm: requests in JSON, answers in JSON, and the clusters that it plays
-/// with.
+/// The engine behind the web UI. It handles JSON requests and owns the open sessions.
 #[derive(Default)]
 pub struct Engine {
     plays: BTreeMap<u32, Play>,
@@ -28,7 +27,7 @@ pub struct Engine {
     texts: Texts,
 }
 
-/// Why a request is not served, as its answer.
+/// An error response.
 struct Refusal(Value);
 
 impl Refusal {
@@ -54,11 +53,11 @@ impl From<Unopened> for Refusal {
 
 fn question(name: Option<&str>, about: About, group: Option<String>) -> Result<Question, Refusal> {
     match (name, group) {
-        (Some(name), None) => partition(name)
-            .map(|at| about.question(at))
-            .ok_or_else(|| Refusal::new(format!("a partition is written like orders-0, not {name:?}"))),
+        (Some(name), None) => partition(name).map(|at| about.question(at)).ok_or_else(|| {
+            Refusal::new(format!("invalid partition {name:?}: expected a name such as orders-0"))
+        }),
         (None, Some(group)) => Ok(Question::Group(group.into())),
-        _ => Err(Refusal::new("`why` is asked about a `partition` or a `group`")),
+        _ => Err(Refusal::new("`why` requires either `partition` or `group`")),
     }
 }
 
@@ -67,10 +66,10 @@ fn listed(mistakes: Option<&Mistakes>) -> Value {
 }
 
 impl Engine {
-    /// Answers a request. What it takes and answers is told in this crate's `README.md`.
+    /// Handles a request. The crate's `README.md` documents the requests and responses.
     pub fn ask(&mut self, request: &str) -> String {
         let asked =
-            serde_json::from_str(request).map_err(|error| Refusal::new(format!("no request: {error}")));
+            serde_json::from_str(request).map_err(|error| Refusal::new(format!("invalid request: {error}")));
         match asked.and_then(|request| self.answer(request)) {
             Ok(answer) | Err(Refusal(answer)) => answer.to_string(),
         }
@@ -102,8 +101,11 @@ impl Engine {
                 let question = question(partition.as_deref(), about, group)?;
                 let stage = self.play(session)?.session.stage();
                 let answer = stage.look(|world| world.why(&question)).flatten();
-                let unknown =
-                    || Refusal::new(format!("session {session} has no {name:?}; `look` shows what it has"));
+                let unknown = || {
+                    Refusal::new(format!(
+                        "session {session} has no partition or group {name:?}; use `look` to list them"
+                    ))
+                };
                 json!(Why::from(answer.ok_or_else(unknown)?))
             }
             Request::Moment { name, text, seed, run, step } => {
@@ -113,21 +115,21 @@ impl Engine {
             }
             Request::Replay { name, recording, ends } => {
                 let file = STANDARD.decode(recording.trim());
-                let file =
-                    file.map_err(|error| Refusal::new(format!("the recording is no base64: {error}")))?;
+                let file = file
+                    .map_err(|error| Refusal::new(format!("the recording is not valid base64: {error}")))?;
                 let (recorded, Told { report, notes, clients }) =
                     Recorded::play(&name, &file, &ends).map_err(Refusal::new)?;
                 let mut answer = json::render(&[report]);
                 answer["notes"] = json!(notes);
                 answer["clients"] = json!(clients);
-                // One at a time: it may take much of the page's memory.
+                // Keep only one recording, because it can use much of the browser's memory.
                 self.recorded = Some(recorded);
                 answer
             }
             Request::Fork { step, messages } => {
                 let recorded = self.recorded.as_ref();
                 let recorded =
-                    recorded.ok_or_else(|| Refusal::new("there is no recording; `replay` plays one"))?;
+                    recorded.ok_or_else(|| Refusal::new("no recording is loaded; load one with `replay`"))?;
                 let mut world = recorded.at(step, messages).map_err(Refusal::new)?;
                 let flights = world.take_flights();
                 let mut play = Play::fork(world)?;
@@ -140,8 +142,11 @@ impl Engine {
             Request::Back { session, to } => {
                 let play = self.play(session)?;
                 let texts = play.texts();
-                let too_far =
-                    || Refusal::new(format!("session {session} has played {texts} texts, not {to}"));
+                let too_far = || {
+                    Refusal::new(format!(
+                        "cannot go back to script {to}: session {session} has run only {texts}"
+                    ))
+                };
                 let mut again = play.back(to).ok_or_else(too_far)??;
                 let outcome = again.outcome(&[], false);
                 self.keep(again, outcome)
@@ -162,7 +167,7 @@ impl Engine {
         Ok(self.keep(play, outcome))
     }
 
-    /// Keeps a cluster, and tells its number beside what came of it.
+    /// Stores a session and adds its id to the response.
     fn keep(&mut self, play: Play, mut outcome: Value) -> Value {
         self.last += 1;
         self.plays.insert(self.last, play);
@@ -171,7 +176,7 @@ impl Engine {
     }
 
     fn play(&mut self, session: u32) -> Result<&mut Play, Refusal> {
-        let message = || format!("there is no session {session}; `open` begins one");
+        let message = || format!("unknown session {session}; create one with `open`");
         self.plays.get_mut(&session).ok_or_else(|| Refusal::new(message()))
     }
 }

@@ -1,4 +1,4 @@
-//! The messages that were on their way, for a page that shows them travel.
+//! Captured network messages, for the web UI's animation.
 
 use std::time::Duration;
 
@@ -7,11 +7,11 @@ use klamm_scenario::Stage;
 use klamm_scenario::theatre::Wire as _;
 use klamm_shapes::{Message, messages};
 
-/// Each message since this was last asked, in the order in which they left. `passed` is how long
-/// ago the first step began.
+/// Takes the messages captured since the last call, in the order they were sent. `elapsed` is the
+/// time since the first step.
 pub(crate) fn take(stage: &mut Stage, passed: Duration) -> Vec<Message> {
     let flights = stage.take_flights();
-    // Messages count from the first step, as rows do.
+    // Message times are relative to the first step, like those of timeline entries.
     let began = Timestamp::ZERO + stage.now().since(Timestamp::ZERO + passed);
     messages(&flights, began)
 }

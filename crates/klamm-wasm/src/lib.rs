@@ -1,8 +1,8 @@
-//! klamm inside a web page: scenarios that run and clusters to play with, asked for and answered in
-//! JSON.
+//! The WebAssembly engine of the web UI: runs scenarios and interactive clusters through a JSON
+//! request/response API.
 //!
-//! [`Engine`] knows nothing of pages. On `wasm32-unknown-unknown` a page reaches one through
-//! `door.rs`.
+//! [`Engine`] does not depend on the browser. On `wasm32-unknown-unknown`, JavaScript calls it
+//! through the exported `klamm_*` functions.
 
 #[cfg(target_arch = "wasm32")]
 mod door;

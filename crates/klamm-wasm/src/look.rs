@@ -1,5 +1,5 @@
-//! A whole cluster at one moment: the control API's snapshot, with the clock, and with the records
-//! of each log.
+//! A snapshot of a whole cluster: the control API's snapshot, plus the clock and the records of
+//! each log.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use klamm_shapes::{Clock, Event, Record, Snapshot, metrics};
 use klamm_world::World;
 use serde_json::{Value, json};
 
-/// The cluster. `passed` is how long ago the first step began.
+/// Returns the snapshot. `elapsed` is the time since the first step.
 pub(crate) fn look(world: &World, passed: Duration) -> Value {
     let brokers = world.settings().brokers.iter();
     let addresses: Vec<_> =
         brokers.map(|broker| (broker.node.0, host_port(&broker.host, broker.port))).collect();
     let mut all = json!(Snapshot::new(world, &addresses));
     let topics = all["topics"].as_array_mut().into_iter().flatten();
-    // What is in Kafka's own topics is not text.
+    // Records of internal topics are not text.
     for topic in topics.filter(|topic| topic["internal"] == false) {
         for partition in topic["partitions"].as_array_mut().into_iter().flatten() {
             let (name, at) = (partition["topic"].clone(), partition["partition"].clone());
@@ -24,7 +24,7 @@ pub(crate) fn look(world: &World, passed: Duration) -> Value {
             }
         }
     }
-    // Between two requests the cluster's time stands still.
+    // The cluster's clock is paused between requests.
     all["clock"] = json!(Clock::new(world, world.now().since(Timestamp::ZERO), true, 1.0));
     all["metrics"] = json!(metrics(world));
     all["at_ms"] = json!(passed.as_secs_f64() * 1e3);
@@ -37,7 +37,7 @@ fn records(world: &World, broker: &Value, topic: &Value, partition: &Value) -> O
     Some(log.records.into_iter().map(Record::from).collect())
 }
 
-/// What was decided after an event, by its id.
+/// Returns the trace events after the one with the given id.
 pub(crate) fn trace(world: &World, after: u64) -> Vec<Event> {
     world.trace().events().filter(|event| event.id.0 > after).map(Event::from).collect()
 }

@@ -1,4 +1,4 @@
-//! What there is to know of a step besides its row.
+//! The details of a step that its timeline entry does not include.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use crate::film;
 
-/// The messages that were kept, and the metrics and groups as they are now. So much time
-/// has passed since the first step.
+/// Returns the captured messages, and the current metrics and groups. `elapsed` is the time since
+/// the first step.
 pub(crate) fn tell(stage: &mut Stage, passed: Duration) -> Value {
     let messages = film::take(stage, passed);
     let told =

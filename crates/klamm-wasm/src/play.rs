@@ -1,4 +1,4 @@
-//! One cluster to play with, and how it came to stand as it does.
+//! An interactive session, with the history that is needed to rewind it.
 
 use std::rc::Rc;
 
@@ -11,21 +11,21 @@ use serde_json::{Value, json};
 use crate::film;
 use crate::request::Open;
 
-/// What the texts of steps are called where something is said of them.
+/// The source name of submitted steps in error messages.
 const NAME: &str = "steps";
 
 pub(crate) struct Play {
     pub(crate) session: Session<Stage>,
     origin: Origin,
-    /// What was played, in order. The same texts lead to the same cluster.
+    /// The scripts that were run, in order. Running them again reproduces the cluster.
     texts: Vec<String>,
 }
 
-/// Where it begins.
+/// The starting point of a session.
 #[derive(Clone)]
 enum Origin {
     Text(Open),
-    /// Another cluster's past.
+    /// A past state of another cluster.
     World(Rc<World>),
 }
 
@@ -34,7 +34,7 @@ impl Play {
         Self::begin(Origin::Text(open))
     }
 
-    /// Gives a cluster another future.
+    /// Starts a session from a past state of a cluster.
     pub(crate) fn fork(world: World) -> Result<Self, Unopened> {
         Ok(Self::begin(Origin::World(Rc::new(world)))?.0)
     }
@@ -45,21 +45,22 @@ impl Play {
             Origin::World(world) => {
                 let mut stage = Stage::of(world.fork().map_err(|error| Unopened::Down(error.to_string()))?);
                 stage.watch_network();
-                // Time goes on as in the past.
+                // Keep the time base of the original run.
                 (Session::take_over(stage, Timestamp::ZERO, newest(world)), Vec::new())
             }
         };
         Ok((Self { session, origin, texts: Vec::new() }, rows))
     }
 
-    /// A text that is wrong has no effect, and is not kept.
+    /// Runs a script. An invalid script has no effect and is not recorded.
     pub(crate) fn play(&mut self, text: String) -> Result<Vec<Row>, Mistakes> {
         let rows = self.session.play(NAME, &text)?;
         self.texts.push(text);
         Ok(rows)
     }
 
-    /// Another one, as this was after its first `to` texts. `None` when it had fewer.
+    /// Returns a new session in the state after the first `to` scripts, or `None` if fewer were
+    /// run.
     pub(crate) fn back(&self, to: usize) -> Option<Result<Self, Unopened>> {
         let texts = self.texts.get(..to)?;
         let again = || {
@@ -76,8 +77,8 @@ impl Play {
         self.texts.len()
     }
 
-    /// What came of steps, and how the cluster stands; with `messages`, also what was on its way
-    /// meanwhile.
+    /// Builds the response for steps that have run: their timeline entries and the cluster state.
+    /// With `messages`, includes the captured network messages.
     pub(crate) fn outcome(&mut self, rows: &[Row], messages: bool) -> Value {
         let mut outcome = json!({
             "held": rows.iter().all(|row| row.failures.is_empty()),
@@ -89,7 +90,7 @@ impl Play {
             let passed = self.session.passed();
             outcome["messages"] = json!(film::take(self.session.stage(), passed));
         } else {
-            // Nobody asks for them later.
+            // Discard them, so that they do not appear in a later response.
             self.session.stage().take_flights();
         }
         outcome

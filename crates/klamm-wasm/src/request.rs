@@ -1,35 +1,34 @@
-//! What can be asked for.
+//! The requests of the engine.
 
 use klamm_scenario::{Opening, Options};
 use klamm_shapes::About;
 use serde::Deserialize;
 
-/// A request.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
     /// Runs a scenario.
     Run { name: String, text: String, seed: Option<u64> },
-    /// Says what is wrong with a scenario.
+    /// Validates a scenario.
     Check { name: String, text: String },
-    /// Makes a cluster to play with.
+    /// Opens an interactive session.
     Open(Open),
-    /// Carries out steps in one.
+    /// Runs steps in a session.
     Play {
         session: u32,
         text: String,
         #[serde(default)]
         messages: bool,
     },
-    /// Shows one.
+    /// Returns a snapshot of a session's cluster.
     Look { session: u32 },
-    /// Tells what was decided in one.
+    /// Returns a session's trace events.
     Trace {
         session: u32,
         #[serde(default)]
         after: u64,
     },
-    /// Says why a partition or a group of one is as it is.
+    /// Explains the state of a partition or group in a session.
     Why {
         session: u32,
         partition: Option<String>,
@@ -37,7 +36,7 @@ pub(crate) enum Request {
         about: About,
         group: Option<String>,
     },
-    /// Tells of a step of a scenario's run.
+    /// Returns the details of one step of a scenario run.
     Moment {
         #[serde(default = "name")]
         name: String,
@@ -47,29 +46,29 @@ pub(crate) enum Request {
         run: usize,
         step: usize,
     },
-    /// Plays a recorded run again.
+    /// Replays a recording.
     Replay {
         name: String,
         recording: String,
-        /// What its last row says.
+        /// The text of the final timeline entry.
         #[serde(default = "ends")]
         ends: String,
     },
-    /// Makes a cluster to play with that stands where a recorded one stood.
+    /// Opens a session at a timeline entry of the loaded recording.
     Fork {
         step: usize,
         #[serde(default)]
         messages: bool,
     },
-    /// Makes another that stands where one stood.
+    /// Opens a new session at an earlier state of an existing one.
     Back { session: u32, to: usize },
-    /// Forgets one.
+    /// Closes a session.
     Close { session: u32 },
-    /// Shows the words of the scenario language.
+    /// Returns the keywords of the scenario language.
     Words,
 }
 
-/// From what a cluster is made.
+/// The parameters for opening a session.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Open {
@@ -90,10 +89,10 @@ fn name() -> String {
 }
 
 fn ends() -> String {
-    "The recording ends".to_owned()
+    "End of recording".to_owned()
 }
 
-/// As `klamm scenario run` takes `--seed`.
+/// Returns the options that `klamm scenario run` uses for `--seed`.
 pub(crate) const fn options(seed: Option<u64>) -> Options {
     Options { seed, vary: seed.is_some() }
 }

@@ -1,4 +1,4 @@
-//! The texts that a page runs one after another, and what it asks of their steps.
+//! Runs successive versions of a script, and caches the details of their steps.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use serde_json::Value;
 
 use crate::moment;
 
-/// How many moments are kept: a page asks of the step that it shows, and of the one before.
+/// The number of step details to cache. The web UI requests the current step and the previous one.
 const MOMENTS: usize = 8;
 
 #[derive(Default)]
 pub(crate) struct Texts {
     rehearsal: Rehearsal,
-    /// What was told of steps of the last text, by their run and their number.
+    /// The cached details of the last script's steps, by run and step index.
     moments: BTreeMap<(usize, usize), Value>,
 }
 
@@ -31,7 +31,7 @@ impl Texts {
         }
     }
 
-    /// What there is to know of a step besides its row.
+    /// Returns the details of a step that its timeline entry does not include.
     pub(crate) fn moment(&mut self, name: &str, text: &str, opening: Opening) -> Result<Value, Unopened> {
         let Opening { options, run, steps, .. } = opening;
         let at = (run, steps.saturating_sub(1));

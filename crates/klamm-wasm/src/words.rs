@@ -1,9 +1,9 @@
-//! The words of the scenario language, for menus and for help while one writes.
+//! Exports the grammar as JSON, for the editor's menus and help.
 
 use klamm_scenario::syntax::grammar::{Arg, Prop, Word, words};
 use serde_json::{Value, json};
 
-/// Every word, in the order of the reference.
+/// Returns all keywords, in the order of the reference.
 pub(crate) fn all() -> Value {
     json!({ "words": words().map(word).collect::<Vec<_>>() })
 }
@@ -38,7 +38,7 @@ fn word(word: &Word) -> Value {
     })
 }
 
-/// `NodeOrNone` as `node-or-none`.
+/// Converts a variant name to kebab case: `NodeOrNone` becomes `node-or-none`.
 fn name(variant: impl std::fmt::Debug) -> String {
     let mut name = String::new();
     for letter in format!("{variant:?}").chars() {

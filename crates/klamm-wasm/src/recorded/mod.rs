@@ -1,4 +1,4 @@
-//! A recorded run that is played again: its rows, and the cluster as it was at each of them.
+//! Replays a recording to build its timeline, and restores the cluster at any timeline entry.
 
 mod file;
 mod rows;
@@ -13,34 +13,34 @@ use klamm_world::{CannotFork, Input, World};
 
 use self::rows::Rows;
 
-/// More is not played: a moment is one at which something happens.
+/// Maximum number of instants to replay. An instant is a point in time at which something happens.
 const MOST_MOMENTS: u64 = 5_000_000;
-/// How many copies of the run are kept, from which others go on.
+/// Maximum number of checkpoints to keep.
 const PLACES: usize = 12;
-/// How far the first of them are apart, in moments.
+/// The initial distance between checkpoints, in instants.
 const STRIDE: u64 = 5_000;
 
-/// A run that was played to its end.
+/// A recording that has been replayed to its end.
 pub(crate) struct Recorded {
-    /// From its beginning on, evenly spread.
+    /// Evenly spaced, starting at the beginning of the run.
     places: Vec<Place>,
-    /// After how many moments each row was made.
+    /// The instant count at which each timeline entry was created.
     rows: Vec<u64>,
 }
 
-/// A run that has come so far.
+/// A replay that is paused after a number of instants.
 struct Place {
     replay: Replay<Cursor<Arc<[u8]>>>,
     moments: u64,
 }
 
-/// What there is to see of it.
+/// The result of replaying a recording.
 pub(crate) struct Told {
     pub(crate) report: Report,
-    /// What is missing in this replay, or differs from the recorded run.
+    /// Notes on what is missing from the replay, or differs from the recorded run.
     pub(crate) notes: Vec<String>,
-    /// The `client.id` of each client that asked for something, sorted; empty for those that have
-    /// none.
+    /// The sorted `client.id`s of all clients that sent a request. An empty string stands for
+    /// clients without one.
     pub(crate) clients: Vec<String>,
 }
 
@@ -57,8 +57,8 @@ impl Place {
 }
 
 impl Recorded {
-    /// Plays a recording, as `klamm serve --record` writes it or packed with gzip. `ends` is what
-    /// is said at its end.
+    /// Replays a recording from `klamm serve --record`, optionally gzip-compressed. `ends` is the
+    /// text of the final timeline entry.
     pub(crate) fn play(name: &str, file: &[u8], ends: &str) -> Result<(Self, Told), String> {
         let bytes = file::unpacked(file)?;
         let reader = RecordingReader::begin(Cursor::new(bytes)).map_err(|error| error.to_string())?;
@@ -84,7 +84,7 @@ impl Recorded {
                 Ok(true) => {}
                 Ok(false) => break,
                 Err(error) => {
-                    notes.push(format!("What follows the last row is missing: {error}."));
+                    notes.push(format!("The run after the last timeline entry is missing: {error}."));
                     break;
                 }
             }
@@ -94,7 +94,11 @@ impl Recorded {
                 rows.push(row, now.moments);
             }
             if now.moments == MOST_MOMENTS {
-                notes.push("The run is too long for a page: what follows the last row is left out. `klamm replay` shows its end.".to_owned());
+                notes.push(
+                    "The run is too long for the web UI, so everything after the last timeline entry \
+                     is omitted. Use `klamm replay` to see its final state."
+                        .to_owned(),
+                );
                 break;
             }
             if now.moments.is_multiple_of(stride) {
@@ -113,7 +117,7 @@ impl Recorded {
         let report = Report {
             file: name.to_owned(),
             id: name.to_owned(),
-            title: "a recorded run".to_owned(),
+            title: "recorded run".to_owned(),
             version: Some(version),
             variant: None,
             seed,
@@ -123,18 +127,17 @@ impl Recorded {
         Ok((Self { places, rows: moments }, Told { report, notes, clients }))
     }
 
-    /// The cluster as it was at a row. With `film`, it has the messages since the row before.
+    /// Restores the cluster at a timeline entry. With `capture`, it includes the network messages
+    /// since the previous entry.
     pub(crate) fn at(&self, row: usize, film: bool) -> Result<World, String> {
         let rows = self.rows.len();
-        let to = self
-            .rows
-            .get(row)
-            .copied()
-            .ok_or_else(|| format!("the recording has {rows} rows, counted from 0"))?;
+        let to = self.rows.get(row).copied().ok_or_else(|| {
+            format!("the step is out of range: the recording has {rows} timeline entries, numbered from 0")
+        })?;
         let before = row.checked_sub(1).and_then(|before| self.rows.get(before)).copied().unwrap_or_default();
         let from = if film { before } else { to };
         let place = self.places.iter().rfind(|place| place.moments <= from);
-        let place = place.ok_or("the recording has no beginning")?;
+        let place = place.ok_or("the recording has no initial checkpoint")?;
         let mut place = place.fork().map_err(|error| error.to_string())?;
         while place.moments < to {
             if film && place.moments == before {
@@ -148,7 +151,7 @@ impl Recorded {
     }
 }
 
-/// What is said of a run that may not be the one that was recorded.
+/// Returns a note if the replay may differ from the recorded run.
 fn note(fidelity: &Fidelity) -> Option<String> {
     let mut note = match fidelity {
         Fidelity::Same => return None,

@@ -1,16 +1,16 @@
-//! As many rows as a person can look through.
+//! Limits a timeline to a readable length by merging old entries.
 
 use klamm_scenario::report::Row;
 
-/// How many rows there are at most,
+/// Maximum number of entries.
 const MOST: usize = 400;
-/// and how many of the last are never told together with others: what failed is there.
+/// The number of latest entries that are never merged, because they show the failure.
 const LAST: usize = 150;
-/// What a row tells at most that stands for several.
+/// Maximum number of lines and of trace events in a merged entry.
 const LINES: usize = 20;
 const EVENTS: usize = 200;
 
-/// Rows, each with the number of moments after which it was made.
+/// The timeline entries, each with the instant count at which it was created.
 #[derive(Default)]
 pub(super) struct Rows(Vec<(Row, u64)>);
 
@@ -22,11 +22,11 @@ impl Rows {
         }
     }
 
-    /// Has the two earlier rows that lie closest together told as one.
+    /// Merges the two older entries that are closest in time.
     fn thin(&mut self) {
         let older = &self.0[..self.0.len() - LAST];
         let gaps = older.windows(2).enumerate().map(|(at, pair)| (pair[1].0.at - pair[0].0.at, at));
-        // The first row is the beginning.
+        // Never merge the first entry, which is the initial state.
         let Some((_, at)) = gaps.skip(1).min() else { return };
         let (first, _) = self.0.remove(at);
         join(first, &mut self.0[at].0);
@@ -37,13 +37,13 @@ impl Rows {
     }
 }
 
-/// Tells a row within the one after it.
+/// Merges an entry into the one after it.
 fn join(first: Row, row: &mut Row) {
     let mut told = first.told;
     told.insert(0, first.text);
     told.append(&mut row.told);
     if newest(&mut told, LINES) > 0 {
-        told.insert(0, "earlier lines are left out here".to_owned());
+        told.insert(0, "earlier lines omitted".to_owned());
     }
     row.told = told;
     let mut trace = first.trace;
@@ -52,7 +52,7 @@ fn join(first: Row, row: &mut Row) {
     row.trace = trace;
 }
 
-/// Keeps the newest, and returns how many others there were.
+/// Keeps the last `max` items and returns the number removed.
 fn newest<T>(all: &mut Vec<T>, most: usize) -> usize {
     let older = all.len().saturating_sub(most);
     all.drain(..older);

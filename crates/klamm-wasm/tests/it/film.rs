@@ -1,11 +1,11 @@
-//! Messages on their way, as a page shows them.
+//! Captured network messages.
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
 
 use super::done;
 
-/// Plays a text with its messages, in a cluster whose links take 5 ms.
+/// Runs scripts in a cluster with 5 ms of link latency, and returns the captured messages.
 fn film(texts: &[&str]) -> Vec<Value> {
     let mut engine = Engine::default();
     let head = "cluster latency=5ms\ntopic t\nproducer p acks=all\nconsumer c";
@@ -18,7 +18,7 @@ fn film(texts: &[&str]) -> Vec<Value> {
     texts.iter().flat_map(|text| play(text)).collect()
 }
 
-/// The messages of one kind between two places; `null` is a client.
+/// Returns the messages of one kind between two endpoints. `null` is a client.
 fn find<'a>(messages: &'a [Value], api: &str, says: &str, from: Value, to: Value) -> Vec<&'a Value> {
     let is = |message: &&Value| {
         (&message["api"], &message["says"]) == (&json!(api), &json!(says))
@@ -41,7 +41,8 @@ fn a_record_travels_to_the_followers_and_its_answer_to_the_producer() {
     let travels =
         |message: &Value| message["arrives_ms"].as_f64().unwrap() - message["sent_ms"].as_f64().unwrap();
     assert!((travels(fetched[0]) - 5.0).abs() < 1e-6, "{}", fetched[0]);
-    // A follower has the record, and says so by its next fetch, before the producer is answered.
+    // A follower receives the record, and confirms it with its next fetch, before the producer gets
+    // its response.
     assert!(fetched[0]["arrives_ms"].as_f64() < answered["sent_ms"].as_f64(), "{messages:?}");
 }
 

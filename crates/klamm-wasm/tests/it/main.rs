@@ -1,5 +1,5 @@
-//! The engine as a page uses it: by requests and answers in JSON.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Tests the engine through its JSON API, as the web UI uses it.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 mod film;
 mod moment;
@@ -19,7 +19,7 @@ fn ask(engine: &mut Engine, request: &Value) -> Value {
     serde_json::from_str(&engine.ask(&request.to_string())).unwrap()
 }
 
-/// As [`ask`], where the answer must not be a refusal.
+/// Like [`ask`], but the response must not be an error.
 fn done(engine: &mut Engine, request: Value) -> Value {
     let answer = ask(engine, &request);
     assert!(answer.get("error").is_none(), "{request}: {answer}");

@@ -1,4 +1,4 @@
-//! What a page is told of a step besides its row.
+//! The details of a step that its timeline entry does not include.
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
@@ -33,7 +33,7 @@ fn messages_are_those_of_the_step() {
         messages.iter().filter(|message| message["api"] == "Produce").count()
     };
     assert_eq!([1, 2, 3].map(|step| produces(&moment(step))), [0, 4, 0]);
-    // Two records, each asked for and answered. Behind the last step nothing has happened.
+    // Two records, each with a request and a response. There are no messages after the last step.
     assert_eq!(moment(99)["messages"], json!([]));
 }
 

@@ -1,4 +1,4 @@
-//! Clusters that a page plays with.
+//! Interactive sessions.
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ fn play(engine: &mut Engine, session: &Value, text: &str) -> Value {
     done(engine, json!({ "op": "play", "session": session, "text": text }))
 }
 
-/// Each row without its line, which counts from the beginning of another text.
+/// Returns the entries without their line numbers, which are relative to different scripts.
 fn rows<'a>(rows: impl IntoIterator<Item = &'a Value>) -> Vec<Value> {
     let without_line = |row: &Value| {
         let mut row = row.clone();
@@ -71,7 +71,7 @@ fn going_back_is_exact_and_the_old_future_stays() {
     let back = done(&mut engine, json!({ "op": "back", "session": session, "to": 2 }));
     assert_eq!((&back["state"], &back["texts"]), (&answers[1]["state"], &json!(2)));
     assert_ne!(back["session"], session);
-    // The same way leads to the same place, another one elsewhere.
+    // The same steps give the same result, and different steps a different one.
     assert_eq!(play(&mut engine, &back["session"], TEXTS[2]), answers[2]);
     let other = done(&mut engine, json!({ "op": "back", "session": session, "to": 2 }));
     assert_ne!(play(&mut engine, &other["session"], "start 1\nadvance 1s"), answers[2]);
@@ -134,9 +134,9 @@ fn it_says_why_things_are_so() {
     assert!(first.contains("replica 2, which is in the ISR, has no record from offset 1 on"), "{told}");
     assert_eq!(why(json!({ "partition": "t-0" })), told);
     for (question, wrong) in [
-        (json!({ "partition": "t-7" }), "has no \"t-7\"; `look` shows"),
-        (json!({ "partition": "t" }), "written like orders-0"),
-        (json!({}), "a `partition` or a `group`"),
+        (json!({ "partition": "t-7" }), "has no partition or group \"t-7\"; use `look`"),
+        (json!({ "partition": "t" }), "expected a name such as orders-0"),
+        (json!({}), "either `partition` or `group`"),
     ] {
         let told = why(question);
         assert!(told["error"].as_str().unwrap().contains(wrong), "{told}");

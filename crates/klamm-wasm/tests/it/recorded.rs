@@ -1,4 +1,4 @@
-//! Recorded runs, as a page shows them, and what else could have happened in them.
+//! Replaying recordings, and forking sessions from them.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ fn replay(engine: &mut Engine, recording: &[u8]) -> Value {
     done(engine, json!({ "op": "replay", "name": "a test", "recording": STANDARD.encode(recording) }))
 }
 
-/// Twelve records, then the leader dies and another is elected.
+/// Records twelve produced records, a crash of the leader and the election of a new one.
 fn failover() -> Recorder {
     let mut recorder = Recorder::start();
     let values: Vec<_> = (0..12).map(|at| format!("r{at}")).collect();
@@ -34,7 +34,7 @@ fn steps(run: &Value) -> &Vec<Value> {
 fn at(run: &Value, text: &str) -> usize {
     let found = steps(run).iter().position(|row| row["text"].as_str().unwrap().contains(text));
     let texts: Vec<_> = steps(run).iter().map(|row| &row["text"]).collect();
-    found.unwrap_or_else(|| panic!("no row has {text:?}: {texts:#?}"))
+    found.unwrap_or_else(|| panic!("no timeline entry contains {text:?}: {texts:#?}"))
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn a_run_is_told_in_a_few_rows() {
     assert_eq!(run["notes"], json!([]));
     assert_eq!(run["clients"], json!(["payments-app"]));
     let rows = ["The cluster is up", "created topic orders", "payments-app produced 12 records to orders-0"];
-    let rows = [&rows[..], &["was killed", "named broker 2 the leader", "The recording ends"]].concat();
+    let rows = [&rows[..], &["was killed", "named broker 2 the leader", "End of recording"]].concat();
     let places: Vec<_> = rows.iter().map(|text| at(&run, text)).collect();
     assert!(places.is_sorted(), "{places:?}");
     assert!(steps(&run).len() < 15, "{run:#}");
@@ -62,7 +62,7 @@ fn the_last_row_tells_what_clients_did_just_before() {
     recorder.pass_for(Duration::from_millis(20));
     let run = replay(&mut Engine::default(), &recorder.recording());
     let last = steps(&run).last().unwrap();
-    assert_eq!(last["text"], "payments-app produced 1 record to orders-0. The recording ends");
+    assert_eq!(last["text"], "payments-app produced 1 record to orders-0. End of recording");
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn another_future_begins_at_any_row() {
     let is_produce = |message: &&Value| message["api"] == "Produce" && message["client"] == "payments-app";
     assert_eq!(fork["messages"].as_array().unwrap().iter().filter(is_produce).count(), 2);
 
-    // Broker 1 lives on, and 3 dies instead.
+    // Broker 1 stays up, and broker 3 crashes instead.
     let text = "crash 3\nadvance 20s\nproducer p acks=all\nproduce p late";
     let played = done(&mut engine, json!({ "op": "play", "session": fork["session"], "text": text }));
     assert_eq!(played["held"], true, "{played:#}");
@@ -84,7 +84,7 @@ fn another_future_begins_at_any_row() {
     let log = &partition["replicas"][0]["log"];
     assert_eq!((&log["end"], &log["records"][12]["value"]), (&json!(13), &json!("late")));
     assert!(played["rows"][0]["at_ms"].as_f64() >= steps(&run)[produced]["at_ms"].as_f64());
-    // The recorded run stays as it was.
+    // The recorded run is unchanged.
     let again = done(&mut engine, json!({ "op": "fork", "step": produced }));
     assert_eq!(again["state"], fork["state"]);
 }
@@ -133,7 +133,7 @@ fn what_is_no_recording_is_refused() {
     let mut refused = |op: Value| ask(&mut engine, &op)["error"].as_str().unwrap().to_owned();
     let file = |bytes: &[u8]| json!({ "op": "replay", "name": "a", "recording": STANDARD.encode(bytes) });
     assert_eq!(refused(file(b"scenario a")), "this is not a klamm recording");
-    assert!(refused(file(b"\x1f\x8bnonsense")).starts_with("the recording cannot be unpacked"));
-    assert!(refused(json!({ "op": "replay", "name": "a", "recording": "%" })).contains("no base64"));
-    assert_eq!(refused(json!({ "op": "fork", "step": 0 })), "there is no recording; `replay` plays one");
+    assert!(refused(file(b"\x1f\x8bnonsense")).starts_with("cannot decompress the recording"));
+    assert!(refused(json!({ "op": "replay", "name": "a", "recording": "%" })).contains("not valid base64"));
+    assert_eq!(refused(json!({ "op": "fork", "step": 0 })), "no recording is loaded; load one with `replay`");
 }

@@ -1,4 +1,4 @@
-//! A cluster that is recorded while clients from outside use it.
+//! Records a cluster while external clients use it.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, BatchBuilder, Request};
 use klamm_world::recording::RecordingWriter;
 use klamm_world::{BrokerSpec, ClientRequest, Command, Input, World, WorldSettings};
 
-/// The one topic, whose first partition broker 1 leads.
+/// The only topic. Broker 1 leads its first partition.
 pub(crate) const TOPIC: &str = "orders";
 
 pub(crate) struct Recorder {
@@ -22,7 +22,7 @@ pub(crate) struct Recorder {
 }
 
 impl Recorder {
-    /// Three brokers, one controller, and the topic.
+    /// Starts three brokers and one controller, and creates the topic.
     pub(crate) fn start() -> Self {
         let broker = |id: i32| BrokerSpec {
             node: NodeId(id),
@@ -91,19 +91,19 @@ impl Recorder {
         self.ask(broker, ApiKey::Produce, 12, produce.with_topic_data(vec![topic]));
     }
 
-    /// Lets seconds pass.
+    /// Advances time by a number of seconds.
     pub(crate) fn pass(&mut self, seconds: u64) {
         self.pass_for(Duration::from_secs(seconds));
     }
 
-    /// Lets time pass.
+    /// Advances time.
     pub(crate) fn pass_for(&mut self, time: Duration) {
         self.now += time;
         self.world.handle(self.now, Input::Tick, &mut Vec::new());
         self.writer.digest(self.now, self.world.trace().digest()).unwrap();
     }
 
-    /// Writes down another run than there was.
+    /// Writes a digest that does not match the run.
     pub(crate) fn lie(&mut self) {
         self.writer.digest(self.now, 1).unwrap();
     }

@@ -1,11 +1,12 @@
-//! Texts that grow: each is told as if it had been run from its beginning.
+//! Incremental runs: an extended script must give the same report as a fresh run.
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
 
 use super::{LESSON, done};
 
-/// What somebody clicks, one after another. A fault that did not fire yet is told as a failure.
+/// A script as a user builds it, step by step. A fault that has not fired yet is reported as a
+/// failure.
 const PLAYED: &str = r#"scenario "PLAY" title="my own cluster"
 
 cluster brokers=3 controllers=3
@@ -37,7 +38,7 @@ fn moment(engine: &mut Engine, text: &str, step: usize) -> Value {
     done(engine, json!({ "op": "moment", "text": text, "step": step }))
 }
 
-/// The text after each of its lines at which it can end.
+/// Returns every valid prefix of the script that ends at a line break.
 fn growing(text: &str) -> impl Iterator<Item = &str> {
     let ends = text.match_indices('\n').map(|(at, _)| &text[..=at]);
     ends.filter(|text| klamm_scenario::check("a", text).is_ok())
@@ -53,7 +54,7 @@ fn a_text_that_goes_on_is_told_as_if_it_began() {
             assert!(told == run(&mut Engine::default(), text), "{text}\n{told}");
             let rows =
                 serde_json::from_str::<Value>(&told).unwrap()["runs"][0]["steps"].as_array().unwrap().len();
-            // A page asks of the step that it shows, and of the one before.
+            // The web UI requests the current step and the previous one.
             for step in rows.saturating_sub(2)..rows {
                 let fresh = moment(&mut Engine::default(), text, step);
                 for _ in 0..2 {

@@ -1,4 +1,4 @@
-//! Requests that cannot be served are answered in a sentence, and have no effect.
+//! Invalid requests get an error response and have no effect.
 
 use klamm_wasm::Engine;
 use serde_json::{Value, json};
@@ -35,12 +35,16 @@ fn a_session_that_is_not_there_is_refused() {
     for op in [json!({ "op": "look" }), json!({ "op": "trace" }), json!({ "op": "close" })] {
         let mut request = op;
         request["session"] = json!(1);
-        refused(&mut engine, &request, "there is no session 1");
+        refused(&mut engine, &request, "unknown session 1");
     }
     let session = done(&mut engine, json!({ "op": "open", "text": "" }))["session"].take();
-    refused(&mut engine, &json!({ "op": "back", "session": session, "to": 1 }), "has played 0 texts, not 1");
+    refused(
+        &mut engine,
+        &json!({ "op": "back", "session": session, "to": 1 }),
+        "cannot go back to script 1: session 1 has run only 0",
+    );
     done(&mut engine, json!({ "op": "close", "session": session }));
-    refused(&mut engine, &json!({ "op": "look", "session": session }), "there is no session");
+    refused(&mut engine, &json!({ "op": "look", "session": session }), "unknown session");
 }
 
 #[test]
@@ -55,16 +59,16 @@ fn mistakes_are_listed_and_nothing_is_carried_out() {
     let session = done(&mut engine, json!({ "op": "open", "text": "topic t" }))["session"].take();
     let before = done(&mut engine, json!({ "op": "look", "session": session }));
     let wrong = json!({ "op": "play", "session": session, "text": "crash 1\nsend nobody a" });
-    let answer = refused(&mut engine, &wrong, "1 mistake");
+    let answer = refused(&mut engine, &wrong, "1 error");
     assert_eq!(
         (&answer["mistakes"][0]["line"], answer["mistakes"].as_array().unwrap().len()),
         (&json!(2), 1)
     );
     assert_eq!(done(&mut engine, json!({ "op": "look", "session": session })), before);
-    refused(&mut engine, &json!({ "op": "open", "text": "topic t\nfly" }), "1 mistake");
+    refused(&mut engine, &json!({ "op": "open", "text": "topic t\nfly" }), "1 error");
     refused(
         &mut engine,
         &json!({ "op": "open", "text": "", "run": 1 }),
-        "there is no run 1; this text has 1",
+        "run 1 does not exist: the scenario has 1",
     );
 }

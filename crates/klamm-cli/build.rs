@@ -1,8 +1,9 @@
-//! Has the linker put the functions that a cluster runs through side by side (`functions.txt`).
+//! Makes the linker place the functions that a running cluster calls (`functions.txt`) next to each
+//! other.
 //!
-//! The kernel maps a program's code in pieces of 64 KiB, and a processor finds it by pages: a few
-//! thousand small functions that are strewn over twelve megabytes bring most of it into memory, and
-//! make each request wait for more of it.
+//! The kernel maps code in 64 KiB chunks, and the CPU translates addresses by page. A few thousand
+//! small functions scattered over 12 MB would make most of the binary resident, and each request
+//! would touch more pages.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -10,44 +11,47 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 const LIST: &str = "functions.txt";
-/// The profiles of programs that are handed out or measured. The list keeps a linker busy for a
-/// minute, which is too much for the others.
+/// The profiles used for releases and benchmarks. Ordering adds a minute of link time, which is too
+/// slow for the other profiles.
 const PROFILES: [&str; 2] = ["dist", "measured"];
 
 fn main() {
     println!("cargo::rerun-if-changed={LIST}");
     println!("cargo::rerun-if-changed=build.rs");
-    let folder = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
+    let folder = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let is_linux = env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux");
     if is_linux && PROFILES.iter().any(|name| is_of(&folder, name)) && has_usual_linker() {
-        let list = fs::read_to_string(LIST).expect("the list lies beside this file");
+        let list = fs::read_to_string(LIST).expect("functions.txt is next to build.rs");
         let script = folder.join("functions.ld");
-        fs::write(&script, linker_script(&list)).expect("the folder is for that");
+        fs::write(&script, linker_script(&list)).expect("OUT_DIR is writable");
         println!("cargo::rustc-link-arg-bin=klamm=-T{}", script.display());
     }
 }
 
-/// Whether a program is built with a profile. Cargo only says which of its own two the profile
-/// comes from, but names a folder after it: `target/PROFILE/build/PACKAGE/out`.
+/// Returns whether the build uses `profile`. Cargo reports only the built-in profile that it
+/// inherits from, so this checks the path `target/PROFILE/build/PACKAGE/out`.
 fn is_of(folder: &Path, profile: &str) -> bool {
     folder.ancestors().nth(3).is_some_and(|folder| folder.ends_with(profile))
 }
 
-/// GNU's linker and LLVM's understand the script. Somebody who chose a linker may have another,
-/// such as mold, which does not.
+/// Returns whether the default linker is used. GNU ld and LLD understand the script, but a custom
+/// linker such as mold may not.
 fn has_usual_linker() -> bool {
     let flags = env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
     env::var_os("RUSTC_LINKER").is_none() && !["link", "ld="].iter().any(|word| flags.contains(word))
 }
 
-/// Each function has a section of its own, named after it. The name ends with a hash, and another
-/// compiler makes other hashes: then the first half of the script finds nothing, and the second
-/// finds each function together with those that differ from it in their types only. `INSERT` makes
-/// the script an addition to the linker's own.
+/// Generates the linker script.
+///
+/// Each function has its own section, named after its symbol. Symbols end in a hash that changes
+/// with the compiler version. In that case the exact names in the first half of the script match
+/// nothing, and the wildcards in the second half match all instantiations of each function.
+/// `INSERT` adds the script to the linker's default one.
 fn linker_script(list: &str) -> String {
     let mut script = String::from("SECTIONS {\n  .text.klamm : {\n");
     let mut add = |name: &str| {
-        writeln!(script, "    *(.text.{name} .text.unlikely.{name})").expect("a string takes everything");
+        writeln!(script, "    *(.text.{name} .text.unlikely.{name})")
+            .expect("writing to a String cannot fail");
     };
     let names: Vec<&str> = list.lines().filter(|line| !line.starts_with('#') && !line.is_empty()).collect();
     names.iter().for_each(|name| add(name));

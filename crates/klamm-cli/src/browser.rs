@@ -1,25 +1,27 @@
-//! Opening a page in the browser.
+//! Opens an HTML file in the browser.
 
 use std::env;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// What hands a file to the program that the person has chosen for it.
+/// The command that opens a file with the user's default application.
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-/// How long it may take to fail. A browser that does not end until then shows the page.
+/// Time to wait for the command to fail. If it is still running after that, it is assumed to have
+/// opened the file.
 const PATIENCE: Duration = Duration::from_secs(2);
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// Opens a page; false where no browser takes it. `BROWSER` names commands to try first, with a
-/// colon between two, and `%s` where the page is to stand.
+/// Opens an HTML file. Returns `false` if no browser could open it.
+///
+/// `BROWSER` is a colon-separated list of commands to try first, in which `%s` stands for the file.
 pub(crate) fn open(page: &Path) -> bool {
     let wished = env::var("BROWSER").unwrap_or_default();
     let mut commands = wished.split(':').chain([OPENER]).filter_map(|words| command(words, page));
     commands.any(takes)
 }
 
-/// The command that `words` are; `None` of an empty one.
+/// Parses a command line. Returns `None` if it is empty.
 fn command(words: &str, page: &Path) -> Option<Command> {
     let mut words = words.split_whitespace();
     let mut command = Command::new(words.next()?);
@@ -38,7 +40,7 @@ fn command(words: &str, page: &Path) -> Option<Command> {
 }
 
 fn takes(mut command: Command) -> bool {
-    // What browsers have to say is of no use to who looks at the page.
+    // Discard the browser's output, which is of no use to the user.
     let started = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     let Ok(mut browser) = started else { return false };
     let began = Instant::now();

@@ -1,4 +1,4 @@
-//! Where the cluster is that a command looks at, and how it gets in there.
+//! Connection options shared by the commands that act as a Kafka client.
 
 use std::path::{Path, PathBuf};
 
@@ -7,15 +7,14 @@ pub(crate) use klamm_doctor::client::{Access, Cluster, Connection, Position, Top
 
 use crate::errors::Mistake;
 
-/// Where the cluster is.
+/// Options for connecting to a cluster.
 #[derive(Args)]
 pub(crate) struct Bootstrap {
-    /// Any of the cluster's brokers, as host:port; several are separated by commas [default: those
-    /// that --command-config names, or 127.0.0.1:9092]
+    /// Comma-separated list of bootstrap brokers [default: bootstrap.servers from --command-config,
+    /// or 127.0.0.1:9092]
     #[arg(long, global = true, value_name = "HOST:PORT")]
     bootstrap: Option<String>,
-    /// A client's properties, as Kafka's own tools take them: security.protocol, sasl.jaas.config
-    /// and the like
+    /// Client properties file, as used by Kafka's tools (security.protocol, sasl.jaas.config, ...)
     #[arg(long, global = true, value_name = "FILE")]
     command_config: Option<PathBuf>,
 }
@@ -26,7 +25,7 @@ impl Bootstrap {
         Cluster::enter(&at, access)
     }
 
-    /// Where the cluster is, and how it lets this client in.
+    /// Returns the bootstrap servers and the security settings.
     pub(crate) fn place(&self) -> Result<(String, Access), Mistake> {
         let access = access(self.command_config.as_deref())?;
         let named = self.bootstrap.as_deref().or_else(|| access.bootstrap());
@@ -34,7 +33,7 @@ impl Bootstrap {
     }
 }
 
-/// What `--command-config` says.
+/// Reads the `--command-config` file.
 pub(crate) fn access(file: Option<&Path>) -> Result<Access, Mistake> {
     let read = file.map_or_else(|| Ok(Access::default()), Access::read);
     read.map_err(|error| Mistake(format!("--command-config: {error}")))

@@ -16,44 +16,44 @@ use crate::client::{Bootstrap, Cluster, Position, Topic, check};
 use crate::errors::Mistake;
 use crate::record::to_json;
 
-/// What a compressed batch may unfold to.
+/// Maximum decompressed size of a batch.
 const BATCH_LIMIT: usize = 1 << 30;
 
-/// Print the records of a topic of any Kafka cluster, and go on with new ones until Ctrl-C
+/// Print the records of a topic in any Kafka cluster, and wait for new ones until Ctrl-C
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// The topic
+    /// Topic to read
     topic: String,
-    /// Where to begin: earliest, latest, or an offset
+    /// Start position: earliest, latest, or an offset
     #[arg(long, default_value = "earliest")]
     from: String,
-    /// Read this partition only
+    /// Read only this partition
     #[arg(long)]
     partition: Option<i32>,
-    /// Stop after this many records
+    /// Exit after this many records
     #[arg(long)]
     count: Option<u64>,
-    /// Stop at the end of the topic
+    /// Exit at the end of the topic
     #[arg(long, short = 'e')]
     exit: bool,
-    /// Print one JSON object a line; bytes that are no text are there as base64 too
+    /// Print one JSON object per line; data that is not UTF-8 is also given as base64
     #[arg(long)]
     json: bool,
-    /// Print the values alone, byte by byte, each with the end of a line behind it
+    /// Print only the raw bytes of each value, followed by a newline
     #[arg(long, conflicts_with = "json")]
     raw: bool,
 }
 
-/// How records are printed.
+/// The output format for records.
 #[derive(Clone, Copy)]
 enum Style {
-    /// Where it lies, key and value.
+    /// Partition, offset, key and value.
     Text,
-    /// An object.
+    /// One JSON object per record.
     Json,
-    /// The value's bytes.
+    /// Only the value's bytes.
     Raw,
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     consumer.refresh()?;
     let name = &arguments.topic;
     if let Some(partition) = arguments.partition.filter(|_| consumer.topic.partitions.is_empty()) {
-        return Err(Mistake(format!("{name} has no partition {partition}")).into());
+        return Err(Mistake(format!("topic {name} has no partition {partition}")).into());
     }
     consumer.begin(&arguments.from)?;
     let ends = if arguments.exit { Some(consumer.offsets(Position::Latest)?) } else { None };
@@ -114,7 +114,9 @@ impl Consumer {
             "latest" => self.offsets(Position::Latest)?,
             offset => {
                 let Ok(offset) = offset.parse::<i64>() else {
-                    let message = format!("--from takes earliest, latest or an offset, not {offset:?}");
+                    let message = format!(
+                        "invalid value {offset:?} for --from: expected earliest, latest or an offset"
+                    );
                     return Err(Mistake(message).into());
                 };
                 self.topic.partitions.iter().map(|partition| (partition.index, offset)).collect()
@@ -139,7 +141,7 @@ impl Consumer {
                 .with_partition_max_bytes(1 << 20);
             by_leader.entry(partition.led_by(&self.name)?).or_default().push(asked);
         }
-        // With several leaders, waiting long for one would hold up the others.
+        // With several leaders, a long poll on one would delay the others.
         let wait = if by_leader.len() == 1 { 1_000 } else { 100 };
         let mut moved = false;
         for (leader, partitions) in by_leader {
@@ -166,7 +168,7 @@ impl Consumer {
         Ok(())
     }
 
-    /// Prints what came from one partition. `true` when its leader is another now.
+    /// Prints the records fetched from one partition. Returns `true` if its leader has changed.
     fn take(&mut self, data: PartitionData) -> anyhow::Result<bool> {
         let index = data.partition_index;
         match ErrorCode::from_code(data.error_code) {
@@ -178,9 +180,10 @@ impl Consumer {
             }
             Some(ErrorCode::OffsetOutOfRange) => {
                 let position = self.positions.get(&index).copied().unwrap_or(0);
-                bail!("offset {position} is not in {}-{index}", self.name);
+                bail!("offset {position} is out of range for {}-{index}", self.name);
             }
-            _ => check(data.error_code, None).with_context(|| format!("fetch {}-{index}", self.name))?,
+            _ => check(data.error_code, None)
+                .with_context(|| format!("cannot fetch from {}-{index}", self.name))?,
         }
         for batch in BatchIter::new(data.records.unwrap_or_default()) {
             let batch = batch?;

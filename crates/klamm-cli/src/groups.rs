@@ -1,4 +1,4 @@
-//! `klamm groups`: consumer groups, their members and how far behind they are.
+//! `klamm groups`: lists, describes and deletes consumer groups.
 
 use std::collections::BTreeMap;
 
@@ -17,12 +17,12 @@ use crate::client::{Bootstrap, Cluster, Connection, Position, check};
 use crate::errors::each;
 use crate::output::{self, Table};
 
-/// List, describe and delete consumer groups of any Kafka cluster
+/// List, describe and delete consumer groups in any Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Print one JSON object a line
+    /// Print one JSON object per line
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -31,16 +31,16 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand)]
 enum Action {
-    /// One line for each group; the default
+    /// List all groups (default)
     List,
-    /// Who reads what, and how far behind
+    /// Show a group's partition assignments, committed offsets and lag
     Describe {
-        /// The group
+        /// Group id
         group: String,
     },
-    /// Delete groups that have no members
+    /// Delete empty groups
     Delete {
-        /// The groups
+        /// Group ids
         #[arg(required = true)]
         groups: Vec<String>,
     },
@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
 fn list(cluster: &mut Cluster) -> anyhow::Result<Table> {
     let mut groups = Vec::new();
     for broker in cluster.broker_ids()? {
-        // Types came with version 5; before, every group was a classic one.
+        // Version 5 added the group type. With older versions, every group is a classic group.
         let response = cluster.broker(broker)?.ask(5, &ListGroupsRequest::default())?;
         check(response.error_code, None)?;
         groups.extend(response.groups.into_iter().map(|group| (group, broker)));
@@ -87,15 +87,17 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     let id = GroupId(StrBytes::from_string(name.to_owned()));
     let request = DescribeGroupsRequest::default().with_groups(vec![id.clone()]);
     let described = cluster.broker(coordinator)?.ask(5, &request)?.groups.into_iter().next();
-    let Some(group) = described else { anyhow::bail!("the coordinator says nothing of group {name}") };
+    let Some(group) = described else {
+        anyhow::bail!("the coordinator's response does not contain group {name}")
+    };
     check(group.error_code, group.error_message.as_deref())?;
-    // A group of another type is dead to DescribeGroups.
+    // DescribeGroups reports a non-classic group as `Dead`.
     let consumer = match group.group_state.as_str() {
         "Dead" => describe_consumer(cluster.broker(coordinator)?, &id)?,
         _ => None,
     };
     if consumer.is_none() && group.group_state.as_str() == "Dead" {
-        anyhow::bail!("there is no classic or consumer group {name}");
+        anyhow::bail!("no classic or consumer group named {name}");
     }
     let request = OffsetFetchRequest::default().with_group_id(id).with_topics(None);
     let committed = cluster.broker(coordinator)?.ask(7, &request)?;
@@ -132,8 +134,8 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         Option<i64>,
         Option<String>,
     )| {
-        // A table shows an empty place where nobody reads, as it shows a dash where there is no
-        // number.
+        // In a table, an unassigned partition has an empty member cell, whereas a missing number is
+        // a dash.
         let owner = if json { owner.into() } else { owner.unwrap_or_default().into() };
         vec![topic.into(), partition.into(), committed.into(), end.into(), lag.into(), owner]
     };
@@ -148,14 +150,14 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     }
     let epochs = consumer.as_ref().map_or_else(String::new, |group| {
         let (epoch, target) = (group.group_epoch, group.assignment_epoch);
-        format!(", epoch {epoch}, target of epoch {target}, {}", group.assignor_name)
+        format!(", group epoch {epoch}, assignment epoch {target}, {}", group.assignor_name)
     });
     output::line(&format!("{name}: {kind}, {state}, {members} members{epochs}, coordinator {coordinator}"))?;
     table.print(false)
 }
 
-/// A group of the consumer protocol; `None` where there is none, or the broker does not know of
-/// any.
+/// Describes a group that uses the consumer protocol. Returns `None` if there is no such group or
+/// the broker does not support ConsumerGroupDescribe.
 fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Option<ConsumerGroup>> {
     if broker.version::<ConsumerGroupDescribeRequest>(0).is_err() {
         return Ok(None);
@@ -165,8 +167,8 @@ fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Op
     Ok(described.filter(|group| group.error_code == 0))
 }
 
-/// Which member of a consumer group owns which partition: its epoch is shown, for it may be on its
-/// way to another.
+/// Maps each partition to its member in a consumer-protocol group. Includes the member epoch,
+/// because the member may still be reconciling.
 fn consumer_owners(group: &ConsumerGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
     for member in &group.members {
@@ -180,7 +182,7 @@ fn consumer_owners(group: &ConsumerGroup) -> BTreeMap<(String, i32), String> {
     owners
 }
 
-/// Which member owns which partition.
+/// Maps each partition to its member in a classic group.
 fn owners(group: &DescribedGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
     for member in &group.members {

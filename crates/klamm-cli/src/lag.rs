@@ -1,4 +1,4 @@
-//! `klamm lag`: how far behind every group is, and whether it catches up.
+//! `klamm lag`: the lag of every consumer group, and its growth rate.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,29 +13,29 @@ use crate::client::Bootstrap;
 use crate::doctor::time;
 use crate::output::{self, Table};
 
-/// Show how far behind the groups of any Kafka cluster are, and how fast that grows
+/// Show consumer group lag and its growth rate in any Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Only this group; may be given several times
+    /// Show only this group; can be repeated
     #[arg(long, value_name = "GROUP")]
     group: Vec<String>,
-    /// Only this topic, or some of its partitions, as in orders:0,2; may be given several times
+    /// Show only this topic, or only some partitions as in orders:0,2; can be repeated
     #[arg(long, value_name = "TOPIC")]
     topic: Vec<String>,
-    /// Between the first look and the last; 0s looks once, and then nobody knows what grows
+    /// How long to sample; 0s takes one sample and omits the growth rate
     #[arg(long = "for", default_value = "3s", value_name = "TIME", value_parser = time)]
     watched: Duration,
-    /// How long a broker may take to accept a connection, and to answer a request
+    /// Timeout for connecting to a broker and for each request
     #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
     timeout: Duration,
-    /// Print one JSON object a line, for each group
+    /// Print one JSON object per group, one per line
     #[arg(long)]
     json: bool,
 }
 
-/// A topic, and those of its partitions that are wanted; all when none is named.
+/// A `--topic` filter. An empty `partitions` matches all partitions.
 struct Wanted {
     topic: String,
     partitions: BTreeSet<i32>,
@@ -47,7 +47,7 @@ impl Wanted {
         let numbers = partitions.split(',').filter(|number| !number.is_empty());
         let partitions: Result<_, _> = numbers.map(str::parse).collect();
         let Ok(partitions) = partitions else {
-            bail!("bad topic {text:?}: partitions are numbers, as in orders:0,2");
+            bail!("invalid --topic {text:?}: partitions must be numbers, as in orders:0,2");
         };
         Ok(Self { topic: topic.to_owned(), partitions })
     }
@@ -59,7 +59,7 @@ impl Wanted {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    ensure!(!arguments.timeout.is_zero(), "--timeout 0s leaves no time to answer");
+    ensure!(!arguments.timeout.is_zero(), "--timeout must be greater than 0s");
     let wanted = arguments.topic.iter().map(|text| Wanted::parse(text)).collect::<Result<Vec<_>, _>>()?;
     let (at, access) = arguments.bootstrap.place()?;
     let wishes = Wishes {
@@ -72,11 +72,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let mut seen = look_at_groups(&at, &wishes)?;
     for broker in &seen.brokers {
         if let Some(why) = &broker.unreachable {
-            eprintln!("klamm: what broker {} coordinates or leads is missing: {why}", broker.id);
+            eprintln!(
+                "klamm: broker {} is unreachable, so its groups and partitions are missing: {why}",
+                broker.id
+            );
         }
     }
     for gap in &seen.gaps {
-        eprintln!("klamm: not looked at: {}: {}", gap.what, gap.why);
+        eprintln!("klamm: not inspected: {}: {}", gap.what, gap.why);
     }
     check(&seen, &wishes.groups, &wanted)?;
     if !wanted.is_empty() {
@@ -98,30 +101,30 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What was asked for by name must be there.
+/// Checks that the groups, topics and partitions named on the command line exist.
 fn check(seen: &Observed, groups: &BTreeSet<String>, topics: &[Wanted]) -> anyhow::Result<()> {
     for name in groups {
-        ensure!(seen.groups_now().iter().any(|group| group.name == *name), "there is no group {name}");
+        ensure!(seen.groups_now().iter().any(|group| group.name == *name), "group {name} does not exist");
     }
     for wanted in topics {
         let topic = seen.topics.iter().find(|topic| topic.name == wanted.topic);
-        let Some(topic) = topic else { bail!("there is no topic {}", wanted.topic) };
+        let Some(topic) = topic else { bail!("topic {} does not exist", wanted.topic) };
         for index in &wanted.partitions {
             let has = topic.partitions.iter().any(|partition| partition.index == *index);
             let (name, number) = (&topic.name, topic.partitions.len());
-            ensure!(has, "topic {name} has no partition {index}, only {number} from 0 on");
+            ensure!(has, "topic {name} has no partition {index} (partition count: {number})");
         }
     }
     Ok(())
 }
 
-/// Records a second, to a tenth.
+/// Returns the lag growth in records per second, rounded to one decimal place.
 fn growth(seen: &Observed, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
-    // Adding 0 makes 0 of -0.
+    // Adding 0.0 turns -0.0 into 0.0.
     seen.growth(group, partition).map(|growth| (growth * 10.0).round() / 10.0 + 0.0)
 }
 
-/// A growth as people read it.
+/// Formats a growth rate for a table.
 fn rate(growth: Option<f64>) -> Value {
     growth
         .map_or(Value::Null, |growth| if growth == 0.0 { "0".into() } else { format!("{growth:+}/s").into() })

@@ -1,33 +1,35 @@
-//! Lines of text, as people, editors and spreadsheets save them.
+//! A line reader that handles CRLF, byte-order marks and UTF-16.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 
-/// Reads the lines of an input as bytes.
+/// A reader that yields lines as bytes.
 ///
-/// The end of a line (LF or CRLF) and a byte-order mark at the beginning are no part of a line.
-/// Text that says by its mark that it is UTF-16, as Windows' shells write it, comes out as UTF-8.
-/// All other bytes stay as they are.
+/// Line endings (LF or CRLF) and a leading byte-order mark are removed. Input with a UTF-16
+/// byte-order mark, as written by Windows shells, is converted to UTF-8. All other bytes are
+/// unchanged.
 pub(crate) struct Lines<R> {
     input: BufReader<R>,
-    /// How many lines were read.
+    /// The number of lines read so far.
     count: u64,
-    /// `None` for any text but UTF-16.
+    /// `None` unless the input is UTF-16.
     unit: Option<Unit>,
 }
 
-/// How two bytes of UTF-16 make a unit.
+/// Decodes a UTF-16 code unit in the input's byte order.
 type Unit = fn([u8; 2]) -> u16;
 
 impl<R: Read> Lines<R> {
-    /// Reads `input` in pieces of up to `capacity` bytes.
+    /// Creates a reader with a buffer of `capacity` bytes.
     pub(crate) fn new(capacity: usize, input: R) -> Self {
         Self { input: BufReader::with_capacity(capacity, input), count: 0, unit: None }
     }
 
-    /// Puts the next line into `line`. `false` at the end of the input.
+    /// Reads the next line into `line`. Returns `false` at the end of the input.
     ///
     /// # Errors
-    /// When the input cannot be read, or began as UTF-16 and is none.
+    ///
+    /// Returns an error if reading fails, or if input with a UTF-16 byte-order mark is not valid
+    /// UTF-16.
     pub(crate) fn next(&mut self, line: &mut Vec<u8>) -> io::Result<bool> {
         line.clear();
         if self.input.read_until(b'\n', line)? == 0 {
@@ -52,18 +54,18 @@ impl<R: Read> Lines<R> {
         Ok(true)
     }
 
-    /// How many lines were read: the number of the last one, counted from 1.
+    /// Returns the number of lines read, which is the 1-based number of the last line.
     pub(crate) const fn count(&self) -> u64 {
         self.count
     }
 
-    /// Whether the next line is not here yet, so that reading it may take as long as a person takes
-    /// to type it.
+    /// Returns whether the buffer is empty, so that the next read may block, for example on
+    /// interactive input.
     pub(crate) fn may_wait(&self) -> bool {
         self.input.buffer().is_empty()
     }
 
-    /// Removes a byte-order mark, and remembers what it says.
+    /// Removes a byte-order mark and records the encoding that it indicates.
     fn take_mark(&mut self, line: &mut Vec<u8>) {
         let (len, unit): (usize, Option<Unit>) = match line.as_slice() {
             [0xEF, 0xBB, 0xBF, ..] => (3, None),
@@ -75,8 +77,8 @@ impl<R: Read> Lines<R> {
         self.unit = unit;
     }
 
-    /// Reads a line of UTF-16 to its end, of which `line` has what comes before the first byte 10,
-    /// and makes it UTF-8.
+    /// Reads the rest of a UTF-16 line and converts it to UTF-8. On entry, `line` ends at the first
+    /// `0x0A` byte, which may be part of another character.
     fn widen(&mut self, unit: Unit, line: &mut Vec<u8>) -> io::Result<()> {
         loop {
             if line.len() % 2 == 1 {
@@ -93,7 +95,10 @@ impl<R: Read> Lines<R> {
         match text {
             Ok(text) if rest.is_empty() => *line = text.into_bytes(),
             _ => {
-                let message = format!("line {}: the input begins as UTF-16, and this is none", self.count);
+                let message = format!(
+                    "line {}: invalid UTF-16 (the input starts with a UTF-16 byte-order mark)",
+                    self.count
+                );
                 return Err(io::Error::new(io::ErrorKind::InvalidData, message));
             }
         }
@@ -106,7 +111,7 @@ mod tests {
     use super::*;
 
     fn lines(input: &[u8]) -> Vec<String> {
-        // A buffer of one byte: a mark, a unit and a line's end may come in pieces.
+        // A one-byte buffer splits byte-order marks, code units and line endings across reads.
         let mut lines = Lines::new(1, input);
         let (mut line, mut all) = (Vec::new(), Vec::new());
         while lines.next(&mut line).unwrap() {
@@ -128,14 +133,17 @@ mod tests {
 
     #[test]
     fn utf_16_becomes_utf_8() {
-        // 10 is the lower byte of the first letter, and the upper one of the second.
+        // 0x0A is the low byte of the first character and the high byte of the second.
         let text = "\u{feff}\u{010a}\u{0a05} 🦀\r\n\nend";
         let bytes = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<_>>();
         for input in [bytes(u16::to_le_bytes), bytes(u16::to_be_bytes)] {
             assert_eq!(lines(&input), ["\u{010a}\u{0a05} 🦀", "", "end"]);
         }
         let error = Lines::new(8, &b"\xFF\xFEa\0b"[..]).next(&mut Vec::new()).unwrap_err();
-        assert_eq!(error.to_string(), "line 1: the input begins as UTF-16, and this is none");
+        assert_eq!(
+            error.to_string(),
+            "line 1: invalid UTF-16 (the input starts with a UTF-16 byte-order mark)"
+        );
     }
 
     #[test]

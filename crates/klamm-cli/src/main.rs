@@ -1,5 +1,4 @@
-//! The `klamm` command line: a cluster to serve, and enough to look around in any Kafka cluster
-//! without another tool.
+//! The `klamm` command line: runs a test cluster, and provides client tools for any Kafka cluster.
 
 mod browser;
 mod client;
@@ -26,14 +25,18 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
 
-/// A request is some forty small allocations, and a batch one large one that lives as long as its
-/// log: the system's allocator spends a tenth of a request's instructions on the former, and asks
-/// the kernel for the latter again and again.
+/// A request makes about 40 small allocations, and a batch makes one large allocation that lives as
+/// long as its log. The system allocator spends a tenth of a request's instructions on the former,
+/// and makes repeated system calls for the latter.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 #[derive(Parser)]
-#[command(name = "klamm", version, about = "A Kafka cluster for tests, and tools to look at one")]
+#[command(
+    name = "klamm",
+    version,
+    about = "A Kafka-compatible cluster for tests, with fault injection and tools to inspect any Kafka cluster"
+)]
 struct Arguments {
     #[command(subcommand)]
     command: Command,

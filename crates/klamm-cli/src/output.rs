@@ -1,18 +1,18 @@
-//! Tables, objects and lines on standard output.
+//! Tables, JSON and plain lines on standard output.
 
 use std::io::{IsTerminal, Write as _};
 
 use serde_json::{Map, Value};
 
-/// Rows of typed cells under named columns: a table for people, objects for programs.
+/// Rows of typed cells with named columns, printed as a table or as JSON objects.
 pub(crate) struct Table {
-    /// The columns, in small letters, as an object's fields are named.
+    /// Lowercase column names, which are also the JSON keys.
     pub(crate) columns: &'static [&'static str],
     pub(crate) rows: Vec<Vec<Value>>,
 }
 
 impl Table {
-    /// Prints the table, or with `json` one object a line.
+    /// Prints the table, or one object per line if `json` is set.
     pub(crate) fn print(self, json: bool) -> anyhow::Result<()> {
         if json {
             return self.objects().iter().try_for_each(|object| line(&object.to_string()));
@@ -22,7 +22,7 @@ impl Table {
         aligned(&std::iter::once(header).chain(rows).collect::<Vec<_>>())
     }
 
-    /// A row as an object.
+    /// Converts each row to a JSON object.
     pub(crate) fn objects(self) -> Vec<Value> {
         let named = |row: Vec<Value>| {
             let names = self.columns.iter().map(|name| (*name).to_owned());
@@ -32,7 +32,7 @@ impl Table {
     }
 }
 
-/// A value as people read it.
+/// Formats a value for a table cell.
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
@@ -42,7 +42,7 @@ fn cell(value: &Value) -> String {
     }
 }
 
-/// Prints columns, each as wide as its widest cell.
+/// Prints rows with each column padded to its widest cell.
 fn aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let width =
@@ -56,7 +56,8 @@ fn aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A text without what a terminal would obey: names of groups and clients are anybody's choice.
+/// Replaces control characters, so that client-chosen names such as group ids cannot inject
+/// terminal escape sequences.
 pub(crate) fn plain(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
 }
@@ -68,8 +69,8 @@ pub(crate) fn line(text: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Says what became of a thing that was to be deleted: a `kind` called `name`. A failure is handed
-/// on, with its name.
+/// Reports the result of deleting the `kind` (topic or group) called `name`. Returns the error, if
+/// any, with the name as context.
 pub(crate) fn deleted(kind: &str, name: &str, result: anyhow::Result<()>, json: bool) -> anyhow::Result<()> {
     if json {
         let error = result.as_ref().err().map(|error| format!("{error:#}"));
@@ -80,7 +81,7 @@ pub(crate) fn deleted(kind: &str, name: &str, result: anyhow::Result<()>, json: 
     result.map_err(|error| error.context(format!("{kind} {name}")))
 }
 
-/// Whether `stream` shows colours: it is a terminal, and nobody asked for none
+/// Returns whether to use colors: `stream` is a terminal and `NO_COLOR` is not set
 /// (<https://no-color.org>).
 pub(crate) fn has_colours(stream: &impl IsTerminal) -> bool {
     stream.is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|wish| wish.is_empty())

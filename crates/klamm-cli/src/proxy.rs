@@ -1,4 +1,5 @@
-//! `klamm proxy`: stands before any Kafka cluster, until a signal.
+//! `klamm proxy`: runs a fault-injection proxy in front of any Kafka cluster until it receives a
+//! signal.
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -13,39 +14,38 @@ use crate::client::access;
 use crate::errors::Mistake;
 use crate::serve::{End, listen, log_to_stderr, mistake, ready};
 
-/// Stand before a Kafka cluster, and make go wrong what can go wrong between it and its clients
+/// Run a fault-injection proxy in front of an existing Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// Any of the cluster's brokers, as host:port; several are separated by commas
+    /// Comma-separated list of the upstream cluster's bootstrap brokers
     #[arg(long, value_name = "HOST:PORT")]
     upstream: String,
-    /// How that cluster lets the proxy in: a client's properties, as Kafka's own tools take them.
-    /// Its login is for the proxy's own questions, and clients log in as themselves; its TLS is for
-    /// all connections to the cluster
+    /// Client properties file for the upstream cluster. Its TLS settings apply to all upstream
+    /// connections. Its SASL credentials are used only for the proxy's own requests; clients
+    /// authenticate with their own
     #[arg(long, value_name = "FILE")]
     command_config: Option<PathBuf>,
-    /// The port for the first broker, the others follow it; with 0 each takes any free port
+    /// Port for the first broker; further brokers use consecutive ports. With 0, each uses a free
+    /// port
     #[arg(long, default_value_t = 0)]
     port: u16,
-    /// The address to listen on
+    /// Address to listen on
     #[arg(long, default_value = "127.0.0.1")]
     host: String,
-    /// The host that clients are told to connect to [default: the address listened on]
+    /// Host name advertised to clients [default: the listen address]
     #[arg(long, value_name = "HOST")]
     advertise: Option<String>,
-    /// What the chances of faults are drawn from
+    /// Random seed for probabilistic faults
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// Serve the control API over HTTP at this port of the loopback address, or at HOST:PORT; with
-    /// 0 at any free port
+    /// Serve the HTTP control API on this loopback port, or on HOST:PORT; 0 picks a free port
     #[cfg(feature = "http")]
     #[arg(long, value_name = "PORT")]
     http: Option<String>,
-    /// End when the process that started it is gone, so that a test that dies leaves nothing
-    /// behind
+    /// Exit when the parent process exits, so that a crashed test does not leave the proxy running
     #[arg(long)]
     exit_with_parent: bool,
-    /// Print one line of JSON instead of words
+    /// Print the startup information as one line of JSON
     #[arg(long)]
     json: bool,
 }
@@ -69,10 +69,11 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
         port: arguments.port,
         seed: arguments.seed,
     };
-    // Its start waits for the cluster, and must not keep a signal waiting.
+    // Startup blocks on the upstream cluster. Run it on another thread, so that signals are still
+    // handled.
     let (tell, started) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name("klamm start".to_owned()).spawn(move || {
-        // Whoever waits for it has ended otherwise.
+        // The receiver is gone if a signal arrived first.
         let _ = tell.send(Proxy::start(&settings));
     })?;
     let started = runtime.block_on(async {
@@ -90,7 +91,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a person can change is a mistake.
+/// Converts a startup error. Problems that the user can fix become usage errors.
 fn refused(error: ProxyError) -> anyhow::Error {
     match error {
         ProxyError::Listen(error) => mistake(error),
@@ -111,13 +112,15 @@ fn announce(proxy: &Proxy, api: Option<SocketAddr>, json: bool) -> anyhow::Resul
     } else {
         writeln!(
             stdout,
-            "klamm: a proxy stands before {}\n\n  bootstrap.servers = {bootstrap}\n\nCtrl-C ends it, and leaves the cluster as it is.",
+            "klamm: proxying to {}\n\n  bootstrap.servers = {bootstrap}\n\nPress Ctrl-C to stop the \
+             proxy. The upstream cluster keeps running.",
             proxy.upstream()
         )?;
         if let Some(api) = api {
             writeln!(
                 stdout,
-                "\nControl API:\n  curl -d 'fault Produce nth=1 do=drop-answer' http://{api}/v1/faults"
+                "\nControl API:\n  curl -d 'fault Produce nth=1 do=drop-response' \
+                 http://{api}/v1/faults"
             )?;
         }
     }

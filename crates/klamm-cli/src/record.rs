@@ -1,7 +1,8 @@
-//! A record as an object of JSON: what `consume --json` prints is what `produce --json` takes.
+//! The JSON form of a record, printed by `consume --json` and read by `produce --json`.
 //!
-//! Keys and values are bytes, and JSON has text only. Where bytes are no UTF-8, the text has a
-//! replacement character for them, and the same field with `_base64` behind its name has the bytes.
+//! Keys and values are bytes, but JSON has only strings. If the bytes are not valid UTF-8, the
+//! string contains replacement characters, and a second field with the suffix `_base64` holds the
+//! exact bytes.
 
 use std::borrow::Cow;
 
@@ -16,9 +17,9 @@ pub(crate) type Header = (Vec<u8>, Option<Vec<u8>>);
 /// A record to be produced.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Draft<'a> {
-    /// The partition, where the record names one.
+    /// The partition, if the input specifies one.
     pub(crate) partition: Option<i32>,
-    /// Its time in milliseconds since 1970, where it has one.
+    /// Milliseconds since the Unix epoch, if the input specifies a timestamp.
     pub(crate) timestamp: Option<i64>,
     pub(crate) key: Option<Cow<'a, [u8]>>,
     /// `None` is a tombstone.
@@ -26,7 +27,7 @@ pub(crate) struct Draft<'a> {
     pub(crate) headers: Vec<Header>,
 }
 
-/// A record as it lies in a partition.
+/// Converts a fetched record to JSON.
 pub(crate) fn to_json(partition: i32, offset: i64, timestamp: i64, record: &Record<'_>) -> Value {
     let text = |bytes: Option<&[u8]>| bytes.map(|bytes| String::from_utf8_lossy(bytes).into_owned());
     let headers: Vec<_> = record
@@ -54,19 +55,20 @@ pub(crate) fn to_json(partition: i32, offset: i64, timestamp: i64, record: &Reco
     object
 }
 
-/// Reads what [`to_json`] writes, or as much of it as a person types. The offset is passed over:
-/// the broker gives one.
+/// Parses the output of [`to_json`], in which only `value` is required. `offset` is ignored,
+/// because the broker assigns it.
 ///
 /// # Errors
-/// What is wrong with the text, for a person.
+///
+/// Returns a human-readable message if the input is invalid.
 pub(crate) fn from_json(text: &[u8]) -> Result<Draft<'static>, String> {
-    let value: Value = serde_json::from_slice(text).map_err(|error| format!("this is no JSON: {error}"))?;
+    let value: Value = serde_json::from_slice(text).map_err(|error| format!("invalid JSON: {error}"))?;
     let Value::Object(mut object) = value else {
-        return Err("a record is an object, such as {\"key\": \"k\", \"value\": \"v\"}".to_owned());
+        return Err("a record must be a JSON object, such as {\"key\": \"k\", \"value\": \"v\"}".to_owned());
     };
     let value = bytes(&mut object, "value")?;
     let Some(value) = value else {
-        return Err("the record has no \"value\"; null makes it a tombstone".to_owned());
+        return Err("missing field \"value\"; use null for a tombstone".to_owned());
     };
     let draft = Draft {
         partition: number(&mut object, "partition")?,
@@ -79,8 +81,8 @@ pub(crate) fn from_json(text: &[u8]) -> Result<Draft<'static>, String> {
     match object.keys().next() {
         None => Ok(draft),
         Some(unknown) => Err(format!(
-            "{unknown:?} is no field of a record; it has key, value, headers, partition and timestamp, and \
-             key_base64, value_base64 and headers_base64 for bytes that are no text"
+            "unknown field {unknown:?}: expected key, value, headers, partition or timestamp, or \
+             key_base64, value_base64 or headers_base64 for binary data"
         )),
     }
 }
@@ -90,13 +92,13 @@ fn number<T: TryFrom<i64>>(object: &mut Map<String, Value>, name: &str) -> Resul
         None | Some(Value::Null) => Ok(None),
         Some(value) => match value.as_i64().and_then(|number| T::try_from(number).ok()) {
             Some(number) => Ok(Some(number)),
-            None => Err(format!("{name:?} is a whole number, not {value}")),
+            None => Err(format!("{name:?} must be an integer, not {value}")),
         },
     }
 }
 
-/// A field and its twin in base64, which wins. `None` where neither is there, `Some(None)` for
-/// null.
+/// Removes and returns a field. Its `_base64` variant takes precedence. Returns `None` if both are
+/// absent, and `Some(None)` for null.
 fn bytes(object: &mut Map<String, Value>, name: &str) -> Result<Option<Option<Vec<u8>>>, String> {
     let text = object.remove(name);
     match object.remove(&format!("{name}_base64")) {
@@ -112,7 +114,7 @@ fn headers(object: &mut Map<String, Value>) -> Result<Vec<Header>, String> {
         None | Some(Value::Null) => (text, plain),
         Some(encoded) => (Some(encoded), decoded),
     };
-    let wrong = "\"headers\" is a list of pairs, such as [[\"name\", \"value\"]]";
+    let wrong = "\"headers\" must be a list of pairs, such as [[\"name\", \"value\"]]";
     let pairs = match headers {
         None | Some(Value::Null) => Vec::new(),
         Some(Value::Array(pairs)) => pairs
@@ -136,13 +138,15 @@ fn plain(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
     match value {
         Value::Null => Ok(None),
         Value::String(text) => Ok(Some(text.into_bytes())),
-        other => Err(format!("{name:?} is a string or null, not {other}; write JSON as a string")),
+        other => {
+            Err(format!("{name:?} must be a string or null, not {other}; encode nested JSON as a string"))
+        }
     }
 }
 
 fn decoded(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
     let Some(text) = plain(value, name)? else { return Ok(None) };
-    BASE64_STANDARD.decode(text).map(Some).map_err(|error| format!("{name:?} is no base64: {error}"))
+    BASE64_STANDARD.decode(text).map(Some).map_err(|error| format!("{name:?} is not valid base64: {error}"))
 }
 
 #[cfg(test)]
@@ -182,15 +186,15 @@ mod tests {
         assert_eq!(typed.value.as_deref(), Some(&b"v"[..]));
         assert_eq!(typed.headers, [(b"a".to_vec(), Some(b"b".to_vec()))]);
         for (text, why) in [
-            ("value", "this is no JSON"),
-            ("[1]", "a record is an object"),
-            (r#"{"key": "k"}"#, "has no \"value\"; null makes it a tombstone"),
-            (r#"{"value": {"id": 1}}"#, "\"value\" is a string or null, not {\"id\":1}"),
-            (r#"{"value": "v", "partition": 1.5}"#, "\"partition\" is a whole number, not 1.5"),
-            (r#"{"value": "v", "partition": 4294967296}"#, "\"partition\" is a whole number"),
-            (r#"{"value": "v", "vlaue": "w"}"#, "\"vlaue\" is no field of a record"),
-            (r#"{"value_base64": "*"}"#, "\"value\" is no base64"),
-            (r#"{"value": "v", "headers": ["a"]}"#, "is a list of pairs"),
+            ("value", "invalid JSON"),
+            ("[1]", "a record must be a JSON object"),
+            (r#"{"key": "k"}"#, "missing field \"value\"; use null for a tombstone"),
+            (r#"{"value": {"id": 1}}"#, "\"value\" must be a string or null, not {\"id\":1}"),
+            (r#"{"value": "v", "partition": 1.5}"#, "\"partition\" must be an integer, not 1.5"),
+            (r#"{"value": "v", "partition": 4294967296}"#, "\"partition\" must be an integer"),
+            (r#"{"value": "v", "vlaue": "w"}"#, "unknown field \"vlaue\""),
+            (r#"{"value_base64": "*"}"#, "\"value\" is not valid base64"),
+            (r#"{"value": "v", "headers": ["a"]}"#, "must be a list of pairs"),
         ] {
             let said = from_json(text.as_bytes()).unwrap_err();
             assert!(said.contains(why), "{text}: {said}");

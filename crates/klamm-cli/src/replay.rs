@@ -1,5 +1,5 @@
-//! `klamm replay`: plays a recording to its end, prints where the cluster ended, and says whether
-//! that is where it had.
+//! `klamm replay`: replays a recording, prints the final cluster state, and reports whether the
+//! replay diverged.
 
 use std::path::{Path, PathBuf};
 
@@ -10,37 +10,39 @@ use klamm_world::recording::{Fidelity, RecordingError};
 use crate::errors::Mistake;
 use crate::output;
 
-/// Replay a recorded run (`klamm serve --record FILE`) and print the state it ended in
+/// Replay a recording (from `klamm serve --record FILE`) and print the final cluster state
 ///
-/// Exit codes: 0 for the run that was recorded, 1 when this klamm decides otherwise somewhere, 2
-/// for a file that cannot be replayed.
+/// Exits with 0 if the replay matches the recorded run, 1 if it diverges, and 2 if the file cannot
+/// be replayed.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The recording
+    /// Recording file
     file: PathBuf,
-    /// Replay what is whole of a recording that is cut short, as that of a process that was killed
+    /// Replay the complete entries of a truncated recording, such as one from a killed process
     #[arg(long)]
     cut_short: bool,
 }
 
-/// How much of a recording is wanted.
+/// Returns how much of a recording to replay.
 pub(crate) const fn extent(cut_short: bool) -> Extent {
     if cut_short { Extent::WhatIsWhole } else { Extent::All }
 }
 
-/// What is wrong with a recording, and what would be right.
+/// Converts a recording error to a usage error, with a hint if one applies.
 pub(crate) fn mistake(file: &Path, error: &RecordingError) -> Mistake {
     let advice = match error {
-        RecordingError::CutShort { entry, .. } if *entry > 0 => "; --cut-short replays what is whole of it",
+        RecordingError::CutShort { entry, .. } if *entry > 0 => {
+            "; use --allow-truncated to replay its complete entries"
+        }
         _ => "",
     };
-    Mistake(format!("the recording {} cannot be replayed: {error}{advice}", file.display()))
+    Mistake(format!("cannot replay the recording {}: {error}{advice}", file.display()))
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let file = &arguments.file;
     if !file.is_file() {
-        return Err(Mistake(format!("there is no recording at {}", file.display())).into());
+        return Err(Mistake(format!("recording not found: {}", file.display())).into());
     }
     let replayed =
         klamm_server::replay_run(file, extent(arguments.cut_short)).map_err(|error| mistake(file, &error))?;
@@ -48,8 +50,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     verdict(file, &replayed.fidelity)
 }
 
-/// Says on stderr what a replay was worth, where there is something to say; an error when it was
-/// another run.
+/// Returns an error if the replay diverged from the recorded run, and warns on stderr if that
+/// cannot be verified.
 pub(crate) fn verdict(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
     let name = file.display();
     match fidelity {
@@ -59,9 +61,11 @@ pub(crate) fn verdict(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
             Ok(())
         }
         Fidelity::Departed { after, by, .. } => {
-            // Times are printed to the microsecond.
+            // Round up, because times are printed with microsecond precision.
             let to = Timestamp(by.0.next_multiple_of(1_000));
-            let look = format!("`klamm trace {name} --from {after} --to {to}` shows what it decides there");
+            let look = format!(
+                "Run `klamm trace {name} --from {after} --to {to}` to see the events in that interval"
+            );
             Err(anyhow::anyhow!("{name}: {fidelity}. {look}"))
         }
     }

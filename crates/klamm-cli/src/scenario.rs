@@ -1,4 +1,4 @@
-//! `klamm scenario`: run, check and begin scenario files.
+//! `klamm scenario`: runs, checks and creates scenario files.
 
 mod page;
 
@@ -19,11 +19,11 @@ use crate::client::{Access, access};
 use crate::errors::Mistake;
 use crate::output;
 
-/// A file is wrong: nothing of it was run.
+/// Exit code for an invalid file, in which case nothing was run.
 pub(crate) const WRONG: u8 = 2;
 
 #[derive(clap::Args)]
-#[command(about = "Run scenario files: what happens to a cluster, and what must hold")]
+#[command(about = "Run, check and create scenario files, which script a cluster and its expected behavior")]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -31,62 +31,62 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run scenarios in virtual time. Exit code: 0 all held, 1 an expectation failed, 2 a file is
-    /// wrong
+    /// Run scenarios in virtual time. Exits with 0 if all pass, 1 if an expectation fails, and 2 if
+    /// a file is invalid
     Run(Run),
     /// Check scenario files without running them
     Check {
-        /// Files, or folders of which every .kdl file is taken
+        /// Scenario files, or directories to search for .kdl files
         #[arg(required = true)]
         paths: Vec<PathBuf>,
-        /// Check as well whether they run against a cluster of which one is no more than a client
-        /// (`run --bootstrap`)
+        /// Also check that the scenarios can run against an external cluster
+        /// (`run --bootstrap-server`)
         #[arg(long)]
         portable: bool,
-        /// Print what is wrong as JSON, as `run` does
+        /// Print errors as JSON, in the same format as `run --json`
         #[arg(long)]
         json: bool,
     },
-    /// Write a scenario to begin with
+    /// Create a scenario file from a template
     New {
-        /// The file to write; it must not exist yet
+        /// File to create; must not exist yet
         path: PathBuf,
     },
 }
 
 #[derive(clap::Args)]
 struct Run {
-    /// Files, or folders of which every .kdl file is taken
+    /// Scenario files, or directories to search for .kdl files
     #[arg(required = true)]
     paths: Vec<PathBuf>,
-    /// The root of every random draw, instead of the file's; links are slower, by what is drawn
-    /// from it
+    /// Random seed that overrides the file's; also adds random network latency
     #[arg(long)]
     seed: Option<u64>,
-    /// Run so many times, with the seeds that follow, each with other latencies and interleavings
+    /// Run each scenario this many times with consecutive seeds, which vary latencies and
+    /// interleavings
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     repeat: u64,
-    /// Run on real listeners, over sockets, in a time that the scenario moves
+    /// Run over real listeners and sockets, with the clock controlled by the scenario
     #[arg(long)]
     live: bool,
-    /// Run against a cluster that is there, in real time; files that need more than a client's
-    /// requests are refused
+    /// Run against an existing cluster in real time; scenarios that need more than client requests
+    /// are rejected
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "live")]
     bootstrap: Option<String>,
-    /// How that cluster lets clients in: a client's properties, as Kafka's own tools take them
+    /// Client properties file for the existing cluster, as used by Kafka's tools
     #[arg(long, value_name = "FILE", requires = "bootstrap", conflicts_with = "control")]
     command_config: Option<PathBuf>,
-    /// The control door of the klamm that serves the cluster (`klamm serve --control`): each file
-    /// has it made anew, and can do everything to it
+    /// Scenario port of the klamm process that runs the cluster (`klamm serve --scenario-port`).
+    /// All steps are then available, and each file resets the cluster
     #[arg(long, value_name = "HOST:PORT", requires = "bootstrap")]
     control: Option<String>,
-    /// Show what was decided in each step
+    /// Show the trace events of each step
     #[arg(long)]
     trace: bool,
-    /// Print every step, expectation and trace event as JSON, or what is wrong with a file
+    /// Print all steps, expectations, trace events and errors as JSON
     #[arg(long)]
     json: bool,
-    /// Write a page to step through
+    /// Write an interactive HTML report to this file
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 }
@@ -99,7 +99,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     }
 }
 
-/// A scenario to begin with.
+/// The template for `scenario new`.
 const TEMPLATE: &str = include_str!("scenario.kdl");
 
 fn new(path: &Path) -> anyhow::Result<ExitCode> {
@@ -115,16 +115,16 @@ fn new(path: &Path) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A file's name, and what it says or why it cannot be read.
+/// A file name, with the file's contents or the reason it cannot be read.
 type Named = (String, String);
 
-/// The files; what cannot be read, when there is any such.
+/// Reads all scenario files. If any is unreadable, returns those errors instead.
 fn read(paths: &[PathBuf]) -> Result<Vec<Named>, Vec<Named>> {
     let (mut files, mut unread) = (Vec::new(), Vec::new());
     for path in paths {
         match scenario_files(path) {
             Ok(found) if found.is_empty() => {
-                unread.push((path.display().to_string(), "there is no .kdl file in it".to_owned()));
+                unread.push((path.display().to_string(), "the directory contains no .kdl files".to_owned()));
             }
             Ok(found) => files.extend(found),
             Err(error) => unread.push((path.display().to_string(), error.to_string())),
@@ -140,7 +140,7 @@ fn read(paths: &[PathBuf]) -> Result<Vec<Named>, Vec<Named>> {
     if unread.is_empty() { Ok(texts) } else { Err(unread) }
 }
 
-/// Says why nothing was run: for people, or as JSON.
+/// Reports why nothing was run, as text or JSON.
 fn say_why(json: bool, file: Option<&str>, message: &str) -> std::io::Result<()> {
     if json {
         return say(&json::unread([(file, message)]).to_string());
@@ -149,7 +149,7 @@ fn say_why(json: bool, file: Option<&str>, message: &str) -> std::io::Result<()>
     Ok(())
 }
 
-/// The same, of every file that cannot be read.
+/// Reports every unreadable file, as text or JSON.
 fn say_unread(json: bool, unread: &[(String, String)]) -> std::io::Result<()> {
     if json {
         let unread = unread.iter().map(|(file, message)| (Some(&**file), &**message));
@@ -159,7 +159,7 @@ fn say_unread(json: bool, unread: &[(String, String)]) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Says what is wrong with files.
+/// Reports the diagnostics of invalid files, as text or JSON.
 fn say_wrong(json: bool, mistakes: &[Mistakes]) -> std::io::Result<()> {
     if json {
         return say(&json::mistakes(mistakes).to_string());
@@ -168,7 +168,7 @@ fn say_wrong(json: bool, mistakes: &[Mistakes]) -> std::io::Result<()> {
     Ok(())
 }
 
-/// A file's text. A file that is too long is not read to its end.
+/// Reads a file as UTF-8. Stops reading once it exceeds the maximum scenario size.
 fn read_text(file: &Path) -> std::io::Result<String> {
     let mut bytes = Vec::new();
     fs::File::open(file)?.take(syntax::MAX_LEN as u64 + 1).read_to_end(&mut bytes)?;
@@ -176,11 +176,11 @@ fn read_text(file: &Path) -> std::io::Result<String> {
         let text =
             String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]).into_owned();
         let line = 1 + text.matches('\n').count();
-        std::io::Error::other(format!("line {line} is not text: a scenario is UTF-8"))
+        std::io::Error::other(format!("line {line} is not valid UTF-8"))
     })
 }
 
-/// A file itself, or every .kdl file in a folder and in the folders in it, in order.
+/// Returns `path` if it is a file. For a directory, returns all `.kdl` files below it, sorted.
 fn scenario_files(path: &Path) -> std::io::Result<Vec<PathBuf>> {
     if !fs::metadata(path)?.is_dir() {
         return Ok(vec![path.to_owned()]);
@@ -214,7 +214,7 @@ fn check_all(paths: &[PathBuf], portable: bool, json: bool) -> anyhow::Result<Ex
         return Ok(ExitCode::from(WRONG));
     }
     if !json {
-        say(&format!("{} can be run", count(files.len(), "scenario file")))?;
+        say(&format!("checked {}: no errors", count(files.len(), "scenario file")))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -238,7 +238,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             }
         };
     }
-    // Every file is checked before any is run.
+    // Check every file before running any.
     let owned = run.bootstrap.is_none() || run.control.is_some();
     let check = if owned { klamm_scenario::check } else { klamm_scenario::check_portable };
     let mistakes: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
@@ -291,7 +291,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                     say(&text::render(report, style))?;
                     if round > 0 {
                         say(&format!(
-                            "seed {}: run it again with --seed {} --repeat 1",
+                            "to reproduce seed {}, run with --seed {} --repeat 1",
                             report.seed, report.seed
                         ))?;
                     }
@@ -305,33 +305,38 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         }
     }
     if let Some(path) = &run.html {
-        fs::write(path, page::render(run, &files, &kept)?)
-            .map_err(|error| Mistake(format!("cannot write a page to {}: {error}", path.display())))?;
+        fs::write(path, page::render(run, &files, &kept)?).map_err(|error| {
+            Mistake(format!("cannot write the HTML report to {}: {error}", path.display()))
+        })?;
     }
     if run.json {
         say(&json::render(&kept).to_string())?;
     } else if !alone {
-        say(&format!("{}: {} held, {failed} failed", count(runs, "run"), runs - failed))?;
+        say(&format!("{}: {} passed, {failed} failed", count(runs, "run"), runs - failed))?;
     }
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Whether the cluster that `--bootstrap` and `--control` name is there.
+/// Checks that the cluster given by `--bootstrap-server` and `--scenario-server` is reachable.
 fn reach(run: &Run, access: &Access) -> Result<(), String> {
     let Some(bootstrap) = &run.bootstrap else { return Ok(()) };
     let Some(door) = &run.control else {
         if run.seed.is_some() {
-            return Err("--seed draws latencies of klamm's own links: it needs --control".to_owned());
+            return Err(
+                "--seed varies the latency of klamm's simulated network, so with --bootstrap-server \
+                 it requires --scenario-server"
+                    .to_owned(),
+            );
         }
         return Remote::open(bootstrap, access).map(drop);
     };
-    // Nobody's cluster is to be made anew by mistake.
+    // Guard against resetting the wrong cluster.
     let serves = Visit::knock(door)?;
     let known: Vec<_> = serves.split(',').collect();
     if bootstrap.split(',').any(|address| known.contains(&address.trim())) {
         return Ok(());
     }
-    Err(format!("the control door at {door} is that of the cluster at {serves}, not of {bootstrap}"))
+    Err(format!("the scenario server at {door} controls the cluster at {serves}, not {bootstrap}"))
 }
 
 fn count(number: usize, what: &str) -> String {

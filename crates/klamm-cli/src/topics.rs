@@ -1,4 +1,4 @@
-//! `klamm topics`: list, describe, create and delete topics.
+//! `klamm topics`: lists, describes, creates and deletes topics.
 
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
@@ -13,12 +13,12 @@ use crate::client::{Bootstrap, Cluster, Position, check};
 use crate::errors::{Mistake, each};
 use crate::output::{self, Table};
 
-/// List, describe, create and delete topics of any Kafka cluster
+/// List, describe, create and delete topics in any Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Print one JSON object a line
+    /// Print one JSON object per line
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -27,29 +27,29 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand)]
 enum Action {
-    /// One line for each topic; the default
+    /// List all topics (default)
     List {
-        /// Also Kafka's own topics
+        /// Include internal topics
         #[arg(long)]
         internal: bool,
     },
-    /// Leader, replicas, in-sync replicas and offsets of each partition
+    /// Show the leader, replicas, ISR and offsets of each partition
     Describe {
-        /// The topics; all when none is named
+        /// Topic names [default: all topics]
         names: Vec<String>,
     },
-    /// Create topics: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION
+    /// Create topics
     Create {
-        /// The topics
+        /// Topics to create: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION
         #[arg(required = true, value_name = "SPEC")]
         specs: Vec<String>,
-        /// A config of each topic, as key=value; can be repeated
+        /// Set a topic config on each new topic; can be repeated
         #[arg(long, value_name = "KEY=VALUE")]
         config: Vec<String>,
     },
     /// Delete topics
     Delete {
-        /// The topics
+        /// Topic names
         #[arg(required = true)]
         names: Vec<String>,
     },
@@ -88,7 +88,7 @@ fn name(topic: &MetadataResponseTopic) -> String {
     topic.name.as_ref().map_or(String::new(), |name| name.0.to_string())
 }
 
-/// What is told of a partition.
+/// The columns of `topics describe`.
 const PARTITION: &[&str] = &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
 
 fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
@@ -130,7 +130,7 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
             Some((name, value)) => Ok(CreatableTopicConfig::default()
                 .with_name(StrBytes::from_string(name.trim().to_owned()))
                 .with_value(Some(StrBytes::from_string(value.trim().to_owned())))),
-            None => Err(Mistake(format!("--config takes key=value, not {pair:?}"))),
+            None => Err(Mistake(format!("invalid --config {pair:?}: expected KEY=VALUE"))),
         })
         .collect::<Result<Vec<_>, _>>()?;
     let topic = |spec: TopicSpec| {
@@ -140,7 +140,7 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
             .with_replication_factor(spec.replication)
             .with_configs(configs.clone())
     };
-    // Where one is wrong, none is created.
+    // Parse all specs first, so that nothing is created if one is invalid.
     let read = specs.iter().map(|spec| crate::serve::topic(spec, brokers).map(topic));
     let topics = read.collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
@@ -165,7 +165,7 @@ fn delete(cluster: &mut Cluster, names: Vec<String>, json: bool) -> anyhow::Resu
     let mut answers = cluster.ask(5, &request)?.responses;
     let name =
         |topic: &DeletableTopicResult| topic.name.as_ref().map_or("", |name| name.0.as_str()).to_owned();
-    // Kafka shuffles them.
+    // Kafka returns the results in random order.
     answers.sort_by_key(|topic| names.iter().position(|asked| *asked == name(topic)));
     each(answers, |topic| {
         let result = check(topic.error_code, topic.error_message.as_deref());

@@ -1,4 +1,4 @@
-//! `klamm view`: a run in the browser, to be stepped through.
+//! `klamm view`: opens a run in the web UI.
 
 mod decisions;
 
@@ -15,29 +15,29 @@ use crate::errors::Mistake;
 use crate::trace::file::{self, is_recording, is_trace};
 use crate::{browser, output, scenario};
 
-/// The longest file, in bytes: a browser holds what is in a page several times over.
+/// Maximum file size in bytes. A browser keeps several copies of the embedded data in memory.
 const MOST: u64 = 128 << 20;
-/// What stands in every page of klamm's.
+/// A marker present in every HTML report that klamm writes.
 const PAGE: &str = r#"<script type="application/json" id="start">"#;
 
-/// Show a run in the browser: a recording (`klamm serve --record FILE`), a trace (`--trace-file
-/// FILE`), the report of a failed test, or a scenario
+/// Open a run in the browser: a recording (`klamm serve --record`), a trace file (`--trace-file`),
+/// a failed test's report, or a scenario
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The file
+    /// Recording, trace, HTML report or scenario file
     file: PathBuf,
-    /// Write the page to this file, and open no browser
+    /// Write the HTML report to this file instead of opening a browser
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
 
-/// What is in a file.
+/// The contents of the input file.
 enum Content {
     Recording(Vec<u8>),
     Scenario(String),
-    /// What was decided, as the report of a run.
+    /// A trace, converted to the JSON report of a run.
     Trace(String),
-    /// A page that klamm has written.
+    /// An HTML report written by klamm.
     Page(String),
 }
 
@@ -72,7 +72,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Writes a page into a temporary file. The browser reads it when klamm has long ended.
+/// Writes the HTML to a temporary file that is not deleted, because the browser reads it after
+/// klamm has exited.
 fn keep(page: &str) -> anyhow::Result<PathBuf> {
     let mut file = tempfile::Builder::new().prefix("klamm-").suffix(".html").tempfile()?;
     file.write_all(page.as_bytes())?;
@@ -84,11 +85,12 @@ fn show(page: &Path) -> anyhow::Result<()> {
     if browser::open(page) {
         return Ok(());
     }
-    let why = "no browser could be started; open the page in one, or name a command in BROWSER";
+    let why = "cannot start a browser; open the file manually, or set BROWSER to a browser command";
     Err(Mistake(why.to_owned()).into())
 }
 
-/// What a file is by its first bytes; a scenario may be wrong.
+/// Reads a file and detects its type from its contents. The inner error holds the diagnostics of an
+/// invalid scenario.
 fn content(path: &Path) -> Result<Result<Content, Mistakes>, Mistake> {
     let name = path.display();
     let mut bytes = Vec::new();
@@ -97,35 +99,36 @@ fn content(path: &Path) -> Result<Result<Content, Mistakes>, Mistake> {
     let is_too_long = bytes.len() as u64 > MOST;
     if is_recording(&bytes) {
         if is_too_long {
-            let (most, right) = (MOST >> 20, "klamm replay and klamm trace read recordings of any length");
+            let (most, right) = (MOST >> 20, "use klamm replay or klamm trace, which have no size limit");
             return Err(Mistake(format!(
-                "{name} is longer than {most} MiB, too long for a browser; {right}"
+                "{name} is larger than {most} MiB, too large for a browser; {right}"
             )));
         }
         let read = RecordingReader::begin(&*bytes);
-        read.map_err(|error| Mistake(format!("the recording {name} cannot be shown: {error}")))?;
+        read.map_err(|error| Mistake(format!("cannot show the recording {name}: {error}")))?;
         return Ok(Ok(Content::Recording(bytes)));
     }
     if is_trace(&bytes) {
         if is_too_long {
             let most = MOST >> 20;
             return Err(Mistake(format!(
-                "{name} is longer than {most} MiB, too long for a browser; klamm trace reads traces of any length"
+                "{name} is larger than {most} MiB, too large for a browser; use klamm trace, which \
+                 has no size limit"
             )));
         }
         return Ok(Ok(Content::Trace(decisions::report(&name.to_string(), &file::read(path, false)?.0))));
     }
-    let none = || Mistake(format!("{name} is no recording, report or scenario of klamm's"));
+    let none = || Mistake(format!("{name} is not a klamm recording, trace, report or scenario"));
     let text = String::from_utf8(bytes).ok().filter(|_| !is_too_long).ok_or_else(none)?;
     if text.contains(PAGE) {
         return Ok(Ok(Content::Page(text)));
     }
     if klamm_sim::File::is_one(&text) {
-        return Err(Mistake(format!("{name} is a simulation; klamm scenario run {name} runs it")));
+        return Err(Mistake(format!("{name} is a simulator file; run it with: klamm scenario run {name}")));
     }
     match klamm_scenario::check(&name.to_string(), &text) {
         Ok(()) => Ok(Ok(Content::Scenario(text))),
-        // What is called a scenario is meant to be one.
+        // A `.kdl` file is meant to be a scenario, so report its errors.
         Err(mistakes) if path.extension().is_some_and(|extension| extension == "kdl") => Ok(Err(mistakes)),
         Err(_) => Err(none()),
     }

@@ -1,4 +1,4 @@
-//! `klamm doctor`: what is wrong with any Kafka cluster, and how to mend it.
+//! `klamm doctor`: diagnoses problems in any Kafka cluster and suggests fixes.
 
 mod text;
 mod watch;
@@ -17,42 +17,43 @@ use crate::client::Bootstrap;
 use crate::errors::Mistake;
 use crate::output;
 
-/// Say what is wrong with any Kafka cluster, worst first, and how to mend it
+/// Diagnose problems in any Kafka cluster and suggest fixes, most severe first
 ///
-/// Nothing of the cluster is changed. The exit code is 0 when it is healthy, 1 when it is not, and
-/// 2 when nobody could look.
+/// The command is read-only. It exits with 0 if the cluster is healthy, 1 if it is not, and 2 if it
+/// could not be inspected.
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// Print one JSON object
+    /// Print the report as one JSON object
     #[arg(long)]
     json: bool,
-    /// Look again and again, until Ctrl-C
+    /// Repeat the diagnosis until Ctrl-C
     #[arg(long)]
     watch: bool,
-    /// With --watch: how long to wait between two looks
+    /// Interval between diagnoses with --watch
     #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
     every: Duration,
-    /// For how long to watch groups that have members, to see whether they move; 0s looks once
+    /// How long to sample active consumer groups to see whether they make progress; 0s takes one
+    /// sample
     #[arg(long = "for", default_value = "6s", value_name = "TIME", value_parser = time)]
     watched: Duration,
-    /// How long a broker may take to accept a connection, and to answer a request
+    /// Timeout for connecting to a broker and for each request
     #[arg(long, default_value = "5s", value_name = "TIME", value_parser = time)]
     timeout: Duration,
-    /// A file that says from where on something is wrong
+    /// KDL file that overrides the warning thresholds
     #[arg(long, value_name = "FILE")]
     thresholds: Option<PathBuf>,
 }
 
-/// Reads a time such as `5s`.
+/// Parses a duration such as `5s`.
 pub(crate) fn time(text: &str) -> Result<Duration, String> {
     const LONGEST: Duration = Duration::from_secs(24 * 60 * 60);
-    let time = syntax::time(text).ok_or("a time is a number with a unit, such as 5s or 500ms")?;
-    if time > LONGEST { Err("a day is the most".to_owned()) } else { Ok(time) }
+    let time = syntax::time(text).ok_or("expected a number with a unit, such as 5s or 500ms")?;
+    if time > LONGEST { Err("must be at most 24h".to_owned()) } else { Ok(time) }
 }
 
-/// Everything that one look gave.
+/// The result of one inspection of the cluster.
 struct Diagnosis {
     seen: Observed,
     findings: Vec<Finding>,
@@ -76,7 +77,7 @@ impl Diagnosis {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    // Whatever keeps it from looking has one exit code.
+    // Every failure to inspect the cluster has the same exit code.
     examine(arguments).map_err(|error| match error.downcast_ref::<std::io::Error>() {
         Some(broken) if broken.kind() == std::io::ErrorKind::BrokenPipe => error,
         _ => Mistake(format!("{error:#}")).into(),
@@ -86,7 +87,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 fn examine(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let limits = arguments.thresholds.as_deref().map_or_else(|| Ok(Thresholds::default()), read)?;
     if arguments.timeout.is_zero() {
-        anyhow::bail!("--timeout 0s leaves no time to answer");
+        anyhow::bail!("--timeout must be greater than 0s");
     }
     let (bootstrap, access) = arguments.bootstrap.place()?;
     let wishes = Wishes {

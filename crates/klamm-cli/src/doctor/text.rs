@@ -1,4 +1,4 @@
-//! A report as people read it.
+//! The human-readable doctor report.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -10,11 +10,11 @@ use klamm_doctor::{Finding, Level, Severity};
 use super::Diagnosis;
 use crate::output::plain;
 
-/// How many partitions, brokers or groups a finding lists. `--json` has them all.
+/// Maximum number of partitions, brokers or groups listed per finding. `--json` lists all of them.
 const SUBJECTS: usize = 5;
 const WIDTH: usize = 100;
 
-/// The whole report, with colours where they are wished.
+/// Renders the whole report, in color if color is enabled.
 pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
     let paint = Paint(is_terminal && crate::output::has_colours(&std::io::stdout()));
     let (seen, score) = (&diagnosis.seen, &diagnosis.score);
@@ -53,7 +53,7 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
         let _ = writeln!(text, "  {name:width$}  {}", plain(&subject.detail));
     }
     if let Some(more @ 1..) = finding.subjects.len().checked_sub(SUBJECTS) {
-        let _ = writeln!(text, "  and {more} more (--json has them all)");
+        let _ = writeln!(text, "  and {more} more (use --json to list all)");
     }
     write_prose(text, finding.meaning);
     write_prose(text, &finding.advice);
@@ -66,21 +66,21 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
     }
 }
 
-/// Writes what could not be looked at, all that has the same reason together.
+/// Writes the parts that could not be inspected, grouped by reason.
 fn write_gaps(text: &mut String, gaps: &[Gap]) {
     let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for gap in gaps {
         reasons.entry(&gap.why).or_default().push(&gap.what);
     }
     if !reasons.is_empty() {
-        text.push_str("\nNot looked at:\n");
+        text.push_str("\nNot inspected:\n");
     }
     for (why, what) in reasons {
         write_prose(text, &plain(&format!("{}: {why}", what.join(", "))));
     }
 }
 
-/// Writes sentences in lines of a readable length.
+/// Writes a paragraph, wrapped at `WIDTH` columns.
 fn write_prose(text: &mut String, prose: &str) {
     let mut column = 0;
     for word in prose.split_whitespace() {
@@ -97,7 +97,8 @@ fn write_prose(text: &mut String, prose: &str) {
     text.push('\n');
 }
 
-/// How long ago a time is; `None` when it lies ahead, by a clock that is not ours.
+/// Formats the time elapsed since a timestamp. Returns `None` if the timestamp is in the future
+/// because of clock skew.
 fn age(since: i64) -> Option<String> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?.as_secs();
     let seconds = now.checked_sub(u64::try_from(since).ok()? / 1_000)?;
@@ -109,7 +110,7 @@ fn age(since: i64) -> Option<String> {
     })
 }
 
-/// Whether there are colours.
+/// Applies ANSI colors if they are enabled.
 #[derive(Clone, Copy)]
 struct Paint(bool);
 

@@ -1,5 +1,4 @@
-//! `klamm doctor --watch`: a terminal shows the present report, everybody else reads what has
-//! changed.
+//! `klamm doctor --watch`: redraws the report on a terminal, and prints only the changes otherwise.
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
@@ -12,10 +11,10 @@ use klamm_doctor::Finding;
 use super::{Diagnosis, text};
 use crate::output::{line, plain};
 
-/// Puts the cursor into the corner, and clears what is below it.
+/// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
 
-/// Goes on with what `look` gives, until somebody ends the process.
+/// Prints `first`, then calls `diagnose` repeatedly until the process is terminated.
 pub(super) fn run(
     first: Diagnosis,
     json: bool,
@@ -43,7 +42,7 @@ pub(super) fn run(
                 }
                 told = now;
             }
-            // The cluster may come back.
+            // Keep watching: the cluster may become reachable again.
             Err(error) => eprintln!("klamm: {error:#}"),
         }
         is_first = false;
@@ -52,7 +51,7 @@ pub(super) fn run(
     }
 }
 
-/// Says since when something is wrong, where the cluster does not: since it was first seen.
+/// Sets `since` to the time a finding was first seen, if the cluster does not report a start time.
 fn date(findings: &mut [Finding], known: &mut BTreeMap<&'static str, i64>) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let now = i64::try_from(now).unwrap_or(i64::MAX);
@@ -63,7 +62,7 @@ fn date(findings: &mut [Finding], known: &mut BTreeMap<&'static str, i64>) {
     }
 }
 
-/// A line for each finding, without the numbers that change at every look.
+/// Returns one line per finding, without the numbers that change between samples.
 fn outline(findings: &[Finding]) -> BTreeMap<&'static str, String> {
     let outlined = findings.iter().map(|finding| {
         let subjects: Vec<_> = finding.subjects.iter().map(|subject| plain(&subject.name)).collect();
@@ -72,7 +71,7 @@ fn outline(findings: &[Finding]) -> BTreeMap<&'static str, String> {
     outlined.collect()
 }
 
-/// What is wrong now and was not, and the other way round.
+/// Returns the resolved findings (`-`) and the new or changed ones (`+`).
 fn changes(before: &BTreeMap<&'static str, String>, now: &BTreeMap<&'static str, String>) -> Vec<String> {
     let over = before.iter().filter(|(kind, _)| !now.contains_key(*kind));
     let over = over.map(|(_, text)| format!("- {text}"));

@@ -1,27 +1,28 @@
-//! What a line of the input means.
+//! Parses input lines into records.
 
 use std::borrow::Cow;
 
 use crate::record::{Draft, Header, from_json};
 
-/// How lines become records.
+/// The input format.
 pub(super) enum Format {
-    /// A line is a value, or a key and a value.
+    /// Each line is a value, or a key and a value.
     Text {
-        /// What stands between key and value; empty where there are no keys.
+        /// The separator between key and value. Empty if lines have no keys.
         separator: Vec<u8>,
-        /// A key or value that is this is none at all.
+        /// The string that stands for a null key or value.
         null: Option<String>,
     },
-    /// A line is an object, as `consume --json` prints it.
+    /// Each line is a JSON object, as printed by `consume --json`.
     Json,
 }
 
 impl Format {
-    /// The record that a line is.
+    /// Parses a line into a record.
     ///
     /// # Errors
-    /// What is wrong with the line, for a person.
+    ///
+    /// Returns a human-readable message if the line is invalid.
     pub(super) fn read<'a>(&self, line: &'a [u8]) -> Result<Draft<'a>, String> {
         let Self::Text { separator, null } = self else { return from_json(line) };
         let (key, value) = split(line, separator);
@@ -32,7 +33,7 @@ impl Format {
         Ok(Draft { key: key.and_then(field), value: field(value), ..Draft::default() })
     }
 
-    /// Whether a line is passed over: between objects an empty one means nothing.
+    /// Returns whether the line is ignored. Blank lines are ignored in JSON input.
     pub(super) fn skips(&self, line: &[u8]) -> bool {
         matches!(self, Self::Json) && line.trim_ascii().is_empty()
     }
@@ -46,9 +47,8 @@ fn split<'a>(line: &'a [u8], separator: &[u8]) -> (Option<&'a [u8]>, &'a [u8]) {
     at.map_or((None, line), |at| (Some(&line[..at]), &line[at + separator.len()..]))
 }
 
-/// A separator as it is typed: a shell hands on `\t` and `\x01` as they stand, and a tab or a byte
-/// is meant.
-#[expect(clippy::unnecessary_wraps, reason = "clap reads values by functions that may fail")]
+/// Parses a separator and expands the escapes `\t` and `\xNN`, which the shell passes on literally.
+#[expect(clippy::unnecessary_wraps, reason = "clap value parsers must return a Result")]
 pub(super) fn separator(typed: &str) -> Result<String, std::convert::Infallible> {
     let mut text = String::new();
     let mut rest = typed;
@@ -65,11 +65,11 @@ pub(super) fn separator(typed: &str) -> Result<String, std::convert::Infallible>
     Ok(text)
 }
 
-/// Reads `NAME=VALUE`.
+/// Parses `NAME=VALUE`.
 pub(super) fn header(typed: &str) -> Result<Header, String> {
     match typed.split_once('=') {
         Some((name, value)) if !name.is_empty() => Ok((name.into(), Some(value.into()))),
-        _ => Err("a header is NAME=VALUE".to_owned()),
+        _ => Err("expected NAME=VALUE".to_owned()),
     }
 }
 

@@ -1,4 +1,4 @@
-//! `klamm produce`: lines of standard input become records.
+//! `klamm produce`: sends each line of standard input as a record.
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -20,43 +20,45 @@ use crate::record::{Draft, Header};
 
 mod format;
 
-/// Batches are sent when they hold this many bytes, or the input pauses.
+/// Batches are sent when they reach this size, or when the input pauses.
 const BATCH_BYTES: usize = 256 * 1024;
 
-/// Produce each line of standard input as a record to a topic of any Kafka cluster
+/// Produce each line of standard input as a record to a topic in any Kafka cluster
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     bootstrap: Bootstrap,
-    /// The topic; it is created if it does not exist and the cluster allows that
+    /// Topic to write to; created if it does not exist and the cluster allows auto-creation
     topic: String,
-    /// Split each line into key and value at the first of these; \t is a tab, \x01 the byte 1
+    /// Split each line into key and value at the first occurrence of this separator; escapes such
+    /// as \t and \x01 are supported
     #[arg(long, value_name = "SEPARATOR", value_parser = format::separator)]
     key: Option<String>,
-    /// A value that is this is none: the record is a tombstone. A key that is this is none either
+    /// Treat this string as null in keys and values (a null value is a tombstone)
     #[arg(long, value_name = "TEXT")]
     null_marker: Option<String>,
-    /// A header for every record; can be repeated
+    /// Add this header to every record; can be repeated
     #[arg(long, short = 'H', value_name = "NAME=VALUE", value_parser = format::header)]
     header: Vec<Header>,
-    /// Each line is a record as `klamm consume --json` prints it; only its value is needed
+    /// Read each line as a JSON record in the format of `klamm consume --json`; only "value" is
+    /// required
     #[arg(long, conflicts_with_all = ["key", "null_marker"])]
     json: bool,
-    /// Produce to this partition only [default: the one that a line of JSON names, then by the
-    /// key's hash, without a key in turn]
+    /// Produce only to this partition [default: the JSON record's partition, else by key hash, else
+    /// round-robin]
     #[arg(long)]
     partition: Option<i32>,
-    /// How many replicas must have the record before it counts as produced
+    /// Replicas that must acknowledge each record
     #[arg(long, value_enum, default_value_t = Acks::All)]
     acks: Acks,
-    /// The codec to compress batches with: none, gzip, snappy, lz4 or zstd
+    /// Compression codec: none, gzip, snappy, lz4 or zstd
     #[arg(long, default_value = "none", value_name = "CODEC")]
     compression: String,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Acks {
-    /// The leader
+    /// Only the leader
     #[value(name = "1")]
     Leader,
     /// All in-sync replicas
@@ -66,7 +68,10 @@ enum Acks {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let Some(codec) = Compression::from_name(&arguments.compression) else {
         let codec = &arguments.compression;
-        return Err(Mistake(format!("{codec:?} is no codec; choose none, gzip, snappy, lz4 or zstd")).into());
+        return Err(Mistake(format!(
+            "unknown compression codec {codec:?}: expected none, gzip, snappy, lz4 or zstd"
+        ))
+        .into());
     };
     let mut cluster = arguments.bootstrap.connect()?;
     let topic = cluster.topic(&arguments.topic, true)?;
@@ -75,7 +80,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     {
         let count = topic.partitions.len();
         let name = &arguments.topic;
-        return Err(Mistake(format!("{name} has no partition {partition}, it has {count} partitions")).into());
+        return Err(
+            Mistake(format!("topic {name} has no partition {partition} (partition count: {count})")).into()
+        );
     }
     let acks = match arguments.acks {
         Acks::Leader => 1,
@@ -108,11 +115,11 @@ struct Producer {
     topic: Topic,
     acks: i16,
     codec: Compression,
-    /// What every record has beside its own.
+    /// Headers added to every record.
     headers: Vec<Header>,
-    /// The partition of every record.
+    /// The partition given with `--partition`.
     fixed: Option<i32>,
-    /// How many records there were.
+    /// The number of records added so far.
     count: u64,
     batches: BTreeMap<i32, BatchBuilder>,
 }
@@ -134,8 +141,8 @@ impl Producer {
                 );
             }
             batched += line.len() + 16;
-            // With nothing read ahead, the next read may wait: a person sees a line produced when
-            // they press Enter.
+            // If no input is buffered, the next read may block. Flush, so that an interactive
+            // user's line is produced when they press Enter.
             if batched >= BATCH_BYTES || lines.may_wait() {
                 self.flush()?;
                 batched = 0;
@@ -144,7 +151,7 @@ impl Producer {
         self.flush()
     }
 
-    /// Adds a record to its partition's batch. The error is for a person.
+    /// Adds a record to its partition's batch. The error is human-readable.
     fn add(&mut self, draft: &Draft<'_>) -> Result<(), String> {
         let partition = match self.fixed.or(draft.partition) {
             Some(partition) if self.topic.partitions.iter().any(|known| known.index == partition) => {
@@ -153,7 +160,8 @@ impl Producer {
             Some(partition) => {
                 let (name, count) = (&self.name, self.topic.partitions.len());
                 return Err(format!(
-                    "{name} has no partition {partition}, it has {count} partitions; choose one for all with --partition"
+                    "topic {name} has no partition {partition} (partition count: {count}); use \
+                     --partition to send all records to one partition"
                 ));
             }
             None => self.partition_of(draft.key.as_deref()),
@@ -169,7 +177,8 @@ impl Producer {
         Ok(())
     }
 
-    /// The partition that Kafka's own producer chooses for a key (`BuiltInPartitioner`).
+    /// Returns the partition that Kafka's producer chooses for a key (`BuiltInPartitioner`).
+    /// Records without a key are distributed round-robin.
     fn partition_of(&self, key: Option<&[u8]>) -> i32 {
         let partitions = self.topic.partitions.len();
         let slot = match key {
@@ -182,7 +191,8 @@ impl Producer {
     fn flush(&mut self) -> anyhow::Result<()> {
         for (partition, batch) in std::mem::take(&mut self.batches) {
             let records = batch.build()?.to_bytes();
-            self.send(partition, records).with_context(|| format!("produce to {}-{partition}", self.name))?;
+            self.send(partition, records)
+                .with_context(|| format!("cannot produce to {}-{partition}", self.name))?;
         }
         Ok(())
     }
@@ -206,7 +216,7 @@ impl Producer {
     }
 }
 
-/// Milliseconds since 1970.
+/// Returns the time in milliseconds since the Unix epoch.
 fn now() -> i64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)

@@ -1,4 +1,4 @@
-//! The page of `klamm scenario run --html`.
+//! The HTML report of `klamm scenario run --html`.
 
 use klamm_page::{Missing, Start};
 use klamm_scenario::report::{html, json};
@@ -7,11 +7,11 @@ use klamm_scenario::{Report, syntax};
 use super::{Named, Run};
 use crate::errors::Mistake;
 
-/// The page that shows these runs of `files`.
+/// Renders the HTML report for the runs of `files`.
 pub(super) fn render(run: &Run, files: &[Named], reports: &[Report]) -> Result<String, Mistake> {
     let json;
     let start = match files {
-        // The page must not hold passwords.
+        // Embed the source only if it contains no passwords.
         [(name, text)] if run.is_as_written() && !syntax::has_secrets(text) => Start::Text { name, text },
         _ => {
             json = json::render(reports).to_string();
@@ -20,15 +20,15 @@ pub(super) fn render(run: &Run, files: &[Named], reports: &[Report]) -> Result<S
     };
     match klamm_page::page(&start) {
         Ok(page) => Ok(page),
-        // Who has nothing but a Rust toolchain builds a klamm without the studio. This page needs
-        // nothing else.
+        // A build with only a Rust toolchain does not include the studio, so fall back to the basic
+        // report.
         Err(Missing::NotInside) => Ok(html::render(reports)),
         Err(missing) => Err(Mistake(missing.to_string())),
     }
 }
 
 impl Run {
-    /// Whether whoever runs the file again, as a page does, has the same run.
+    /// Returns whether the file alone determines the run, so that the HTML report can reproduce it.
     const fn is_as_written(&self) -> bool {
         self.seed.is_none() && self.repeat == 1 && !self.live && self.bootstrap.is_none()
     }

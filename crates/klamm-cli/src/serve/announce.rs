@@ -1,4 +1,4 @@
-//! What is said once clients can come.
+//! The startup banner, printed once clients can connect.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -10,19 +10,19 @@ use klamm_server::{SecurityProtocol, Server};
 use super::clients::Secured;
 use super::ready;
 
-/// A cluster that is up, and what stands beside it.
+/// The information in the startup banner.
 pub(super) struct News<'a> {
     pub(super) server: &'a Server,
     pub(super) secured: Option<&'a Secured>,
-    /// Where a scenario is taken as orders.
+    /// The address of the scenario port.
     pub(super) door: Option<SocketAddr>,
-    /// Where the control API is.
+    /// The address of the HTTP control API.
     pub(super) api: Option<SocketAddr>,
 }
 
 impl News<'_> {
-    /// For programs: a line of JSON. Passwords and keys are in the folder that it names, and not in
-    /// it.
+    /// Prints the banner as one line of JSON. It contains no passwords or keys, only the directory
+    /// that holds them.
     pub(super) fn as_json(&self) -> anyhow::Result<()> {
         let server = self.server;
         let mut line = ready(&server.bootstrap_servers(), server.brokers());
@@ -57,7 +57,7 @@ impl News<'_> {
         Ok(stdout.flush()?)
     }
 
-    /// For people.
+    /// Prints the banner as text.
     pub(super) fn in_words(&self, started: Instant) -> anyhow::Result<()> {
         let server = self.server;
         let bootstrap = server.bootstrap_servers();
@@ -65,7 +65,7 @@ impl News<'_> {
         let count = server.brokers().len();
         let brokers = if count == 1 { "1 broker".to_owned() } else { format!("{count} brokers") };
         let mut text = format!(
-            "klamm: {brokers} up after {:.1} ms\n\n  bootstrap.servers = {bootstrap}\n  \
+            "klamm: started {brokers} in {:.1} ms\n\n  bootstrap.servers = {bootstrap}\n  \
              bootstrap.controllers = {}\n",
             started.elapsed().as_secs_f64() * 1_000.0,
             server.bootstrap_controllers()
@@ -79,10 +79,9 @@ impl News<'_> {
             }
             None => write!(
                 text,
-                "\nTry, in another terminal:\n\n  \
-                 klamm topics --bootstrap {first} create hello:3\n  \
-                 echo world | klamm produce --bootstrap {first} hello\n  \
-                 klamm consume --bootstrap {first} hello\n"
+                "\nTry this in another terminal:\n\n  klamm topics --bootstrap-server {first} create \
+                 hello:3\n  echo world | klamm produce --bootstrap-server {first} hello\n  klamm \
+                 consume --bootstrap-server {first} hello\n"
             )?,
         }
         if let Some(secured) = self.secured {
@@ -92,18 +91,18 @@ impl News<'_> {
                 format!("{name}.properties for Java, {name}-librdkafka.json and others")
             }));
             if files.is_empty() && secured.protocol.has_tls() {
-                files.push("ca.pem, the authority to trust".to_owned());
+                files.push("ca.pem, the CA certificate to trust".to_owned());
             }
             if !files.is_empty() {
                 let folder = secured.folder().display();
-                writeln!(text, "What their clients load is in {folder}:\n  {}", files.join("\n  "))?;
+                writeln!(text, "Client configuration files are in {folder}:\n  {}", files.join("\n  "))?;
             }
         }
-        text += "\nCtrl-C stops the cluster.\n";
+        text += "\nPress Ctrl-C to stop the cluster.\n";
         for listener in server.listeners() {
             writeln!(
                 text,
-                "\nBy {}:\n  bootstrap.servers = {}",
+                "\nListener {}:\n  bootstrap.servers = {}",
                 listener.name,
                 listener.bootstrap_servers()
             )?;
@@ -114,7 +113,8 @@ impl News<'_> {
         if let Some(door) = self.door {
             writeln!(
                 text,
-                "\nScenarios:\n  klamm scenario run --bootstrap {first} --control {door} scenarios/"
+                "\nScenarios:\n  klamm scenario run --bootstrap-server {first} --scenario-server \
+                 {door} scenarios/"
             )?;
         }
         if let Some(api) = self.api {
@@ -125,7 +125,8 @@ impl News<'_> {
         Ok(stdout.flush()?)
     }
 
-    /// What is spoken at the first listener, and who can be there. `None` where everybody can.
+    /// Returns the security protocol and user names of the first listener, or `None` if it is
+    /// `PLAINTEXT`.
     fn clients(&self) -> Option<(SecurityProtocol, Vec<&str>)> {
         if let Some(secured) = self.secured {
             return Some((secured.protocol, secured.users().collect()));
@@ -136,7 +137,7 @@ impl News<'_> {
     }
 }
 
-/// What clients set, but for who they are.
+/// Returns the client properties needed to connect, apart from credentials.
 fn how_to_connect(protocol: SecurityProtocol, mechanism: &str) -> String {
     let login =
         if protocol.has_login() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };

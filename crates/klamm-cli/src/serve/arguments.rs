@@ -1,4 +1,4 @@
-//! What `klamm serve` takes, and the settings that come of it.
+//! The arguments of `klamm serve`, and their conversion to server settings.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -10,108 +10,105 @@ use super::clients::Secured;
 use super::topic;
 use crate::errors::Mistake;
 
-/// Start a cluster and serve it until Ctrl-C or SIGTERM
+/// Start a cluster and run it until Ctrl-C or SIGTERM
 #[derive(Args)]
 pub(crate) struct Arguments {
-    /// How many brokers
+    /// Number of brokers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub(super) brokers: u16,
-    /// How many controllers: 1, or 3 for a quorum that survives the loss of one
+    /// Number of controllers: 1, or 3 for a quorum that tolerates one failure
     #[arg(long, default_value_t = 1, value_parser = controllers)]
     pub(super) controllers: u16,
-    /// The first broker's id, the others count on from there [default: 1]
+    /// Id of the first broker; further brokers get consecutive ids [default: 1]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(i32).range(0..))]
     pub(super) first_broker_id: Option<i32>,
-    /// The brokers' racks, in order, as a,b,c
+    /// Comma-separated rack ids, assigned to the brokers in order
     #[arg(long, value_name = "RACK,…", value_delimiter = ',')]
     pub(super) racks: Vec<String>,
-    /// The first broker's port, the others follow it; with 0 each takes any free port [default:
-    /// 9092]
+    /// Port of the first broker; further brokers use consecutive ports. With 0, each uses a free
+    /// port [default: 9092]
     #[arg(long)]
     pub(super) port: Option<u16>,
-    /// The first controller's port, the others follow it; with 0 each takes any free port
+    /// Port of the first controller; further controllers use consecutive ports. With 0, each uses a
+    /// free port
     #[arg(long, value_name = "PORT", default_value_t = 0)]
     pub(super) controller_port: u16,
-    /// The address to listen on [default: 127.0.0.1]
+    /// Address to listen on [default: 127.0.0.1]
     #[arg(long)]
     pub(super) host: Option<String>,
-    /// The host that clients are told to connect to [default: the address listened on]
+    /// Host name advertised to clients [default: the listen address]
     #[arg(long, value_name = "HOST")]
     pub(super) advertise: Option<String>,
-    /// A further listener of each broker, as NAME=HOST:PORT: the first broker's port, the others
-    /// follow it. Clients that come by it are told its addresses, with another host or port where
-    /// @HOST or @HOST:PORT is behind it; can be repeated
+    /// Add a listener to every broker. PORT is the first broker's; further brokers use consecutive
+    /// ports. Append @HOST or @HOST:PORT to advertise a different address. Can be repeated
     #[arg(long, value_name = "NAME=HOST:PORT[@HOST[:PORT]]", conflicts_with = "control")]
     pub(super) listener: Vec<ListenerSpec>,
-    /// A user who can log in, as NAME:PASSWORD; can be repeated. Clients have to log in then, at
-    /// the listeners that ask for it, or else at the brokers' first one
+    /// Add a SASL user; can be repeated. If no listener is configured for SASL, this enables it on
+    /// the brokers' first listener
     #[arg(long, value_name = "NAME:PASSWORD", conflicts_with = "control")]
     pub(super) user: Vec<User>,
-    /// What is spoken at the brokers' first listener: ssl, sasl_plaintext or sasl_ssl. klamm makes
-    /// the certificates, and a folder with what each client sets [default: plaintext,
-    /// without --user]
+    /// Security protocol of the brokers' first listener: ssl, sasl_plaintext or sasl_ssl. klamm
+    /// generates the certificates and a directory of client configuration files [default:
+    /// plaintext, or sasl_plaintext with --user]
     #[arg(long, value_name = "PROTOCOL", conflicts_with = "control")]
     pub(super) secure: Option<SecurityProtocol>,
-    /// Where that folder is, with the authority that signs the certificates [default: `secure` in
-    /// the data directory, or else a temporary folder that ends with the cluster]
+    /// Directory for the generated CA and client configuration files [default: `secure` in the data
+    /// directory, or a temporary directory that is deleted on exit]
     #[arg(long, value_name = "DIR", requires = "secure")]
     pub(super) secure_dir: Option<PathBuf>,
-    /// A topic to create: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION; can be repeated
+    /// Create a topic: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION; can be repeated
     #[arg(long, value_name = "SPEC")]
     pub(super) topic: Vec<String>,
-    /// A Kafka `server.properties` to start with, as it is; the other arguments win over it
+    /// Kafka `server.properties` file to load; other options override it
     #[arg(long, value_name = "FILE")]
     pub(super) properties: Option<PathBuf>,
-    /// A server property, as key=value; can be repeated
+    /// Set a server property; can be repeated
     #[arg(long, value_name = "KEY=VALUE")]
     pub(super) config: Vec<String>,
-    /// The release of Kafka to be, such as 3.6: its APIs, features, defaults and rules [default:
-    /// the newest, 4.4]
+    /// Kafka release to emulate, such as 3.6, including its APIs, features, defaults and behavior
+    /// [default: the latest, 4.4]
     #[arg(long, value_name = "VERSION")]
     pub(super) kafka_version: Option<String>,
-    /// A rule to have as an older Kafka had it, or not, as NAME, NAME=on or NAME=off; can be
+    /// Turn one behavior of an older Kafka release on or off: NAME, NAME=on or NAME=off; can be
     /// repeated
     #[arg(long, value_name = "SWITCH")]
     pub(super) era: Vec<String>,
-    /// Keep the logs in this directory, as Kafka lays them out [default: in memory]
+    /// Store the logs in this directory, in Kafka's on-disk layout [default: in memory]
     #[arg(long, value_name = "DIR")]
     pub(super) data_dir: Option<PathBuf>,
-    /// Record the run into this file, for `klamm replay`
+    /// Record the run to this file, for `klamm replay`
     #[arg(long, value_name = "FILE")]
     pub(super) record: Option<PathBuf>,
-    /// Print every decision to stderr as it is made
+    /// Print trace events to stderr as they occur
     #[arg(long)]
     pub(super) trace: bool,
-    /// Write every decision into this file, for `klamm trace`
+    /// Write trace events to this file, for `klamm trace`
     #[arg(long, value_name = "FILE")]
     pub(super) trace_file: Option<PathBuf>,
-    /// Open a control door at this port of the loopback address, or at HOST:PORT, by which `klamm
-    /// scenario run --bootstrap … --control …` has the cluster made anew and does things to it;
-    /// with 0 at any free port
+    /// Let `klamm scenario run --scenario-server` reset and control the cluster through this
+    /// loopback port, or HOST:PORT; 0 picks a free port
     #[arg(long, value_name = "PORT", conflicts_with_all = ["data_dir", "record", "trace", "trace_file"])]
     pub(super) control: Option<String>,
-    /// Serve the control API over HTTP at this port of the loopback address, or at HOST:PORT; with
-    /// 0 at any free port
+    /// Serve the HTTP control API on this loopback port, or on HOST:PORT; 0 picks a free port
     #[cfg(feature = "http")]
     #[arg(long, value_name = "PORT", conflicts_with = "control")]
     pub(super) http: Option<String>,
-    /// Keep what happens to the cluster in memory, up to 32 MiB of it, for `POST /v1/report`: that
-    /// answers with a page that shows it anywhere
+    /// Keep a recording of up to 32 MiB in memory, from which `POST /v1/report` builds a
+    /// self-contained HTML report
     #[cfg(feature = "http")]
     #[arg(long, requires = "http")]
     pub(super) report: bool,
-    /// End when the process that started it is gone, so that a test that dies leaves nothing
-    /// behind
+    /// Exit when the parent process exits, so that a crashed test does not leave the cluster
+    /// running
     #[arg(long)]
     pub(super) exit_with_parent: bool,
-    /// Print one line of JSON instead of words
+    /// Print the startup information as one line of JSON
     #[arg(long)]
     pub(super) json: bool,
 }
 
 impl Arguments {
-    /// What the server is started with. What the user should know about its properties is on
-    /// stderr then.
+    /// Builds the server settings. Prints notes about the server properties to stderr.
     pub(super) fn settings(self) -> Result<(ServerSettings, Option<Secured>), Mistake> {
         let wrong = |error: StartError| Mistake(error.to_string());
         let mut properties = match &self.properties {
@@ -123,7 +120,7 @@ impl Arguments {
         }
         if self.racks.len() > usize::from(self.brokers) {
             let (racks, brokers) = (self.racks.len(), self.brokers);
-            return Err(Mistake(format!("--racks names {racks} racks, and --brokers is {brokers}")));
+            return Err(Mistake(format!("--racks lists {racks} racks, but --brokers is {brokers}")));
         }
         let topics = self.topic.iter().map(|spec| topic(spec, self.brokers)).collect::<Result<_, _>>()?;
         let trace_capacity = self.kept_events();
@@ -155,15 +152,15 @@ impl Arguments {
             racks: self.racks.iter().map(|rack| rack.trim().to_owned()).collect(),
         };
         let notes = settings.take_properties(properties, &given).map_err(wrong)?;
-        // Whoever names users has them log in, where no listener asks for that yet.
+        // `--user` implies SASL if no listener is configured for it.
         let unsaid = !settings.users.is_empty() && settings.is_open();
         let secure = self.secure.or_else(|| unsaid.then_some(SecurityProtocol::SaslPlaintext));
         let own = self.config.iter().find(|pair| pair.contains("ssl.keystore."));
         if let (Some(protocol), Some(own)) = (secure.filter(|protocol| protocol.has_tls()), own) {
             let (key, name) = (own.split('=').next().unwrap_or_default(), protocol.name());
             return Err(Mistake(format!(
-                "--secure makes the certificates, and {key} names others; to use those, set --config \
-                 listeners={name}://:9092 in place of --secure"
+                "--secure generates certificates, which conflicts with {key}; to use your own, \
+                 replace --secure with --config listeners={name}://:9092"
             )));
         }
         let secured = match secure {
@@ -171,7 +168,7 @@ impl Arguments {
             None => None,
         };
         if let Some(notes) = notes {
-            // Nobody reads it where there is no stderr.
+            // Ignore errors: stderr may be closed.
             let _ = writeln!(std::io::stderr(), "klamm: server properties: {notes}");
         }
         Ok((settings, secured))
@@ -179,7 +176,7 @@ impl Arguments {
 }
 
 impl Arguments {
-    /// How many trace events are kept for those who ask later.
+    /// Returns how many trace events to buffer for later queries.
     const fn kept_events(&self) -> usize {
         #[cfg(feature = "http")]
         if self.http.is_some() {
@@ -189,19 +186,19 @@ impl Arguments {
     }
 }
 
-/// Reads 1 or 3.
+/// Parses the controller count, which must be 1 or 3.
 fn controllers(text: &str) -> Result<u16, String> {
     match text.trim() {
         "1" => Ok(1),
         "3" => Ok(3),
-        _ => Err("a cluster has 1 or 3 controllers".to_owned()),
+        _ => Err("must be 1 or 3".to_owned()),
     }
 }
 
-/// Sets what `key=value` says.
+/// Parses `key=value` and sets the property.
 fn set(properties: &mut Properties, pair: &str) -> Result<(), Mistake> {
     let Some((key, value)) = pair.split_once('=') else {
-        return Err(Mistake(format!("--config takes key=value, not {pair:?}")));
+        return Err(Mistake(format!("invalid --config {pair:?}: expected KEY=VALUE")));
     };
     properties.set(key.trim(), value.trim()).map_err(|error| Mistake(error.to_string()))
 }
@@ -218,7 +215,7 @@ mod tests {
         set(&mut properties, " min.insync.replicas = 2 ").unwrap();
         assert_eq!(properties, expected);
         let error = |pair| set(&mut Properties::default(), pair).unwrap_err().0;
-        assert_eq!(error("nonsense"), "--config takes key=value, not \"nonsense\"");
+        assert_eq!(error("nonsense"), "invalid --config \"nonsense\": expected KEY=VALUE");
         assert_eq!(
             error("min.insync.replica=2"),
             "unknown config key min.insync.replica; did you mean min.insync.replicas?"

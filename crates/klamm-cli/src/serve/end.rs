@@ -1,15 +1,15 @@
-//! What ends a cluster that is served.
+//! The signals that shut down a running cluster.
 
 use std::os::unix::process::parent_id;
 use std::time::Duration;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// How often to check that the parent process is still there. Linux can send a signal instead, but
-/// does so when the thread ends that started this process, which may be earlier.
+/// Interval for checking that the parent process is alive. Linux can send a signal instead, but it
+/// does so when the parent *thread* exits, which may be earlier.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// Ctrl-C, SIGTERM, and the end of the process that started this one, where that is asked for.
+/// A shutdown trigger: SIGINT, SIGTERM or, optionally, the exit of the parent process.
 pub(crate) struct End {
     interrupt: Signal,
     terminate: Signal,
@@ -17,7 +17,8 @@ pub(crate) struct End {
 }
 
 impl End {
-    /// From here on, no signal is lost. `parent` is the process whose end counts.
+    /// Installs the signal handlers. No signal is lost after this call. `parent` is the process to
+    /// watch.
     pub(crate) fn awaited(parent: Option<u32>) -> std::io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
@@ -26,7 +27,7 @@ impl End {
         })
     }
 
-    /// Waits for one of them.
+    /// Waits until shutdown is requested.
     pub(crate) async fn come(&mut self) {
         tokio::select! {
             _ = self.interrupt.recv() => {}
@@ -36,7 +37,7 @@ impl End {
     }
 }
 
-/// Waits until the parent process has ended; for ever where there is none to watch.
+/// Waits until the parent process has exited. Never completes if `parent` is `None`.
 async fn is_gone(parent: Option<u32>) {
     let Some(parent) = parent else { return std::future::pending().await };
     while parent_id() == parent {

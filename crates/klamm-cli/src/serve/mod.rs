@@ -1,4 +1,4 @@
-//! `klamm serve`: a cluster with listeners, until a signal.
+//! `klamm serve`: runs a cluster with TCP listeners until it receives a signal.
 
 use std::io::Write as _;
 use std::net::TcpListener;
@@ -30,17 +30,17 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let json = arguments.json;
     let parent = arguments.exit_with_parent.then(parent_id);
     let (print, file) = (arguments.trace, arguments.trace_file.clone());
-    let control = arguments.control.as_deref().map(|at| listen("--control", at)).transpose()?;
+    let control = arguments.control.as_deref().map(|at| listen("--scenario-port", at)).transpose()?;
     #[cfg(feature = "http")]
     let http = arguments.http.as_deref().map(|at| listen("--http", at)).transpose()?;
     #[cfg(not(feature = "http"))]
     let http: Option<TcpListener> = None;
     let (settings, secured) = arguments.settings()?;
     let file = file.as_deref().map(Writer::create).transpose()?;
-    // One thread is enough to wait for the end; the cluster has its own runtime.
+    // One thread is enough to wait for a signal. The cluster has its own runtime.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
-    // Before the start, so that a signal during it is not lost.
+    // Install the signal handlers first, so that a signal during startup is not lost.
     let mut end = End::awaited(parent)?;
     log_to_stderr();
     let Some(server) = start::start(&runtime, settings.clone(), &mut end)? else { return Ok(()) };
@@ -62,7 +62,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
                 return written(tracer);
             }
             runtime.block_on(end.come());
-            // A trace that is written down ends when the cluster is gone.
+            // The trace writer finishes once the cluster has stopped.
             server.stop();
         }
         Some(control) => {
@@ -75,22 +75,22 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     written(tracer)
 }
 
-/// Waits until all of a trace is written down, if any is.
+/// Waits for the trace writer, if there is one, to finish.
 fn written(tracer: Option<JoinHandle<std::io::Result<()>>>) -> anyhow::Result<()> {
     match tracer.map(JoinHandle::join) {
-        Some(Ok(written)) => written.context("the trace cannot be written"),
+        Some(Ok(written)) => written.context("cannot write the trace"),
         _ => Ok(()),
     }
 }
 
-/// Writes a trace down until its cluster is gone.
+/// Spawns a thread that writes trace events until the cluster stops.
 fn trace(mut events: TraceStream, print: bool, mut file: Option<Writer>) -> JoinHandle<std::io::Result<()>> {
     std::thread::spawn(move || {
         loop {
             let event = match events.try_next() {
                 Some(event) => event,
                 None => {
-                    // Nothing more for now: whoever reads the file sees all of it.
+                    // Flush before blocking, so that readers of the file see every event so far.
                     file.as_mut().map_or(Ok(()), Writer::flush)?;
                     let Some(event) = events.next() else { break };
                     event
@@ -104,14 +104,18 @@ fn trace(mut events: TraceStream, print: bool, mut file: Option<Writer>) -> Join
             }
         }
         if events.missed() > 0 {
-            writeln!(std::io::stderr(), "klamm: {} events came too fast to be written", events.missed())?;
+            writeln!(
+                std::io::stderr(),
+                "klamm: dropped {} trace events because the writer fell behind",
+                events.missed()
+            )?;
         }
         file.as_mut().map_or(Ok(()), Writer::flush)
     })
 }
 
-/// What the operator should know, such as a connection that was closed for what it sent: a line
-/// each, stdout stays free.
+/// Logs warnings, such as a connection closed after an invalid request, to stderr, one per line.
+/// Stdout is left for program output.
 pub(crate) fn log_to_stderr() {
     tracing_subscriber::fmt()
         .with_max_level(tracing_subscriber::filter::LevelFilter::WARN)
@@ -121,17 +125,18 @@ pub(crate) fn log_to_stderr() {
         .init();
 }
 
-/// Most of what stops a start is something that a person can change.
+/// Converts a startup error. Most are usage errors, because the user can fix them.
 pub(crate) fn mistake(error: StartError) -> anyhow::Error {
     mistake_of("--port", error)
 }
 
-/// As [`mistake`], where `option` says at which ports the cluster listens.
+/// Like [`start_error`], where `option` is the flag that sets the port.
 fn mistake_of(option: &str, error: StartError) -> anyhow::Error {
     match error {
         StartError::Bind { address, source } if source.kind() == std::io::ErrorKind::AddrInUse => {
             Mistake(format!(
-                "port {} of {} is in use; choose another {option}, or {option} 0 for any free one",
+                "port {} on {} is already in use; choose another {option}, or use {option} 0 to pick \
+                 a free port",
                 address.port(),
                 address.ip()
             ))
@@ -147,7 +152,7 @@ fn mistake_of(option: &str, error: StartError) -> anyhow::Error {
     }
 }
 
-/// Listens at a port of the loopback address, or at an address.
+/// Binds a listener to a loopback port or to `HOST:PORT`. `option` is the flag to name in errors.
 pub(crate) fn listen(option: &str, control: &str) -> Result<TcpListener, Mistake> {
     let bound = match control.parse::<u16>() {
         Ok(port) => TcpListener::bind(("127.0.0.1", port)),
@@ -156,14 +161,17 @@ pub(crate) fn listen(option: &str, control: &str) -> Result<TcpListener, Mistake
     bound.map_err(|error| {
         Mistake(match error.kind() {
             std::io::ErrorKind::AddrInUse => {
-                format!("port {control} is in use; choose another {option}, or {option} 0 for any free one")
+                format!(
+                    "port {control} is already in use; choose another {option}, or use {option} 0 to \
+                     pick a free port"
+                )
             }
-            _ => format!("{option} takes a port, or HOST:PORT; nobody can listen at {control}: {error}"),
+            _ => format!("cannot listen on {control} ({option} takes a port or HOST:PORT): {error}"),
         })
     })
 }
 
-/// The line of JSON that says that clients can come.
+/// Returns the JSON line that signals that clients can connect.
 pub(crate) fn ready(bootstrap: &str, brokers: &[BrokerEndpoint]) -> serde_json::Value {
     let broker = |broker: &BrokerEndpoint| serde_json::json!({ "id": broker.id, "host": broker.host, "port": broker.port });
     let brokers: Vec<_> = brokers.iter().map(broker).collect();

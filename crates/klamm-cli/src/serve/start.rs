@@ -1,4 +1,4 @@
-//! Starting a cluster so that Ctrl-C ends the start, too.
+//! Cluster startup that Ctrl-C can interrupt.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use tokio::time::timeout;
 use super::end::End;
 use super::mistake_of;
 
-/// How long an interrupted start may take to close its files in order. After that the process
-/// exits, and the next start recovers the logs.
+/// Time allowed for an interrupted startup to close its files cleanly. After that the process
+/// exits, and the next startup recovers the logs.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Starts the cluster; `None` where a signal came first. The start has a thread of its own because
-/// parts of it block, such as the recovery of a large log.
+/// Starts the cluster. Returns `None` if a signal arrives first. Startup runs on its own thread
+/// because parts of it block, such as recovering a large log.
 pub(super) fn start(
     runtime: &Runtime,
     settings: ServerSettings,
@@ -33,7 +33,7 @@ pub(super) fn start(
                 _ = given_up => None,
             }
         });
-        // Whoever waits for it has ended otherwise.
+        // The receiver is gone if a signal arrived first.
         let _ = tell.send(result);
     })?;
     let result = runtime.block_on(async {
@@ -55,7 +55,7 @@ pub(super) fn start(
         },
         None => {
             drop(go_on);
-            // A cluster that became ready at the last moment is stopped as it is dropped.
+            // If the cluster became ready in the meantime, dropping it stops it.
             let _ = runtime.block_on(async { timeout(PATIENCE, started).await });
             Ok(None)
         }

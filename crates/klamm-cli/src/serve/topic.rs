@@ -1,14 +1,15 @@
-//! A topic to create, as it is typed.
+//! Parses topic specifications on the command line.
 
 use klamm_server::TopicSpec;
 
 use crate::errors::Mistake;
 
-/// Reads `NAME[:PARTITIONS[:REPLICATION]]`. A replication that is not given is 3, or all brokers
-/// where there are fewer.
+/// Parses `NAME[:PARTITIONS[:REPLICATION]]`. The replication factor defaults to 3, or to the number
+/// of brokers if that is lower.
 pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, Mistake> {
-    let bad =
-        |why: &str| Mistake(format!("bad topic {spec:?}: {why}; write NAME[:PARTITIONS[:REPLICATION]]"));
+    let bad = |why: &str| {
+        Mistake(format!("invalid topic {spec:?}: {why}; expected NAME[:PARTITIONS[:REPLICATION]]"))
+    };
     let mut parts = spec.split(':');
     let name = parts.next().unwrap_or_default();
     if let Some(why) = bad_name(name) {
@@ -18,7 +19,7 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, Mistake> {
         None => -1,
         Some(text) => match text.parse::<i32>() {
             Ok(count) if count > 0 => count,
-            _ => return Err(bad("the number of partitions must be 1 or more")),
+            _ => return Err(bad("the partition count must be at least 1")),
         },
     };
     let replication = match parts.next() {
@@ -26,25 +27,29 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, Mistake> {
         Some(text) => match text.parse::<i16>() {
             Ok(count) if count > 0 && i32::from(count) <= i32::from(brokers) => count,
             Ok(count) if count > 0 => {
-                return Err(bad(&format!("{count} replicas need {count} brokers, and there are {brokers}")));
+                return Err(bad(&format!(
+                    "replication factor {count} exceeds the number of brokers ({brokers})"
+                )));
             }
-            _ => return Err(bad("the number of replicas must be 1 or more")),
+            _ => return Err(bad("the replication factor must be at least 1")),
         },
     };
     if parts.next().is_some() {
-        return Err(bad("there are too many colons"));
+        return Err(bad("too many colons"));
     }
     Ok(TopicSpec::new(name, partitions, replication))
 }
 
-/// Why Kafka would refuse a topic's name (`Topic.validate`).
+/// Returns the reason that Kafka would reject a topic name (`Topic.validate`), if any.
 fn bad_name(name: &str) -> Option<&'static str> {
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
     match name {
         "" => Some("the name is empty"),
         "." | ".." => Some("the name cannot be . or .."),
         _ if name.len() > 249 => Some("the name is longer than 249 characters"),
-        _ if !name.bytes().all(legal) => Some("a name has ASCII letters, digits, '.', '_' and '-' only"),
+        _ if !name.bytes().all(legal) => {
+            Some("the name may contain only ASCII letters, digits, '.', '_' and '-'")
+        }
         _ => None,
     }
 }
@@ -60,12 +65,12 @@ mod tests {
         assert_eq!(topic("orders:6:2", 3).unwrap(), TopicSpec::new("orders", 6, 2));
         for (spec, why) in [
             ("", "the name is empty"),
-            ("a b", "a name has ASCII letters"),
-            ("a:0", "the number of partitions must be 1 or more"),
-            ("a:x", "the number of partitions must be 1 or more"),
-            ("a:1:4", "4 replicas need 4 brokers, and there are 3"),
-            ("a:1:0", "the number of replicas must be 1 or more"),
-            ("a:1:1:1", "there are too many colons"),
+            ("a b", "the name may contain only ASCII letters"),
+            ("a:0", "the partition count must be at least 1"),
+            ("a:x", "the partition count must be at least 1"),
+            ("a:1:4", "replication factor 4 exceeds the number of brokers (3)"),
+            ("a:1:0", "the replication factor must be at least 1"),
+            ("a:1:1:1", "too many colons"),
         ] {
             let Mistake(message) = topic(spec, 3).unwrap_err();
             assert!(message.contains(why), "{message}");

@@ -1,4 +1,4 @@
-//! The line that a run ends with, also one that is interrupted.
+//! The summary line at the end of a simulation, which is also printed on interruption.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
@@ -6,25 +6,25 @@ use std::time::Instant;
 use serde_json::Value;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// What came of a run so far.
+/// The results accumulated so far.
 pub(super) trait Summary: Send + 'static {
-    /// For a person, after so many seconds.
+    /// Formats the summary as text. `seconds` is the elapsed time.
     fn text(&self, seconds: f64) -> String;
-    /// For a program.
+    /// Formats the summary as JSON.
     fn json(&self, seconds: f64, interrupted: bool) -> Value;
 }
 
-/// The summary of a run that may be interrupted.
+/// Prints a summary at the end of a simulation, or when it is interrupted.
 pub(super) struct Closing<S> {
-    /// `None` once it was told.
+    /// `None` once the summary has been printed.
     summary: Arc<Mutex<Option<S>>>,
     begun: Instant,
     json: bool,
 }
 
 impl<S: Summary> Closing<S> {
-    /// Begins a run. SIGINT and SIGTERM end this process from now on, with the summary as it is
-    /// then and the exit code that a shell has for such an end.
+    /// Starts timing and installs signal handlers. From now on, SIGINT and SIGTERM print the
+    /// current summary and exit with 128 plus the signal number, as in a shell.
     pub(super) fn begin(summary: S, json: bool) -> std::io::Result<Self> {
         let closing = Self { summary: Arc::new(Mutex::new(Some(summary))), begun: Instant::now(), json };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
@@ -46,15 +46,15 @@ impl<S: Summary> Closing<S> {
         Ok(closing)
     }
 
-    /// Adds to the summary, and tells what else there is to tell: nothing is told behind the
-    /// summary.
+    /// Calls `f` to update the summary and print progress, unless the summary has been printed. The
+    /// summary is therefore always the last output.
     pub(super) fn add(&self, f: impl FnOnce(&mut S)) {
         if let Some(summary) = &mut *self.summary.lock().unwrap_or_else(PoisonError::into_inner) {
             f(summary);
         }
     }
 
-    /// Prints it, once.
+    /// Prints the summary, at most once.
     pub(super) fn tell(&self, interrupted: bool) {
         let mut summary = self.summary.lock().unwrap_or_else(PoisonError::into_inner);
         let seconds = self.begun.elapsed().as_secs_f64();

@@ -1,4 +1,4 @@
-//! `klamm sim`: random clusters, loads and faults, with every invariant checked.
+//! `klamm sim`: simulates random clusters, workloads and faults, and checks every invariant.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -6,8 +6,7 @@ use std::process::ExitCode;
 use klamm_node::era::Eras;
 use klamm_sim::{FaultKind, Plan, Profile, Range, Wanted, shrink};
 
-/// Prints a line; unlike the standard library's it does not panic when whoever reads (`| head`) has
-/// seen enough.
+/// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.
 macro_rules! println {
     ($($text:tt)*) => {{
         use std::io::Write as _;
@@ -25,49 +24,50 @@ pub(crate) use report::replay;
 use closing::Closing;
 use seeds::Tally;
 
-/// Simulate random clusters under random faults and check every invariant after every event
+/// Simulate random clusters under random faults, checking every invariant after every event
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The seeds to run: `1..1000`, or one
+    /// Seed, or range of seeds such as `1..1000`
     #[arg(long, default_value = "1..100")]
     seeds: Range,
-    /// What runs are drawn from: default, replication, calm, small, pair, lossy, transactions,
+    /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
     /// voters
     #[arg(long, default_value = "default")]
     profile: Profile,
-    /// Only these kinds of faults, separated by commas: crash, power, stop, pause, cut, slow, skew,
+    /// Inject only these comma-separated fault kinds: crash, power, stop, pause, cut, slow, skew,
     /// disk, controller, admin, request, breakpoint, coordinator
     #[arg(long, value_delimiter = ',')]
     faults: Option<Vec<FaultKind>>,
-    /// How long faults happen in each run, in simulated minutes
+    /// Duration of fault injection in each run, in simulated minutes
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=1440))]
     minutes: u64,
-    /// End each run as soon as the cluster has recovered from its faults, and not minutes later
+    /// End each run as soon as the cluster has recovered, instead of minutes later
     #[arg(long, conflicts_with_all = ["plan", "sensitivity"])]
     brief: bool,
-    /// An old rule to bring back: `no_maximal_isr`, `strict_min_isr=false`; may be repeated
+    /// Enable a legacy behavior, such as `no_maximal_isr` or `strict_min_isr=false`; can be
+    /// repeated
     #[arg(long)]
     era: Vec<String>,
-    /// The `transaction.version` at which the profile `transactions` works: 0 verifies no
-    /// transaction, 1 gives none an epoch of its own
+    /// `transaction.version` for the `transactions` profile: 0 disables transaction verification,
+    /// and 1 disables the epoch bump per transaction
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(0..=2))]
     transaction_version: u8,
-    /// Threads to run seeds on; as many as there are processors where nothing is said
+    /// Number of worker threads [default: the number of CPUs]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
-    /// The most runs that making a violation small may take
+    /// Maximum number of runs used to shrink a failing case
     #[arg(long, default_value_t = 300)]
     tries: u32,
-    /// Where to write the smallest run that breaks an invariant
+    /// File to write the shrunk failing case to
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Print the plan of each seed instead of running it
+    /// Print each seed's plan instead of running it
     #[arg(long)]
     plan: bool,
-    /// Bring back each old rule in turn and print the table of what it breaks
+    /// Enable each legacy behavior in turn, and print a table of the invariants that it violates
     #[arg(long, conflicts_with_all = ["era", "plan", "faults", "transaction_version"])]
     sensitivity: bool,
-    /// Print one JSON object a line
+    /// Print one JSON object per line
     #[arg(long)]
     json: bool,
 }
@@ -84,7 +84,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
     }
     if arguments.transaction_version < 2 && arguments.profile != Profile::Transactions {
-        eprintln!("error: --transaction-version needs --profile transactions");
+        eprintln!("error: --transaction-version requires --profile transactions");
         return Ok(ExitCode::from(2));
     }
     let wanted = Wanted {
@@ -105,7 +105,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     closing.tell(false);
     let Some((plan, outcome)) = failed else { return Ok(ExitCode::SUCCESS) };
     if !arguments.json {
-        eprintln!("making seed {} small, in at most {} runs …", plan.options.seed, arguments.tries);
+        eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.tries);
     }
     let shrunk = shrink(&plan, outcome.clone(), arguments.tries);
     report::write(arguments, &plan, &outcome, &shrunk)?;

@@ -1,4 +1,4 @@
-//! A run that broke an invariant: what is told of it, and what comes of its file.
+//! Reports a run that violated an invariant, and replays the file written for it.
 
 use std::process::ExitCode;
 
@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::Arguments;
 
-/// Writes the file, and tells what broke.
+/// Writes the shrunk case to a file and prints the violations.
 pub(super) fn write(
     arguments: &Arguments,
     plan: &Plan,
@@ -38,9 +38,9 @@ pub(super) fn write(
     for violation in &outcome.violations {
         println!("{violation}");
     }
-    println!("\nthe options that it was drawn with:\n{}", plan.options);
+    println!("\ngenerated options:\n{}", plan.options);
     println!(
-        "the smallest run that breaks {} ({}; {} tries):\n{}",
+        "smallest run that violates {} ({}; {} shrink runs):\n{}",
         outcome.broken().unwrap_or(""),
         shrunk.plan.size(),
         shrunk.tries,
@@ -49,12 +49,13 @@ pub(super) fn write(
     for violation in &shrunk.outcome.violations {
         println!("{violation}");
     }
-    println!("\nits trace before the end:\n{}", tail(&shrunk.outcome).join("\n"));
-    println!("\nwritten to {0}; run it again with: klamm scenario run {0}", file.display());
+    println!("\nlast trace events:\n{}", tail(&shrunk.outcome).join("\n"));
+    println!("\nwritten to {0}; to reproduce, run: klamm scenario run {0}", file.display());
     Ok(())
 }
 
-/// Runs a file that `klamm sim` wrote. Exit code: 0 every invariant held, 1 one did not.
+/// Runs a file written by `klamm sim`. Returns exit code 0 if no invariant is violated, and 1
+/// otherwise.
 pub(crate) fn replay(name: &str, file: &File, json: bool) -> ExitCode {
     let outcome = run(&file.plan);
     let broken = outcome.broken();
@@ -84,11 +85,11 @@ pub(crate) fn replay(name: &str, file: &File, json: bool) -> ExitCode {
     match (broken, &file.breaks) {
         (Some(_), _) => ExitCode::from(1),
         (None, Some(before)) => {
-            println!("{name}: every invariant holds; {before} did not when the file was written");
+            println!("{name}: no invariant violated ({before} was violated when the file was written)");
             ExitCode::SUCCESS
         }
         (None, None) => {
-            println!("{name}: every invariant holds");
+            println!("{name}: no invariant violated");
             ExitCode::SUCCESS
         }
     }

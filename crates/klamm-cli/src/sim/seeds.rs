@@ -1,4 +1,4 @@
-//! Seeds, run side by side.
+//! Runs seeds in parallel.
 
 use std::fmt::Write as _;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::Arguments;
 use super::closing::{Closing, Summary};
 
-/// What came of the seeds that are through.
+/// Totals over the completed seeds.
 #[derive(Default)]
 pub(super) struct Tally {
     seeds: u64,
@@ -41,9 +41,11 @@ impl Tally {
 impl Summary for Tally {
     fn text(&self, seconds: f64) -> String {
         let mut text = format!(
-            "{} seeds, {} with a violation; {} events and {:.0} simulated seconds in {seconds:.1} s ({:.0} events/s, {:.0}× time); {} records \
-             committed; {} expected losses, {} records lost that acks=1 acknowledged",
+            "{} seed{}, {} failed; {} events and {:.0} simulated seconds in {seconds:.1} s ({:.0} \
+             events/s, {:.0}× real time); {} records committed; {} expected losses, {} acks=1 records \
+             lost",
             self.seeds,
+            if self.seeds == 1 { "" } else { "s" },
             self.failed,
             self.events,
             self.simulated,
@@ -54,10 +56,10 @@ impl Summary for Tally {
             self.leader_ack_losses
         );
         if self.cut_short > 0 {
-            let _ = write!(text, "; {} runs cut short for their number of events", self.cut_short);
+            let _ = write!(text, "; {} runs stopped at the event limit", self.cut_short);
         }
         if self.inert > 0 {
-            let _ = write!(text, "; {} runs committed no record, and say nothing", self.inert);
+            let _ = write!(text, "; {} runs committed no records and are inconclusive", self.inert);
         }
         text
     }
@@ -72,8 +74,8 @@ impl Summary for Tally {
     }
 }
 
-/// Runs every seed, several at a time; stops early once one has failed. The failing run with the
-/// smallest seed.
+/// Runs the seeds in parallel, and stops early after a failure. Returns the failing run with the
+/// lowest seed.
 pub(super) fn run_all(
     arguments: &Arguments,
     wanted: &Wanted,
@@ -128,7 +130,7 @@ pub(super) fn run_all(
     failed.into_inner().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Tells of a seed that is through, as so many are now.
+/// Reports a completed seed. `seeds` is the number completed so far.
 fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &Outcome) {
     if arguments.json {
         let losses: Vec<_> = outcome.losses.iter().map(ToString::to_string).collect();
@@ -141,10 +143,11 @@ fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &
             })
         );
     } else if seeds.is_multiple_of(50) || outcome.broken().is_some() {
-        let verdict = outcome.broken().map_or_else(|| "ok".to_owned(), |id| format!("{id} does not hold"));
+        let verdict =
+            outcome.broken().map_or_else(|| "ok".to_owned(), |id| format!("FAILED ({id} violated)"));
         eprintln!("{seeds}/{total} seed {seed}: {verdict}");
     }
     if outcome.is_inert() {
-        eprintln!("warning: seed {seed} committed no record: no invariant of records was tried");
+        eprintln!("warning: seed {seed} committed no records, so the record invariants were not exercised");
     }
 }

@@ -1,4 +1,4 @@
-//! Whether the checker can fail: every old rule must break its invariant.
+//! Checks that the invariant checker can fail: every legacy behavior must violate its invariant.
 
 use std::process::ExitCode;
 
@@ -9,20 +9,22 @@ use serde_json::{Value, json};
 use super::Arguments;
 use super::closing::{Closing, Summary};
 
-/// What came of the old rules so far.
+/// Progress through the legacy behaviors.
 struct Rules {
     all: usize,
     tried: usize,
     found: usize,
-    /// The one that is brought back just now.
+    /// The behavior that is being tested.
     current: String,
 }
 
 impl Summary for Rules {
     fn text(&self, seconds: f64) -> String {
         let Self { all, tried, found, current } = self;
-        let text = format!("{tried} of {all} old rules tried in {seconds:.1} s, {found} broke an invariant");
-        if tried < all { format!("{text}; {current} was being tried") } else { text }
+        let text = format!(
+            "tested {tried} of {all} legacy behaviors in {seconds:.1} s, {found} violated an invariant"
+        );
+        if tried < all { format!("{text}; {current} was in progress") } else { text }
     }
 
     fn json(&self, seconds: f64, interrupted: bool) -> Value {
@@ -33,8 +35,8 @@ impl Summary for Rules {
     }
 }
 
-/// Brings back one old rule after the other, and prints what each breaks. Exit code: 1 if one has
-/// broken nothing.
+/// Enables each legacy behavior in turn and prints the invariant that it violates. Returns exit
+/// code 1 if any violates none.
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     let (seeds, tries) = (arguments.seeds, arguments.tries);
     let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
@@ -42,7 +44,7 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     let rules = Rules { all: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
     let closing = Closing::begin(rules, arguments.json)?;
     if !arguments.json {
-        println!("| switch | invariant | a seed that finds it | smallest run |\n|---|---|---|---|");
+        println!("| legacy behavior | invariant | failing seed | smallest run |\n|---|---|---|---|");
     }
     let mut blind = false;
     let mut bring_back = |name: String, find: &dyn Fn() -> Option<(u64, Shrunk)>| {
@@ -79,7 +81,7 @@ fn row(arguments: &Arguments, name: &str, found: Option<(u64, Shrunk)>) -> Strin
         );
     }
     let count = (arguments.seeds.last - arguments.seeds.first).saturating_add(1);
-    format!("| `{name}` | nothing in {count} seed{} | | |", if count == 1 { "" } else { "s" })
+    format!("| `{name}` | no violation in {count} seed{} | | |", if count == 1 { "" } else { "s" })
 }
 
 fn object(name: &str, found: Option<(u64, Shrunk)>) -> String {

@@ -1,4 +1,4 @@
-//! A trace in a file: a line of JSON that says what it is, then one for each event.
+//! The trace file format: a JSON header line, followed by one JSON line per event.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -12,13 +12,13 @@ use serde_json::{Map, Value, json};
 use crate::errors::Mistake;
 use crate::replay::{extent, mistake};
 
-/// The version of the format.
+/// The trace file format version.
 const VERSION: u64 = 1;
 const HEAD: &str = "klamm_trace";
-/// What a recording begins with.
+/// The magic bytes at the start of a recording.
 const RECORDING: &[u8] = b"KLAMMREC";
 
-/// An event as a file has it.
+/// A trace event as stored in a trace file.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Entry {
     pub(crate) id: u64,
@@ -29,7 +29,7 @@ pub(crate) struct Entry {
     pub(crate) topic: Option<String>,
     pub(crate) partition: Option<i32>,
     pub(crate) text: String,
-    /// The same in plain English; `None` in files of older releases.
+    /// The event as an English sentence. `None` in files from older releases.
     pub(crate) sentence: Option<String>,
 }
 
@@ -50,14 +50,14 @@ impl From<&TraceEvent> for Entry {
 }
 
 impl Entry {
-    /// As it is printed, like a trace event.
+    /// Formats the entry in the same way as a trace event.
     pub(crate) fn line(&self) -> String {
         let node = self.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
         let cause = self.cause.map_or_else(String::new, |cause| format!(" (after #{cause})"));
         format!("#{} {} [{node}] {}{cause}", self.id, self.at, self.text)
     }
 
-    /// What a story needs of it; `None` where the file has no sentences.
+    /// Returns the data needed to explain the event, or `None` if the file has no sentences.
     pub(crate) fn scene(&self) -> Option<Scene> {
         Some(Scene {
             at: self.at,
@@ -82,11 +82,12 @@ impl Entry {
     }
 
     fn read(line: &str) -> Result<Self, String> {
-        let value: Value = serde_json::from_str(line).map_err(|error| format!("is not JSON: {error}"))?;
+        let value: Value =
+            serde_json::from_str(line).map_err(|error| format!("is not valid JSON: {error}"))?;
         let number = |name: &str| value.get(name).and_then(Value::as_u64);
         let small = |name: &str| value.get(name).and_then(Value::as_i64).and_then(|n| i32::try_from(n).ok());
         let text = |name: &str| value.get(name).and_then(Value::as_str).map(str::to_owned);
-        let missing = |name: &str| format!("is no trace event: it has no {name}");
+        let missing = |name: &str| format!("is not a trace event: missing field `{name}`");
         Ok(Self {
             id: number("id").ok_or_else(|| missing("id"))?,
             cause: number("cause"),
@@ -101,7 +102,7 @@ impl Entry {
     }
 }
 
-/// Writes a trace down while it happens.
+/// A streaming writer for trace files.
 pub(crate) struct Writer(BufWriter<File>);
 
 impl Writer {
@@ -112,7 +113,7 @@ impl Writer {
             out.flush()?;
             Ok::<_, std::io::Error>(Self(out))
         };
-        create().map_err(|error| Mistake(format!("cannot write a trace to {}: {error}", path.display())))
+        create().map_err(|error| Mistake(format!("cannot write the trace to {}: {error}", path.display())))
     }
 
     pub(crate) fn event(&mut self, event: &TraceEvent) -> std::io::Result<()> {
@@ -124,27 +125,27 @@ impl Writer {
     }
 }
 
-/// Whether a file that begins so is a recording.
+/// Returns whether `bytes` is the start of a recording.
 pub(crate) fn is_recording(bytes: &[u8]) -> bool {
     bytes.starts_with(RECORDING)
 }
 
-/// Whether a file that begins so is a trace.
+/// Returns whether `bytes` is the start of a trace file.
 pub(crate) fn is_trace(bytes: &[u8]) -> bool {
     bytes.starts_with(format!("{{\"{HEAD}").as_bytes())
 }
 
-/// Every event of a file: a trace, or a recording, which is replayed for it. And whether they are
-/// those of the run that the file is of.
+/// Reads all events from a trace file, or from a recording by replaying it. Also returns whether
+/// they match the original run.
 pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity), Mistake> {
     let name = path.display();
     let unreadable = |error: std::io::Error| Mistake(format!("cannot read {name}: {error}"));
     let file = File::open(path).map_err(unreadable)?;
-    // Its beginning first: what is neither may have no end.
+    // Check the first bytes before reading the rest: an unrelated file may be endless.
     let mut bytes = Vec::new();
     (&file).take(HEAD.len() as u64 + 2).read_to_end(&mut bytes).map_err(unreadable)?;
     if !is_recording(&bytes) && !is_trace(&bytes) {
-        return Err(Mistake(format!("{name} is neither a trace nor a recording of klamm's")));
+        return Err(Mistake(format!("{name} is not a klamm trace or recording")));
     }
     if !is_recording(&bytes) {
         (&file).read_to_end(&mut bytes).map_err(unreadable)?;
@@ -156,8 +157,8 @@ pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity
         let fidelity = replayed.map_err(|error| mistake(path, &error))?;
         return Ok((entries, fidelity));
     }
-    let text = String::from_utf8(bytes)
-        .map_err(|_| Mistake(format!("{name} is neither a trace nor a recording of klamm's")))?;
+    let text =
+        String::from_utf8(bytes).map_err(|_| Mistake(format!("{name} is not a klamm trace or recording")))?;
     let whole = if cut_short { text.rfind('\n').map_or(0, |end| end + 1) } else { text.len() };
     let entries = parse(&text[..whole]).map_err(|(line, why)| match line {
         0 => Mistake(format!("{name} {why}")),
@@ -166,26 +167,29 @@ pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity
     Ok((entries, Fidelity::Same))
 }
 
-/// The line that is wrong, counted from 1, or 0 for the file as a whole; and why.
+/// Parses a trace file. The error is the 1-based line number (0 for the whole file) and the reason.
 fn parse(text: &str) -> Result<Vec<Entry>, (usize, String)> {
     let head = text.lines().next().and_then(|line| serde_json::from_str::<Value>(line).ok());
     match head.as_ref().and_then(|head| head.get(HEAD)).and_then(Value::as_u64) {
         Some(VERSION) => {}
         Some(found) => {
-            return Err((0, format!("has trace format {found}, this klamm reads format {VERSION}")));
+            return Err((
+                0,
+                format!("has trace format {found}, but this version of klamm reads format {VERSION}"),
+            ));
         }
-        None => return Err((0, "is neither a trace nor a recording of klamm's".to_owned())),
+        None => return Err((0, "is not a klamm trace or recording".to_owned())),
     }
     let count = text.lines().count();
     if !text.ends_with('\n') {
-        return Err((count, "is cut short; --cut-short shows what is whole of it".to_owned()));
+        return Err((count, "is truncated; use --allow-truncated to show its complete entries".to_owned()));
     }
     let mut seen = BTreeMap::new();
     let mut entries = Vec::with_capacity(count);
     for (line, at) in text.lines().zip(1..).skip(1) {
         let entry = Entry::read(line).map_err(|why| (at, why))?;
         if let Some(earlier) = seen.insert(entry.id, at) {
-            return Err((at, format!("has the event {} of line {earlier} again", entry.id)));
+            return Err((at, format!("repeats event {} from line {earlier}", entry.id)));
         }
         entries.push(entry);
     }
@@ -233,20 +237,20 @@ mod tests {
         assert_eq!(why("hello\n").0, 0);
         assert_eq!(
             why("{\"klamm_trace\":9}\n"),
-            (0, "has trace format 9, this klamm reads format 1".to_owned())
+            (0, "has trace format 9, but this version of klamm reads format 1".to_owned())
         );
         assert_eq!(
             why(&format!("{HEADER}{event}\n{}", &event[..20])),
-            (3, "is cut short; --cut-short shows what is whole of it".to_owned())
+            (3, "is truncated; use --allow-truncated to show its complete entries".to_owned())
         );
         assert_eq!(
             why(&format!("{HEADER}{{\"id\":1}}\n")),
-            (2, "is no trace event: it has no at".to_owned())
+            (2, "is not a trace event: missing field `at`".to_owned())
         );
-        assert!(why(&format!("{HEADER}{event}\nnonsense\n")).1.starts_with("is not JSON"));
+        assert!(why(&format!("{HEADER}{event}\nnonsense\n")).1.starts_with("is not valid JSON"));
         assert_eq!(
             why(&format!("{HEADER}{event}\n{event}\n")),
-            (3, "has the event 1 of line 2 again".to_owned())
+            (3, "repeats event 1 from line 2".to_owned())
         );
     }
 }

@@ -1,4 +1,4 @@
-//! `klamm trace`: what recorded traces hold, filtered and merged in the order of time.
+//! `klamm trace`: prints the events of trace files and recordings, filtered and merged by time.
 
 pub(crate) mod file;
 
@@ -12,39 +12,39 @@ use self::file::Entry;
 use crate::errors::Mistake;
 use crate::replay::verdict;
 
-/// Show what traces or recordings hold (`klamm serve --trace-file FILE`, `--record FILE`), merged
-/// in the order of time
+/// Print the events of trace files or recordings (from `klamm serve --trace-file` or `--record`),
+/// merged by time
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// Traces or recordings
+    /// Trace files or recordings
     #[arg(required = true)]
     file: Vec<PathBuf>,
-    /// Only what is about this topic
+    /// Show only events for this topic
     #[arg(long)]
     topic: Option<String>,
-    /// Only what is about a partition with this index
+    /// Show only events for this partition number
     #[arg(long)]
     partition: Option<i32>,
-    /// Only what this node decided
+    /// Show only events from this node
     #[arg(long)]
     node: Option<i32>,
-    /// Only events of this kind, such as `HighWatermarkMoved`
+    /// Show only events of this kind, such as `HighWatermarkMoved`
     #[arg(long, value_parser = clap::builder::PossibleValuesParser::new(klamm_node::TraceKind::NAMES), hide_possible_values = true)]
     kind: Option<String>,
-    /// Only from this time on, such as 1.5s, 200ms, 2m or 1h since the cluster's start
+    /// Show only events at or after this time since cluster start, such as 1.5s, 200ms, 2m or 1h
     #[arg(long, value_parser = time)]
     from: Option<Timestamp>,
-    /// Only until this time
+    /// Show only events at or before this time
     #[arg(long, value_parser = time)]
     to: Option<Timestamp>,
-    /// Instead: why this event came about (by the id that --json shows), in sentences and as
-    /// events, the first cause first
+    /// Explain the event with this id (as shown by --json) and print its chain of causes, root
+    /// cause first
     #[arg(long, value_name = "ID", conflicts_with_all = ["topic", "partition", "node", "kind", "from", "to"])]
     why: Option<u64>,
-    /// Show what is whole of files that are cut short, as those of a process that was killed
+    /// Show the complete entries of truncated files, such as those from a killed process
     #[arg(long)]
     cut_short: bool,
-    /// Print a line of JSON for each event
+    /// Print one JSON object per event
     #[arg(long)]
     json: bool,
 }
@@ -55,7 +55,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     {
         return Err(Mistake(format!("--from {from} is after --to {to}")).into());
     }
-    // All of them before anything is printed: a wrong file prints nothing.
+    // Read every file first, so that nothing is printed if one is invalid.
     let (mut entries, mut fidelities) = (Vec::new(), Vec::new());
     for file in &arguments.file {
         let (events, fidelity) = file::read(file, arguments.cut_short)?;
@@ -64,11 +64,13 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let shown: Vec<Entry> = match arguments.why {
         Some(_) if arguments.file.len() > 1 => {
-            return Err(Mistake("--why takes one file: each numbers its events".to_owned()).into());
+            return Err(
+                Mistake("--why requires a single file, because event ids are per file".to_owned()).into()
+            );
         }
         Some(id) => why(&entries, id)?,
         None => {
-            // Stable: what happened at one time stays in its file's order.
+            // The sort is stable: events with the same timestamp keep their order in the file.
             entries.sort_by_key(|entry| entry.at);
             entries.into_iter().filter(|entry| arguments.wants(entry)).collect()
         }
@@ -108,20 +110,20 @@ impl Arguments {
 
 fn why(entries: &[Entry], id: u64) -> Result<Vec<Entry>, Mistake> {
     let find = |id: u64| entries.iter().find(|entry| entry.id == id);
-    let mut next = Some(find(id).ok_or_else(|| Mistake(format!("the file has no event {id}")))?);
+    let mut next = Some(find(id).ok_or_else(|| Mistake(format!("event {id} not found in the file")))?);
     let mut chain = Vec::new();
     while let Some(entry) = next {
         chain.push(entry.clone());
-        // A cause comes before its effect, whatever a file claims.
+        // A cause must precede its effect. This rules out cycles in a malformed file.
         next = entry.cause.filter(|cause| *cause < entry.id).and_then(find);
     }
     chain.reverse();
     Ok(chain)
 }
 
-/// Reads `1.5s`, `200ms`, `2m`, `1h`; a number alone is seconds.
+/// Parses `1.5s`, `200ms`, `2m` or `1h`. A bare number is in seconds.
 fn time(text: &str) -> Result<Timestamp, String> {
-    let wrong = || format!("a time is written like 1.5s, 200ms, 2m or 1h, not {text:?}");
+    let wrong = || format!("invalid time {text:?}: expected a value such as 1.5s, 200ms, 2m or 1h");
     let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let unit = match &text[number.len()..] {
         "" | "s" => 1.0,

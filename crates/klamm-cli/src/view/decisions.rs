@@ -1,4 +1,4 @@
-//! A trace as the report of a run: what was decided, and why. There is no cluster to show with it.
+//! Converts a trace to a run report. The report has events and their causes, but no cluster state.
 
 use klamm_node::Timestamp;
 use klamm_scenario::weight_of;
@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 
 use crate::trace::file::Entry;
 
-/// What weighs as much gets a row of its own: all but what groups and transactions do. The rest
-/// stands in the row that comes after it.
+/// Minimum importance for an event to get its own timeline entry, which excludes only group and
+/// transaction events. Less important events are merged into the next entry.
 const WEIGHTY: u8 = 2;
 
-/// The JSON that `klamm scenario run --json` would print of such a run.
+/// Returns the report in the format of `klamm scenario run --json`.
 pub(super) fn report(name: &str, entries: &[Entry]) -> String {
     let weight = |entry: &Entry| entry.kind.parse().ok().and_then(weight_of);
     let is_last = |entry: &Entry| weight(entry) >= Some(WEIGHTY) && !is_internal(entry);
@@ -18,19 +18,19 @@ pub(super) fn report(name: &str, entries: &[Entry]) -> String {
         .split_inclusive(is_last)
         .map(|part| match part.last() {
             Some(last) if is_last(last) => row(sentence(last), last.at, part),
-            last => row("The trace ends", last.map_or(Timestamp::ZERO, |last| last.at), part),
+            last => row("End of trace", last.map_or(Timestamp::ZERO, |last| last.at), part),
         })
         .collect();
     if steps.is_empty() {
         steps.push(row("The trace is empty", Timestamp::ZERO, &[]));
     }
     let run = json!({
-        "id": name, "title": "what was decided", "version": null, "variant": null, "held": true, "steps": steps,
+        "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "steps": steps,
     });
     json!({ "held": true, "runs": [run] }).to_string()
 }
 
-/// Kafka's own topics are seldom what one looks for.
+/// Returns whether the event is about an internal topic. Those are rarely of interest.
 fn is_internal(entry: &Entry) -> bool {
     entry.topic.as_deref().is_some_and(|topic| topic.starts_with("__"))
 }

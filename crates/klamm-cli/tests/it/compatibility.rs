@@ -1,8 +1,8 @@
-//! Files that an older klamm wrote, opened by this one: what `docs/compatibility.md` promises.
+//! Tests that files from an older klamm release can be read, as `docs/compatibility.md` promises.
 //!
-//! `fixtures/77211cb.tar.gz` was written by `klamm serve` of that commit, with three brokers, a
-//! `--data-dir`, a `--record` and a `--trace-file`, while Apache's Java client did what the
-//! constants and functions below say.
+//! `fixtures/77211cb.tar.gz` was written by `klamm serve` at that commit, with three brokers,
+//! `--data-dir`, `--record` and `--trace-file`. Apache Kafka's Java client wrote the data that the
+//! constants and functions below describe.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -21,7 +21,7 @@ use crate::process::{Served, klamm, klamm_ok};
 const BASE: i64 = 1_700_000_000_000;
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
-/// What 77211cb wrote: `data`, `run.rec` and `run.trace`.
+/// Unpacks the fixture, which contains `data`, `run.rec` and `run.trace`.
 fn unpacked() -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/77211cb.tar.gz");
@@ -36,8 +36,8 @@ fn record(partition: i32, offset: i64, timestamp: i64, key: &str, value: Option<
     })
 }
 
-/// Every record of a partition of `orders`: ten in each codec, and in partition 0 those of two
-/// transactions.
+/// Returns the expected records of a partition of `orders`: ten per codec, plus two transactions in
+/// partition 0.
 fn orders(partition: i32) -> Vec<serde_json::Value> {
     let mut records = Vec::new();
     let mut add = |offset: i64, timestamp: i64, key: &str, value: Option<&str>, codec: &str| {
@@ -83,7 +83,7 @@ fn ask(broker: &str, api_key: ApiKey, api_version: i16, request: &Request) -> Re
     decode_response(api_key, api_version, frame.into()).unwrap().1
 }
 
-/// What is set on a topic itself.
+/// Returns the config overrides of a topic.
 fn configs(served: &Served, topic: &'static str) -> Vec<(String, String)> {
     const OF_TOPIC: i8 = 1;
     let resource = DescribeConfigsResource::default()
@@ -102,7 +102,7 @@ fn configs(served: &Served, topic: &'static str) -> Vec<(String, String)> {
 fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
     let dir = unpacked();
     let data = dir.path().join("data");
-    // However old the offsets have grown.
+    // Keep committed offsets regardless of the fixture's age.
     let keep = "offsets.retention.minutes=2147483647";
     let served = Served::start(&["--data-dir", data.to_str().unwrap(), "--config", keep]);
 
@@ -135,7 +135,7 @@ fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
         assert_eq!(rows, offsets, "{said}");
     }
 
-    // Who reads committed records is told by the leader which of them were aborted.
+    // The leader reports the aborted transactions to `read_committed` consumers.
     let partition =
         FetchPartition::default().with_partition(0).with_fetch_offset(56).with_partition_max_bytes(1 << 20);
     let topic = FetchTopic::default().with_topic(TopicName("orders".into())).with_partitions(vec![partition]);
@@ -153,7 +153,7 @@ fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
     let aborted = partition.aborted_transactions.iter().flatten().map(|aborted| aborted.first_offset);
     assert_eq!((partition.last_stable_offset, aborted.collect::<Vec<_>>()), (60, vec![56]));
 
-    // And it goes on.
+    // The log still accepts appends.
     klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "orders", "--partition", "1"], "new\n");
     let last = consumed(&served, "orders", 1).pop().unwrap();
     assert_eq!((&last["offset"], &last["value"]), (&50.into(), &"new".into()));
@@ -176,8 +176,8 @@ fn a_recording_and_a_trace_of_77211cb_are_shown_as_they_were() {
     let arguments = ["--topic", "orders", "--kind", "Appended"];
     let traced = klamm_ok(&[&["trace", &*trace], &arguments[..]].concat(), "");
     assert!(traced.lines().count() >= 3 * 3 * CODECS.len(), "{traced}");
-    // What this klamm decides in the same run is what that one did. It tells more, and so counts
-    // otherwise.
+    // Replaying produces the same events as the old release did. Ignore the ids, which differ
+    // because this release emits additional events.
     let told = |trace: &str| {
         let events = trace.lines().map(|line| line.split_once(' ').unwrap().1);
         events.map(|event| event.split(" (after").next().unwrap().to_owned()).collect::<Vec<_>>()

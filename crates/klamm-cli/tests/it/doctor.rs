@@ -1,4 +1,4 @@
-//! `klamm doctor` and `klamm lag`, as a person or a script meets them.
+//! Tests of `klamm doctor` and `klamm lag`.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
@@ -8,15 +8,15 @@ use serde_json::{Value, json};
 
 use crate::process::{Served, klamm, klamm_ok};
 
-/// What a command says: its exit code, and what it printed on both ways out.
+/// Runs klamm and returns its exit code, stdout and stderr.
 fn said(arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = klamm(arguments);
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (output.status.code(), text(output.stdout), text(output.stderr))
 }
 
-/// Somebody who answers the first request of each connection with these bytes, and closes it, or
-/// says nothing more.
+/// Starts a fake broker that responds to the first request of each connection with `response`, then
+/// closes the connection or stays silent.
 fn stranger(answer: &'static [u8], closes: bool) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -40,25 +40,26 @@ fn who_cannot_look_says_why() {
         assert_eq!((code, out.as_str(), err.lines().count()), (Some(2), "", 1), "{err}");
         err
     };
-    assert!(doctor("127.0.0.1:1").starts_with("klamm: cannot reach a broker at 127.0.0.1:1: "));
-    assert!(doctor("nothing").starts_with("klamm: cannot reach a broker at nothing: "));
+    assert!(doctor("127.0.0.1:1").starts_with("klamm: cannot connect to a broker at 127.0.0.1:1: "));
+    assert!(doctor("nothing").starts_with("klamm: cannot connect to a broker at nothing: "));
     let tls = doctor(&stranger(b"\x15\x03\x03\0\x02\x02\x50", true));
+    assert!(tls.contains(
+        "did not respond like a Kafka broker: the listener requires TLS: pass --command-config a file"
+    ));
     assert!(
-        tls.contains("does not answer like a Kafka broker: it asks for TLS: give --command-config a file")
+        doctor(&stranger(b"", true))
+            .contains("the broker closed the connection: it requires TLS, or is older")
     );
-    assert!(doctor(&stranger(b"", true)).contains("it closed the connection: it asks for TLS, or is older"));
-    assert!(doctor(&stranger(b"", false)).ends_with("no answer after 500ms\n"));
-    assert!(doctor(&stranger(b"HTTP/1.1 400 Bad Request\r\n\r\n", true)).contains("a response of"));
-    // ApiVersions, version 0: its number, no error, and one API.
+    assert!(doctor(&stranger(b"", false)).ends_with("timed out after 500ms waiting for a response\n"));
+    assert!(doctor(&stranger(b"HTTP/1.1 400 Bad Request\r\n\r\n", true)).contains("invalid response size"));
+    // An ApiVersions v0 response: correlation id, no error, and one API.
     let old = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\0\0\0";
     assert!(doctor(&stranger(old, false)).contains("older than Kafka 0.10"));
     let new = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\x63\0\x64";
-    assert!(
-        doctor(&stranger(new, false)).contains("serves Metadata in versions 99 to 100, and this program")
-    );
-    // One that asks for a login answers this, and closes the connection at the next request.
+    assert!(doctor(&stranger(new, false)).contains("supports Metadata versions 99 to 100, but this client"));
+    // A SASL listener responds to ApiVersions, then closes the connection on the next request.
     let login = b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x03\0\0\0\x0d";
-    assert!(doctor(&stranger(login, true)).contains("it may ask for a login (SASL)"));
+    assert!(doctor(&stranger(login, true)).contains("it may require SASL authentication"));
 }
 
 #[test]
@@ -69,10 +70,7 @@ fn wrong_thresholds_are_named_with_their_line() {
     let file = file.to_str().unwrap();
     let (code, _, err) = said(&["doctor", "--thresholds", file]);
     assert_eq!(code, Some(2));
-    assert!(
-        err.starts_with(&format!("klamm: {file}: line 2: there is no threshold \"lag-record\"")),
-        "{err}"
-    );
+    assert!(err.starts_with(&format!("klamm: {file}: line 2: unknown threshold \"lag-record\"")), "{err}");
     let (code, _, err) = said(&["doctor", "--thresholds", "/nowhere"]);
     assert_eq!((code, err.starts_with("klamm: cannot read /nowhere: ")), (Some(2), true), "{err}");
 }
@@ -89,7 +87,7 @@ fn a_report_has_an_exit_code_and_a_score() {
     let (code, out, err) = said(&[&["doctor"], &at[..]].concat());
     assert_eq!((code, err.as_str()), (Some(1), ""), "{out}");
     assert!(out.starts_with("at risk, 90 of 100 (durability -10)\n"), "{out}");
-    assert!(out.contains("\nWARNING  1 topic with one replica\n  alone  1 partition\n"), "{out}");
+    assert!(out.contains("\nWARNING  1 topic with replication factor 1\n  alone  1 partition\n"), "{out}");
     assert!(out.contains("\n  $ echo '{\"partitions\":[{\"partition\":0,"), "{out}");
 
     let (code, out, _) = said(&[&["doctor", "--json"], &at[..]].concat());
@@ -114,14 +112,14 @@ fn who_watches_reads_what_has_changed() {
     assert_eq!(lines.next().unwrap(), "healthy, 100 of 100");
     assert_eq!(lines.next().unwrap(), "brokers 3, topics 0, partitions 0, groups 0");
     klamm_ok(&[&["topics", "create", "alone:1:1"], &at[..]].concat(), "");
-    assert_eq!(lines.next().unwrap(), "+ warning: 1 topic with one replica: alone");
+    assert_eq!(lines.next().unwrap(), "+ warning: 1 topic with replication factor 1: alone");
     klamm_ok(&[&["topics", "delete", "alone"], &at[..]].concat(), "");
-    assert_eq!(lines.next().unwrap(), "- warning: 1 topic with one replica: alone");
+    assert_eq!(lines.next().unwrap(), "- warning: 1 topic with replication factor 1: alone");
     watch.kill().unwrap();
     watch.wait().unwrap();
 }
 
-/// Writes down a group's position, as a transactional producer does.
+/// A scenario that commits a group offset through a transactional producer.
 const COMMIT: &str = r#"
 scenario "COMMIT" title="a position of three records, one of them read"
 topic numbers replicas="1"
@@ -168,10 +166,13 @@ fn lag_is_shown_by_group_topic_and_partition() {
     assert_eq!(serde_json::from_str::<Value>(&out).unwrap(), group);
 
     for (arguments, wrong) in [
-        (["--group", "nobody"], "there is no group nobody"),
-        (["--topic", "nothing"], "there is no topic nothing"),
-        (["--topic", "numbers:7"], "topic numbers has no partition 7, only 1 from 0 on"),
-        (["--topic", "numbers:x"], "bad topic \"numbers:x\": partitions are numbers, as in orders:0,2"),
+        (["--group", "nobody"], "group nobody does not exist"),
+        (["--topic", "nothing"], "topic nothing does not exist"),
+        (["--topic", "numbers:7"], "topic numbers has no partition 7 (partition count: 1)"),
+        (
+            ["--topic", "numbers:x"],
+            "invalid --topic \"numbers:x\": partitions must be numbers, as in orders:0,2",
+        ),
     ] {
         assert_eq!(lag(&arguments), (Some(1), vec![], format!("klamm: {wrong}\n")));
     }

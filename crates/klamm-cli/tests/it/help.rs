@@ -1,4 +1,4 @@
-//! What a terminal is shown.
+//! Tests of terminal output: help width and colors.
 
 use std::process::Command;
 
@@ -13,7 +13,7 @@ fn help_fits_the_terminal() {
     }
 }
 
-/// `script` gives the program a terminal.
+/// Uses `script` to run klamm in a pseudo-terminal.
 #[test]
 #[cfg(target_os = "linux")]
 fn colours_are_for_terminals_that_want_them() {

@@ -1,4 +1,4 @@
-//! `klamm serve --data-dir`, killed while somebody writes.
+//! Tests killing `klamm serve --data-dir` while producers are writing.
 
 use std::collections::VecDeque;
 use std::io::{self, Read as _, Write as _};
@@ -14,12 +14,12 @@ use klamm_wire::{ApiKey, BatchBuilder, Request};
 use crate::process::{Served, klamm_ok};
 
 const PARTITIONS: i32 = 3;
-/// Records on their way at a time.
+/// Number of records in flight per partition.
 const WINDOW: usize = 16;
-/// Long enough that a few hundred are more than the machine writes in one go.
+/// Large enough that a few hundred records exceed what the machine writes in one operation.
 const PADDING: usize = 20_000;
 
-/// (offset, value) of each record that was acknowledged.
+/// The offset and value of each acknowledged record.
 type Acknowledged = Mutex<Vec<(usize, String)>>;
 
 fn send(stream: &mut TcpStream, partition: i32, value: &str) -> io::Result<()> {
@@ -41,7 +41,7 @@ fn send(stream: &mut TcpStream, partition: i32, value: &str) -> io::Result<()> {
     stream.write_all(&encode_request(&header, &Request::Produce(request)).unwrap())
 }
 
-/// The offset of the next record that is answered, or its error.
+/// Reads the next Produce response and returns its base offset or error code.
 fn answer(stream: &mut TcpStream) -> io::Result<Result<i64, i16>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
@@ -53,14 +53,14 @@ fn answer(stream: &mut TcpStream) -> io::Result<Result<i64, i16>> {
     Ok(if partition.error_code == 0 { Ok(partition.base_offset) } else { Err(partition.error_code) })
 }
 
-/// Writes numbered records until the broker is gone.
+/// Produces numbered records until the connection fails.
 fn write(bootstrap: &str, partition: i32, round: usize, acknowledged: &Acknowledged) {
     let mut numbers = 0..;
     let mut value = || format!("{round}/{}/{}", numbers.next().unwrap(), "x".repeat(PADDING));
     let note =
         |offset: i64, value| acknowledged.lock().unwrap().push((usize::try_from(offset).unwrap(), value));
     let first = value();
-    // Whoever leads the partition takes the first one. It may be another a moment later.
+    // Find the leader by trying each broker in turn. Leadership may still be changing.
     let leader = bootstrap.split(',').cycle().find_map(|address| {
         let mut stream = TcpStream::connect(address).ok()?;
         send(&mut stream, partition, &first).ok()?;
@@ -77,7 +77,7 @@ fn write(bootstrap: &str, partition: i32, round: usize, acknowledged: &Acknowled
             sent.push_back(value);
         }
         let Ok(offset) = answer(&mut stream) else { return };
-        note(offset.expect("the leader stays"), sent.pop_front().unwrap());
+        note(offset.expect("the leader does not change"), sent.pop_front().unwrap());
     }
 }
 
@@ -99,7 +99,7 @@ fn what_was_acknowledged_is_there_after_a_kill() {
             }
             let begun = Instant::now();
             while acknowledged.iter().zip(&before).any(|(list, before)| count(list) < before + enough) {
-                assert!(begun.elapsed() < Duration::from_secs(60), "the records are not taken");
+                assert!(begun.elapsed() < Duration::from_secs(60), "timed out waiting for acknowledgements");
                 std::thread::sleep(Duration::from_millis(1));
             }
             served.signal("KILL");
@@ -111,12 +111,12 @@ fn what_was_acknowledged_is_there_after_a_kill() {
             let consume =
                 ["consume", "--bootstrap", served.bootstrap(), "t", "--exit", "--partition", &partition];
             let text = klamm_ok(&consume, "");
-            // After its place and key.
+            // The value is the third column, after the position and the key.
             let values: Vec<_> = text.lines().filter_map(|line| line.split('\t').nth(2)).collect();
             for (offset, value) in &*acknowledged.lock().unwrap() {
                 assert_eq!(values.get(*offset), Some(&value.as_str()), "offset {offset} of t-{partition}");
             }
-            // What else is there was sent, and in this order.
+            // Any unacknowledged records in the log are in the order in which they were sent.
             let sent = |value: &str| {
                 let mut words = value.split('/').map(|word| word.parse::<usize>().ok());
                 (words.next().flatten().unwrap(), words.next().flatten().unwrap())

@@ -1,4 +1,4 @@
-//! `klamm serve --listener`: who comes by another door is told the addresses there.
+//! Tests of `klamm serve --listener`: each listener advertises its own addresses.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, StrBytes};
 
 use crate::process::{Served, klamm, klamm_ok};
 
-/// What a broker answers.
+/// Sends one request to a broker and returns the response.
 fn ask(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<RequestKind>) -> ResponseKind {
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     let mut stream = TcpStream::connect(address).unwrap();
@@ -23,7 +23,8 @@ fn ask(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<Requ
     decode_response(api_key, api_version, frame.into()).unwrap().1
 }
 
-/// The brokers' addresses, as each answer that lists them has them, and as FindCoordinator has one.
+/// Returns the broker addresses from Metadata and DescribeCluster, and the coordinator address from
+/// FindCoordinator.
 fn told(bootstrap: &str) -> [String; 3] {
     let broker = bootstrap.split(',').next().unwrap();
     let joined = |mut brokers: Vec<(i32, StrBytes, i32)>| {
@@ -33,15 +34,17 @@ fn told(bootstrap: &str) -> [String; 3] {
     };
     let ResponseKind::Metadata(metadata) = ask(broker, ApiKey::Metadata, 12, MetadataRequest::default())
     else {
-        panic!("no Metadata")
+        panic!("expected a Metadata response")
     };
     let brokers = metadata.brokers.into_iter().map(|one| (one.node_id.0, one.host, one.port)).collect();
     let cluster = ask(broker, ApiKey::DescribeCluster, 0, DescribeClusterRequest::default());
-    let ResponseKind::DescribeCluster(cluster) = cluster else { panic!("no DescribeCluster") };
+    let ResponseKind::DescribeCluster(cluster) = cluster else {
+        panic!("expected a DescribeCluster response")
+    };
     let described = cluster.brokers.into_iter().map(|one| (one.broker_id.0, one.host, one.port)).collect();
     let group = FindCoordinatorRequest::default().with_coordinator_keys(vec!["group".into()]);
     let ResponseKind::FindCoordinator(found) = ask(broker, ApiKey::FindCoordinator, 4, group) else {
-        panic!("no FindCoordinator")
+        panic!("expected a FindCoordinator response")
     };
     let coordinator = &found.coordinators[0];
     [joined(brokers), joined(described), format!("{}:{}", coordinator.host, coordinator.port)]
@@ -81,10 +84,10 @@ fn ports_are_told_as_they_are_reached() {
 #[test]
 fn what_is_no_listener_is_refused() {
     for (listeners, expected) in [
-        (&["outside"][..], "a listener is NAME=HOST:PORT, with @HOST or @HOST:PORT behind it"),
-        (&["a=127.0.0.1:0", "A=127.0.0.1:0"], "two listeners are called A"),
-        (&["plaintext=127.0.0.1:0"], "PLAINTEXT is the first one's"),
-        (&["a=127.0.0.1:65535"], "3 brokers do not fit between port 65535 and port 65535"),
+        (&["outside"][..], "expected NAME=HOST:PORT, optionally followed by @HOST or @HOST:PORT"),
+        (&["a=127.0.0.1:0", "A=127.0.0.1:0"], "duplicate listener name A"),
+        (&["plaintext=127.0.0.1:0"], "the first listener is PLAINTEXT"),
+        (&["a=127.0.0.1:65535"], "3 brokers need consecutive ports from 65535, which exceeds port 65535"),
         (&["a=127.0.0.1:0@b/c"], "cannot advertise \"b/c\""),
     ] {
         let options = listeners.iter().flat_map(|listener| ["--listener", listener]);

@@ -1,4 +1,4 @@
-//! `topics`, `produce`, `consume` and `groups` against a cluster.
+//! Tests of `topics`, `produce`, `consume` and `groups` against a cluster.
 
 use crate::process::{Served, klamm, klamm_ok};
 
@@ -54,7 +54,7 @@ fn consume_begins_where_it_is_told_and_stops_after_a_count() {
     assert_eq!((&record["offset"], &record["value"], &record["key"]), (&2.into(), &"two".into(), &().into()));
     let output = klamm(&[&["consume"], &at[..], &["numbers", "--from", "99"]].concat());
     assert_eq!(output.status.code(), Some(1));
-    assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: offset 99 is not in numbers-0\n");
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: offset 99 is out of range for numbers-0\n");
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn each_topic_and_group_gets_its_own_answer() {
     assert_eq!((code, out.as_str()), (Some(1), created));
     assert_eq!(err, "klamm: topic a: Topic 'a' already exists. (TOPIC_ALREADY_EXISTS)\n");
     let (code, out, _) = said(&["topics", "create", "e", "f:0", "--bootstrap", at]);
-    assert_eq!((code, out.as_str()), (Some(2), ""), "one is wrong, and none is created");
+    assert_eq!((code, out.as_str()), (Some(2), ""), "nothing is created if one spec is invalid");
     let (code, out, err) = said(&["topics", "delete", "a", "no", "nor", "b", "--bootstrap", at]);
     assert_eq!((code, out.as_str()), (Some(1), "deleted a\ndeleted b\n"));
     assert_eq!(err.lines().count(), 2, "{err}");
@@ -155,10 +155,7 @@ transaction p commit
     );
     let output = klamm(&["groups", "--bootstrap", served.bootstrap(), "describe", "nobody"]);
     assert_eq!(output.status.code(), Some(1));
-    assert_eq!(
-        String::from_utf8_lossy(&output.stderr),
-        "klamm: there is no classic or consumer group nobody\n"
-    );
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: no classic or consumer group named nobody\n");
 }
 
 #[test]
@@ -178,6 +175,6 @@ fn a_partition_without_a_leader_is_named() {
     for from in ["earliest", "0"] {
         let output = klamm(&["consume", "--bootstrap", served.bootstrap(), "orders", "--from", from]);
         let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(said, "klamm: orders-0 has no leader; klamm doctor says more\n");
+        assert_eq!(said, "klamm: orders-0 has no leader; run `klamm doctor` for details\n");
     }
 }

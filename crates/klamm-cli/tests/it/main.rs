@@ -1,5 +1,5 @@
-//! The `klamm` binary, as a person or a script meets it.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Integration tests of the `klamm` binary.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 mod compatibility;
 mod doctor;

@@ -1,10 +1,10 @@
-//! Each mistake gets one clear line on stderr and exit code 2.
+//! Tests that each usage error prints one line on stderr and exits with code 2.
 
 use std::net::TcpListener;
 
 use crate::process::klamm;
 
-/// The one line that `klamm serve` with these arguments ends with.
+/// Runs `klamm serve`, expects a usage error, and returns its message.
 fn mistake(arguments: &[&str]) -> String {
     let output = klamm(&[&["serve"], arguments].concat());
     let said = String::from_utf8(output.stderr).unwrap();
@@ -33,19 +33,29 @@ fn a_config_value_that_kafka_refuses() {
 #[test]
 fn a_listener_that_is_not_there() {
     for (listeners, key, value, expected) in [
-        ("", "inter.broker.listener.name", "x", "the brokers have no listener of this name, but PLAINTEXT"),
+        (
+            "",
+            "inter.broker.listener.name",
+            "x",
+            "no broker listener has this name; expected one of: PLAINTEXT",
+        ),
         (
             "IN://:0,OUT://:0",
             "inter.broker.listener.name",
             "x",
-            "the brokers have no listener of this name, but IN, OUT",
+            "no broker listener has this name; expected one of: IN, OUT",
         ),
-        ("IN://:0", "advertised.listeners", "OUT://localhost:1", "listeners has no OUT, but IN"),
+        (
+            "IN://:0",
+            "advertised.listeners",
+            "OUT://localhost:1",
+            "OUT is not defined in listeners; expected one of: IN",
+        ),
         (
             "IN://:0",
             "advertised.listeners",
             "IN://0.0.0.0:1",
-            "no client can connect to 0.0.0.0; name a host, such as localhost",
+            "clients cannot connect to 0.0.0.0; advertise a host name, such as localhost",
         ),
     ] {
         let (listeners, set) = (format!("listeners={listeners}"), format!("{key}={value}"));
@@ -59,7 +69,8 @@ fn a_listener_that_is_not_there() {
             "--config",
             "security.inter.broker.protocol=SSL"
         ]),
-        "klamm: inter.broker.listener.name=PLAINTEXT: security.inter.broker.protocol is set too; leave one of them out\n"
+        "klamm: inter.broker.listener.name=PLAINTEXT: security.inter.broker.protocol is also set; set \
+         only one of them\n"
     );
 }
 
@@ -68,9 +79,7 @@ fn a_host_to_advertise_that_is_none() {
     for host in ["", "a b", "here:9092"] {
         assert_eq!(
             mistake(&["--port", "0", "--advertise", host]),
-            format!(
-                "klamm: cannot advertise {host:?}: a host name or an IP address is needed, without a port\n"
-            )
+            format!("klamm: cannot advertise {host:?}: expected a host name or IP address without a port\n")
         );
     }
 }
@@ -78,9 +87,9 @@ fn a_host_to_advertise_that_is_none() {
 #[test]
 fn a_bad_topic_spec() {
     let said = mistake(&["--port", "0", "--topic", "orders:six"]);
-    assert!(said.starts_with("klamm: bad topic \"orders:six\": "), "{said}");
+    assert!(said.starts_with("klamm: invalid topic \"orders:six\": "), "{said}");
     let said = mistake(&["--port", "0", "--brokers", "1", "--topic", "orders:6:3"]);
-    assert!(said.contains("3 replicas need 3 brokers, and there are 1"), "{said}");
+    assert!(said.contains("replication factor 3 exceeds the number of brokers (1)"), "{said}");
 }
 
 #[test]
@@ -88,7 +97,7 @@ fn a_busy_port() {
     let holder = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = holder.local_addr().unwrap().port().to_string();
     let said = mistake(&["--brokers", "1", "--port", &port]);
-    assert!(said.starts_with(&format!("klamm: port {port} of 127.0.0.1 is in use")), "{said}");
+    assert!(said.starts_with(&format!("klamm: port {port} on 127.0.0.1 is already in use")), "{said}");
 }
 
 #[test]
@@ -103,10 +112,7 @@ fn a_recording_that_cannot_be_written_or_is_not_there() {
     assert!(said.contains("/dev/null/recording"), "{said}");
     let output = klamm(&["replay", "/nowhere/recording"]);
     assert_eq!(output.status.code(), Some(2));
-    assert_eq!(
-        String::from_utf8_lossy(&output.stderr),
-        "klamm: there is no recording at /nowhere/recording\n"
-    );
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: recording not found: /nowhere/recording\n");
 }
 
 #[test]
@@ -114,6 +120,7 @@ fn a_broker_that_is_not_there_is_no_mistake_of_the_command_line() {
     let output = klamm(&["topics", "--bootstrap", "127.0.0.1:1"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(
-        String::from_utf8_lossy(&output.stderr).starts_with("klamm: cannot reach a broker at 127.0.0.1:1")
+        String::from_utf8_lossy(&output.stderr)
+            .starts_with("klamm: cannot connect to a broker at 127.0.0.1:1")
     );
 }

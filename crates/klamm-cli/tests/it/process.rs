@@ -1,14 +1,14 @@
-//! The binary as a process.
+//! Helpers that run the `klamm` binary.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::process::{Child, ChildStdout, Command, ExitStatus, Output, Stdio};
 
-/// Runs `klamm` to its end.
+/// Runs `klamm` to completion.
 pub(crate) fn klamm(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_klamm")).args(arguments).output().unwrap()
 }
 
-/// Runs `klamm` to its end with something to read, and gives what it printed.
+/// Runs `klamm` with `input` on stdin, asserts that it succeeds, and returns its stdout.
 pub(crate) fn klamm_ok(arguments: &[&str], input: &str) -> String {
     let output = klamm_fed(arguments, input.as_bytes());
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -16,7 +16,7 @@ pub(crate) fn klamm_ok(arguments: &[&str], input: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Runs `klamm` to its end with something to read.
+/// Runs `klamm` to completion with `input` on stdin.
 pub(crate) fn klamm_fed(arguments: &[&str], input: &[u8]) -> Output {
     let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
         .args(arguments)
@@ -29,26 +29,26 @@ pub(crate) fn klamm_fed(arguments: &[&str], input: &[u8]) -> Output {
     child.wait_with_output().unwrap()
 }
 
-/// A running `klamm serve --json`, or a proxy before one; killed when dropped.
+/// A running `klamm serve --json` or `klamm proxy --json` process. It is killed on drop.
 pub(crate) struct Served {
     child: Child,
     stdout: BufReader<ChildStdout>,
-    /// The line that it printed.
+    /// The JSON line printed at startup.
     pub(crate) line: serde_json::Value,
 }
 
 impl Served {
-    /// Serves on free ports and waits for the line.
+    /// Starts a cluster on free ports and waits until it is ready.
     pub(crate) fn start(arguments: &[&str]) -> Self {
         Self::start_at("0", arguments)
     }
 
-    /// Serves from a port on and waits for the line.
+    /// Starts a cluster whose first broker uses `port`, and waits until it is ready.
     pub(crate) fn start_at(port: &str, arguments: &[&str]) -> Self {
         Self::run(&[&["serve", "--json", "--port", port], arguments].concat())
     }
 
-    /// Runs a command that prints the line, and waits for it.
+    /// Runs a command and waits for its startup line.
     pub(crate) fn run(arguments: &[&str]) -> Self {
         let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
             .args(arguments)
@@ -62,18 +62,18 @@ impl Served {
         if line.is_empty() {
             let mut said = String::new();
             child.stderr.take().unwrap().read_to_string(&mut said).unwrap();
-            panic!("klamm {} ended: {said}", arguments.join(" "));
+            panic!("klamm {} exited: {said}", arguments.join(" "));
         }
         Self { child, stdout, line: serde_json::from_str(&line).unwrap() }
     }
 
-    /// Its `bootstrap.servers`.
+    /// Returns `bootstrap.servers`.
     pub(crate) fn bootstrap(&self) -> &str {
         self.line["bootstrap"].as_str().unwrap()
     }
 
-    /// Sends a signal by its name, waits for the end, and gives the exit status and what else was
-    /// printed.
+    /// Sends the named signal and waits for the process to exit. Returns the exit status and the
+    /// remaining stdout.
     pub(crate) fn signal(mut self, name: &str) -> (ExitStatus, String) {
         let pid = self.child.id().to_string();
         assert!(Command::new("kill").args(["-s", name, &pid]).status().unwrap().success());
@@ -82,7 +82,7 @@ impl Served {
         (self.child.wait().unwrap(), rest)
     }
 
-    /// Ends it, and gives what it logged.
+    /// Terminates the process and returns its stderr.
     pub(crate) fn log(mut self) -> String {
         let mut stderr = self.child.stderr.take().unwrap();
         self.signal("TERM");

@@ -1,4 +1,4 @@
-//! `klamm proxy` from its line to its end.
+//! Tests of `klamm proxy`, from startup to shutdown.
 
 use std::net::TcpListener;
 
@@ -32,7 +32,7 @@ fn a_cluster_that_is_gone_is_worth_a_line() {
     }
     let log = proxy.log();
     assert_eq!(log.lines().count(), 1, "{log}");
-    assert!(log.contains("WARN") && log.contains("clients are turned away"), "{log}");
+    assert!(log.contains("WARN") && log.contains("closing client connections"), "{log}");
 }
 
 #[test]
@@ -44,15 +44,18 @@ fn mistakes_get_a_sentence() {
         said
     };
     let no_address = said(&["--upstream", "kafka"], 2);
-    assert!(no_address.starts_with("klamm: --upstream: a cluster is found at HOST:PORT"), "{no_address}");
+    assert!(
+        no_address.starts_with("klamm: --upstream: invalid address \"kafka\": expected HOST:PORT"),
+        "{no_address}"
+    );
     let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let nobody = said(&["--upstream", &free], 1);
-    assert!(nobody.starts_with(&format!("klamm: no Kafka broker answers at {free}: ")), "{nobody}");
+    assert!(nobody.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")), "{nobody}");
     let cluster = Served::start(&["--brokers", "1"]);
     let port = cluster.bootstrap().rsplit_once(':').unwrap().1;
     let taken = said(&["--upstream", cluster.bootstrap(), "--port", port], 2);
     assert!(
-        taken.starts_with(&format!("klamm: port {port} of 127.0.0.1 is in use; choose another")),
+        taken.starts_with(&format!("klamm: port {port} on 127.0.0.1 is already in use; choose another")),
         "{taken}"
     );
 }

@@ -1,10 +1,10 @@
-//! What `produce` takes and `consume` gives, byte by byte.
+//! Byte-exact tests of `produce` input and `consume` output.
 
 use serde_json::{Value, json};
 
 use crate::process::{Served, klamm_fed, klamm_ok};
 
-/// Everything in a topic, as JSON, in the order of partitions and offsets.
+/// Returns all records of a topic as JSON, sorted by partition and offset.
 fn records(at: &str, topic: &str) -> Vec<Value> {
     let lines = klamm_ok(&["consume", "--bootstrap", at, topic, "--exit", "--json"], "");
     let mut records: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -41,8 +41,8 @@ fn a_topic_is_copied_through_json() {
     assert_eq!(refused.status.code(), Some(2));
     assert_eq!(
         String::from_utf8_lossy(&refused.stderr),
-        "klamm: line 2: narrow has no partition 2, it has 1 partitions; choose one for all with --partition \
-         (1 records were produced)\n"
+        "klamm: line 2: topic narrow has no partition 2 (partition count: 1); use --partition to send \
+         all records to one partition (1 records were produced)\n"
     );
     assert_eq!(records(at, "narrow").len(), 1);
 }

@@ -1,5 +1,5 @@
-//! `klamm scenario`: exit codes, reports, and the same files in virtual time, on listeners, and
-//! against a cluster.
+//! Tests of `klamm scenario`: exit codes, reports, and running in virtual time, on real listeners
+//! and against an external cluster.
 
 use std::path::{Path, PathBuf};
 use std::{fs, process::Output};
@@ -18,8 +18,8 @@ consume c
 expect { consumed c a b; }
 "#;
 
-/// What `klamm sim --sensitivity` makes of `transaction.version=0`: a record arrives when its
-/// transaction is over, and no leader asks.
+/// The case that `klamm sim --sensitivity` finds for `transaction.version=0`: a record arrives
+/// after its transaction has ended, and the leader does not verify it.
 const HANGING: &str = r#"
 simulation seed=19 profile="transactions" breaks="T5" {
     cluster brokers=4 controllers=3 latency-us=5000 jitter-us=0 duration-ms=60000
@@ -58,7 +58,7 @@ fn file(folder: &Path, name: &str, text: &str) -> String {
     path.display().to_string()
 }
 
-/// The scenarios in the repository, or a folder of them.
+/// Returns the path of the repository's `scenarios` directory, or of a subdirectory.
 fn scenarios(folder: &str) -> String {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../scenarios").join(folder);
     path.display().to_string()
@@ -76,7 +76,7 @@ fn the_exit_code_says_how_it_went() {
     let (code, out, _) = scenario(&["run", &failed]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("expected  consumed a\n") && out.contains("actual    consumed a b\n"), "{out}");
-    // One wrong file, and none is run.
+    // If one file is invalid, none is run.
     let (code, out, said) = scenario(&["run", &held, &wrong]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "{said}");
     assert!(
@@ -101,7 +101,7 @@ fn a_simulated_run_with_transactions_is_run_again() {
     assert!(out.contains("T5 NoHangingTransaction does not hold"), "{out}");
     let (code, out, _) = scenario(&["run", &verified]);
     assert_eq!(code, Some(0), "{out}");
-    assert!(out.contains("every invariant holds; T5 did not when the file was written"), "{out}");
+    assert!(out.contains("no invariant violated (T5 was violated when the file was written)"), "{out}");
     let (code, out, _) = scenario(&["run", &broken, "--json"]);
     let told: serde_json::Value = serde_json::from_str(&out).unwrap();
     assert_eq!(
@@ -116,7 +116,7 @@ fn a_new_scenario_runs_as_it_is_written() {
     let path = folder.path().join("mine.kdl").display().to_string();
     assert_eq!(scenario(&["new", &path]).0, Some(0));
     assert_eq!(scenario(&["run", &path, "--repeat", "5"]).0, Some(0));
-    // It is not written over.
+    // An existing file is not overwritten.
     assert_eq!(scenario(&["new", &path]).0, Some(2));
 }
 
@@ -134,8 +134,8 @@ fn json_tells_every_step_and_a_page_shows_them() {
     assert_eq!(partition["replicas"][0]["log"]["records"][1]["value"], "b");
     assert!(steps.iter().any(|step| !step["trace"].as_array().unwrap().is_empty()));
 
-    // A page runs what stands in the file again. Where that is not what ran here, it shows what
-    // did.
+    // The HTML report normally runs the file again. If that would not reproduce this run, it embeds
+    // the results instead.
     let text = fs::read_to_string(&held).unwrap();
     let start = view::start(folder.path(), &["scenario", "run", &held, "--html"]);
     assert_eq!(start, serde_json::json!({ "engine": "text", "name": held, "text": text }));
@@ -195,7 +195,7 @@ fn every_file_holds_against_a_served_cluster_with_a_control_door() {
     let (bootstrap, door) = (served.bootstrap(), served.line["control"].as_str().unwrap());
     let (code, out, said) = scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", door]);
     assert_eq!(code, Some(0), "{out}{said}");
-    // It is what it was.
+    // The cluster is back in its initial state.
     assert!(klamm_ok(&["topics", "--bootstrap", bootstrap, "list"], "").contains("kept"));
 
     let held = file(folder.path(), "held.kdl", HELD);
@@ -215,14 +215,13 @@ fn a_control_door_is_that_of_the_cluster_that_is_meant() {
     let served = Served::start(&["--control", "0"]);
     let (bootstrap, door) = (served.bootstrap(), served.line["control"].as_str().unwrap());
     let (code, out, said) = scenario(&["run", &held, "--bootstrap", "127.0.0.1:1", "--control", door]);
-    let told =
-        format!("the control door at {door} is that of the cluster at {bootstrap}, not of 127.0.0.1:1");
+    let told = format!("the scenario server at {door} controls the cluster at {bootstrap}, not 127.0.0.1:1");
     assert_eq!((code, out.as_str(), said.as_str()), (Some(2), "", &*format!("klamm: {told}\n")));
-    // A broker's listener is no door, and does not answer like one.
+    // An unreachable scenario server is a usage error.
     drop(served);
     let (code, _, said) = scenario(&["run", &held, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
     assert_eq!(code, Some(2));
-    assert!(said.starts_with("klamm: no klamm opens its control door at 127.0.0.1:1: "), "{said}");
+    assert!(said.starts_with("klamm: cannot connect to a klamm scenario server at 127.0.0.1:1: "), "{said}");
 }
 
 #[test]
@@ -243,7 +242,7 @@ fn portable_files_hold_against_a_cluster_and_others_are_refused() {
     assert_eq!((code, said.as_str()), (Some(2), "klamm: no Kafka broker answers at 127.0.0.1:1\n"));
 }
 
-/// A producer speaks as the cluster does, whose release it is not told.
+/// The producer negotiates API versions with a cluster whose release it does not know.
 #[test]
 fn transactions_hold_against_clusters_of_any_release() {
     const COMMITTED: &str = r#"

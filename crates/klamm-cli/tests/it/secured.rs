@@ -1,5 +1,4 @@
-//! Clusters that ask for a login: every command of a client gets in with a file as Kafka's own
-//! tools take it.
+//! Tests that every client command authenticates to a SASL cluster using `--command-config`.
 
 use std::io::{BufRead as _, Read as _, Write as _};
 use std::net::TcpStream;
@@ -16,7 +15,7 @@ use crate::process::{Served, klamm, klamm_ok};
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
-/// Files for `--command-config`.
+/// A temporary directory for `--command-config` files.
 pub(crate) struct Files(tempfile::TempDir);
 
 impl Files {
@@ -30,7 +29,7 @@ impl Files {
         path.display().to_string()
     }
 
-    /// Java's properties of a user.
+    /// Writes Java-style client properties for the user alice.
     fn java(&self, name: &str, mechanism: &str, password: &str) -> String {
         let module = if mechanism == "PLAIN" { PLAIN } else { SCRAM };
         let text = format!(
@@ -41,7 +40,7 @@ impl Files {
     }
 }
 
-/// What a command says that fails.
+/// Runs a command that must fail without printing a password, and returns its error line.
 pub(crate) fn refused(arguments: &[&str]) -> String {
     let output = klamm(arguments);
     let said = String::from_utf8(output.stderr).unwrap();
@@ -68,7 +67,7 @@ fn every_command_logs_in() {
         klamm_ok(&[&["produce", "orders"], &at[..]].concat(), "one\ntwo\n");
         assert!(klamm_ok(&[&["topics"], &at[..]].concat(), "").contains("orders"));
     }
-    // In librdkafka's words, with the cluster's address.
+    // Use librdkafka's keys, and put the bootstrap servers in the file.
     let text = format!(
         "bootstrap.servers={}\nsecurity.protocol=sasl_plaintext\nsasl.mechanisms=SCRAM-SHA-256\n\
          sasl.username=alice\nsasl.password=a secret, \"quoted\"\n",
@@ -103,8 +102,8 @@ fn who_is_not_let_in_hears_what_to_set() {
 
     let nobody = refused(&["topics", "--bootstrap", at]);
     let expected = format!(
-        "{at} asks for a login: give --command-config a file with security.protocol, sasl.jaas.config, and PLAIN or \
-         SCRAM-SHA-256 as sasl.mechanism\n"
+        "{at} requires SASL authentication: pass --command-config a file that sets security.protocol, \
+         sasl.jaas.config and sasl.mechanism (PLAIN or SCRAM-SHA-256)\n"
     );
     assert!(nobody.ends_with(&expected), "{nobody}");
     let scenario = files.write("login.kdl", SCENARIO);
@@ -115,18 +114,23 @@ fn who_is_not_let_in_hears_what_to_set() {
 
     let guess = said(&files.java("plain", "PLAIN", "guess"));
     let expected = "Authentication failed: Invalid username or password\n";
-    assert_eq!(guess, format!("klamm: cannot log in at {at}: {expected}"));
+    assert_eq!(guess, format!("klamm: SASL authentication with {at} failed: {expected}"));
     let guess = said(&files.java("scram", "SCRAM-SHA-256", "guess"));
     assert!(guess.contains("invalid credentials with SASL mechanism SCRAM-SHA-256"), "{guess}");
     let other = said(&files.java("other", "SCRAM-SHA-512", "a secret"));
-    assert!(
-        other.ends_with("SCRAM-SHA-512 is not enabled there: set sasl.mechanism to PLAIN or SCRAM-SHA-256\n")
-    );
+    assert!(other.ends_with(
+        "SCRAM-SHA-512 is not enabled on this listener: set sasl.mechanism to PLAIN or SCRAM-SHA-256\n"
+    ));
 
     let open = served.line["listeners"]["OPEN"].as_str().unwrap();
     let config = files.java("right", "PLAIN", "a secret");
     let open = refused(&["topics", "--bootstrap", open, "--command-config", &config]);
-    assert!(open.contains("nobody logs in there: set security.protocol to PLAINTEXT"), "{open}");
+    assert!(
+        open.contains(
+            "the listener does not use SASL: change security.protocol from SASL_PLAINTEXT to PLAINTEXT"
+        ),
+        "{open}"
+    );
 }
 
 #[test]
@@ -135,14 +139,15 @@ fn a_wrong_file_is_a_mistake_that_names_it() {
     let file = files.write("client.properties", "security.protocol=SASL\n");
     for command in [&["topics"][..], &["doctor"], &["lag"], &["proxy", "--upstream", "127.0.0.1:1"]] {
         let arguments = [command, &["--command-config", &file]].concat();
-        let expected = format!("klamm: --command-config: {file}: security.protocol: \"SASL\" is none of ");
+        let expected =
+            format!("klamm: --command-config: {file}: security.protocol: invalid value \"SASL\": expected ");
         assert!(refused(&arguments).starts_with(&expected));
         assert_eq!(klamm(&arguments).status.code(), Some(2));
     }
     assert!(refused(&["topics", "--command-config", "/nowhere"]).contains("/nowhere: "));
 }
 
-/// Sessions end after 1.5 s, and whoever still asks then loses the connection.
+/// Sessions expire after 1.5 s, and a request on an expired session closes the connection.
 #[test]
 fn who_stays_logs_in_again() {
     let served = Served::start(&[
@@ -162,7 +167,7 @@ fn who_stays_logs_in_again() {
     }
 }
 
-/// A proxy, which logs in for itself, lets clients log in as themselves.
+/// The proxy authenticates with its own credentials, and clients authenticate with theirs.
 #[test]
 fn logins_pass_through_a_proxy() {
     let served = Served::start(&["--brokers", "2", "--user", "alice:secret", "--user", "bob:bobs"]);
@@ -179,11 +184,11 @@ fn logins_pass_through_a_proxy() {
         let wrong = files.java("wrong", mechanism, "guess");
         refused(&["topics", "--bootstrap", proxy.bootstrap(), "--command-config", &wrong]);
     }
-    assert!(refused(&["topics", "--bootstrap", proxy.bootstrap()]).contains("asks for a login"));
+    assert!(refused(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication"));
     logs_in_with_bare_tokens(proxy.bootstrap().split(',').next().unwrap());
 }
 
-/// Clients older than Kafka 1.0 send tokens with nothing around them, which may look like requests.
+/// Clients older than Kafka 1.0 send raw SASL tokens, which can be mistaken for requests.
 fn logs_in_with_bare_tokens(address: &str) {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
@@ -208,13 +213,13 @@ fn logs_in_with_bare_tokens(address: &str) {
     assert_eq!(metadata.brokers.len(), 2);
 }
 
-/// What `klamm serve` tells people when the cluster is up.
+/// Returns the text banner of `klamm serve`, up to the line about Ctrl-C.
 fn announced(arguments: &[&str]) -> String {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_klamm"));
     command.args(["serve", "--port", "0"]).args(arguments).stdout(std::process::Stdio::piped());
     let mut serve = command.spawn().unwrap();
     let mut lines = std::io::BufReader::new(serve.stdout.take().unwrap()).lines().map(Result::unwrap);
-    let said: Vec<_> = lines.by_ref().take_while(|line| !line.starts_with("Ctrl-C")).collect();
+    let said: Vec<_> = lines.by_ref().take_while(|line| !line.starts_with("Press Ctrl-C")).collect();
     serve.kill().unwrap();
     serve.wait().unwrap();
     said.join("\n")
@@ -225,10 +230,10 @@ fn only_files_that_are_there_are_announced() {
     let (folder, tokens) = (tempfile::tempdir().unwrap(), "sasl.enabled.mechanisms=OAUTHBEARER");
     let dir = folder.path().to_str().unwrap();
     let secured = |protocol| announced(&["--secure", protocol, "--secure-dir", dir, "--config", tokens]);
-    assert!(!secured("sasl_plaintext").contains("clients load"), "there is nothing to load");
+    assert!(!secured("sasl_plaintext").contains("configuration files"), "there are no client files");
     let said = secured("sasl_ssl");
     assert!(
-        said.contains("clients load") && said.ends_with("\n  ca.pem, the authority to trust\n"),
+        said.contains("configuration files") && said.ends_with("\n  ca.pem, the CA certificate to trust\n"),
         "{said}"
     );
     assert!(folder.path().join("ca.pem").is_file());

@@ -1,5 +1,5 @@
-//! The doctor at a cluster that does not show everything: it says which rights it lacks, and does
-//! not call the cluster ill.
+//! Tests the doctor with restricted ACLs: it reports the missing permissions, and does not treat
+//! them as cluster problems.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::process::{Served, klamm, klamm_ok};
 use crate::secured::Files;
 
-/// Leaves a transaction open.
+/// A scenario that leaves a transaction open.
 const OPEN: &str = r#"
 scenario "OPEN" title="a transaction that nobody ends"
 topic numbers replicas="1"
@@ -22,7 +22,7 @@ transaction p begin
 produce p one
 "#;
 
-/// Lets alice read every topic, and so see it.
+/// Grants alice `Read` on all topics, which implies `Describe`.
 fn show_topics(at: &str, admin: &str) {
     let access = Access::read(Path::new(admin)).unwrap();
     // Topic, literal, Read, Allow.
@@ -66,13 +66,13 @@ fn what_may_not_be_seen_is_no_trouble() {
     let report = look();
     assert_eq!((&report["level"], &report["findings"]), (&"healthy".into(), &json!([])), "{report}");
     let gaps = report["not_looked_at"].as_array().unwrap();
-    let lacks = "this client lacks the right Describe on the cluster";
+    let lacks = "this client lacks Describe permission on the cluster";
     assert!(!gaps.is_empty() && gaps.iter().all(|gap| gap["why"] == lacks), "{report}");
 
     show_topics(at, &admin);
     let hidden = json!({
-        "what": "transactions that hang",
-        "why": "this client lacks the right Describe on every transactional id",
+        "what": "hanging transactions",
+        "why": "this client lacks Describe permission on all transactional ids",
     });
     let began = Instant::now();
     loop {

@@ -1,5 +1,5 @@
-//! Clusters that speak TLS: the same files, with `ssl.*` in them. What speaks it here stands before
-//! a listener of `klamm serve`.
+//! Tests the client commands with `ssl.*` settings. A TLS terminator runs in front of a
+//! `klamm serve` listener.
 
 use std::net::TcpListener;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use tokio_rustls::TlsAcceptor;
 use crate::process::{Served, klamm_ok};
 use crate::secured::{Files, SCENARIO, refused};
 
-/// An authority, and what it has signed for `localhost`.
+/// A CA, and a certificate that it issued for `localhost`.
 struct Authority {
     pem: String,
     certificate: String,
@@ -33,8 +33,8 @@ impl Authority {
     }
 }
 
-/// A broker that is reached with TLS at `localhost`, where alice has to log in, and without at
-/// `served.bootstrap()`.
+/// A broker that is reachable at `localhost` with TLS and SASL (user alice), and at
+/// `served.bootstrap()` with neither.
 struct Cluster {
     served: Served,
     port: u16,
@@ -69,7 +69,7 @@ impl Cluster {
     }
 }
 
-/// Takes TLS off whatever comes, for as long as the test runs.
+/// Terminates TLS and forwards connections to `target` for the rest of the test.
 fn speak_tls(front: TcpListener, acceptor: &TlsAcceptor, target: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
@@ -89,7 +89,7 @@ fn speak_tls(front: TcpListener, acceptor: &TlsAcceptor, target: &str) {
 const LOGIN: &str =
     "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nsasl.username=alice\nsasl.password=secret\n";
 
-/// A value on one line, as Java reads it.
+/// Escapes newlines for a Java properties file.
 fn inline(pem: &str) -> String {
     pem.replace('\n', "\\n")
 }
@@ -116,7 +116,7 @@ fn every_command_speaks_tls() {
     let scenario = files.write("login.kdl", SCENARIO);
     klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap", &at], &java[..]].concat(), "");
 
-    // Clients of a proxy need no TLS, and log in as they would.
+    // Clients of the proxy use no TLS, but authenticate as usual.
     let proxy = Served::run(&[&["proxy", "--json", "--upstream", &at], &java[..]].concat());
     let plain = files.write("plain", &LOGIN.replace("SASL_SSL", "SASL_PLAINTEXT"));
     let through = ["--bootstrap", proxy.bootstrap(), "--command-config", &plain];
@@ -139,22 +139,26 @@ fn each_mismatch_says_what_to_set() {
 
     let plain = refused(&["topics", "--bootstrap", &at]);
     assert!(
-        plain.contains("it asks for TLS: give --command-config a file with security.protocol=SSL"),
+        plain.contains(
+            "the listener requires TLS: pass --command-config a file that sets security.protocol to SSL"
+        ),
         "{plain}"
     );
     let plain = said(&at, "plain", &LOGIN.replace("SASL_SSL", "SASL_PLAINTEXT"));
-    assert!(plain.contains("it asks for TLS"), "{plain}");
+    assert!(plain.contains("the listener requires TLS"), "{plain}");
     let no_tls = said(cluster.served.bootstrap(), "no tls", &trusting(&authority.pem));
-    assert!(
-        no_tls.contains("set security.protocol to PLAINTEXT, or to SASL_PLAINTEXT for a login"),
-        "{no_tls}"
-    );
+    assert!(no_tls.contains("set security.protocol to PLAINTEXT or SASL_PLAINTEXT"), "{no_tls}");
     let other = said(&at, "other", &trusting(&Authority::new().pem));
-    assert!(other.contains("name the authority's certificate in ssl.truststore.location"), "{other}");
+    assert!(other.contains("set ssl.truststore.location to the CA certificate"), "{other}");
     let name = said(&format!("127.0.0.1:{}", cluster.port), "name", &trusting(&authority.pem));
-    assert!(name.contains("its certificate is not for 127.0.0.1: connect by a name that it has"), "{name}");
+    assert!(
+        name.contains(
+            "the broker's certificate is not valid for 127.0.0.1: connect with a host name that it lists"
+        ),
+        "{name}"
+    );
     let nobody = said(&at, "nobody", &trusting(&authority.pem));
-    assert!(nobody.contains("a certificate of this client: name one in ssl.keystore.location"), "{nobody}");
+    assert!(nobody.contains("a client certificate: set ssl.keystore.location"), "{nobody}");
 
     let [certificate, key] = [("certificate.pem", &authority.certificate), ("key.pem", &authority.key)]
         .map(|(name, text)| files.write(name, text));
@@ -162,5 +166,5 @@ fn each_mismatch_says_what_to_set() {
     let somebody = files.write("somebody", &(trusting(&authority.pem) + &keys));
     klamm_ok(&["topics", "--bootstrap", &at, "--command-config", &somebody], "");
     let gone = said(&at, "gone", &(trusting(&authority.pem) + "ssl.key.location=/nowhere\n"));
-    assert!(gone.contains("gone: ssl.key.location: /nowhere cannot be read"), "{gone}");
+    assert!(gone.contains("gone: ssl.key.location: cannot read /nowhere"), "{gone}");
 }

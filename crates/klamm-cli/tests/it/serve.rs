@@ -1,4 +1,4 @@
-//! `klamm serve` from its line to its end.
+//! Tests of `klamm serve`, from startup to shutdown.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -29,7 +29,7 @@ fn says_where_it_is_in_one_line_of_json() {
 
 #[test]
 fn brokers_take_consecutive_ports_and_give_them_back() {
-    // A run of three free ports, somewhere above the ones handed out to others.
+    // Find three consecutive free ports, above the range that other tests use.
     let first = (30_000..32_000_u16)
         .step_by(7)
         .find(|port| (0..3).all(|i| TcpListener::bind(("127.0.0.1", port + i)).is_ok()))
@@ -65,7 +65,10 @@ fn controllers_take_the_ports_that_they_are_given() {
     let said = refused(&port);
     assert!(said.contains("choose another --controller-port"), "{said}");
     let said = refused("65534");
-    assert!(said.contains("3 controllers do not fit between port 65534 and port 65535"), "{said}");
+    assert!(
+        said.contains("3 controllers need consecutive ports from 65534, which exceeds port 65535"),
+        "{said}"
+    );
 }
 
 #[test]
@@ -81,13 +84,16 @@ fn creates_the_topics_it_is_asked_for() {
 fn a_class_that_kafka_would_load_is_passed_over_and_named() {
     let class = "replica.selector.class=com.example.NearestReplica";
     let log = Served::start(&["--brokers", "1", "--config", class]).log();
-    assert_eq!(log, "klamm: server properties: without effect here: replica.selector.class\n");
+    assert_eq!(log, "klamm: server properties: ignored by klamm: replica.selector.class\n");
 }
 
 #[test]
 fn brokers_without_a_rack_are_named() {
     let log = Served::start(&["--racks", "a,b"]).log();
-    assert_eq!(log, "klamm: server properties: broker.rack: 2 racks for 3 brokers, so broker 3 has none\n");
+    assert_eq!(
+        log,
+        "klamm: server properties: broker.rack: 2 racks for 3 brokers, so broker 3 has no rack\n"
+    );
 }
 
 #[test]
@@ -109,7 +115,7 @@ fn a_recorded_run_replays_to_where_it_ended() {
     assert!(state.contains("orders"), "{state}");
     assert_eq!(state, klamm_ok(&["replay", file], ""), "two replays differ");
 
-    // One bit of a record's value, which no decision depends on.
+    // Flip one bit of a record's value, which does not affect the cluster's behavior.
     let mut recording = std::fs::read(file).unwrap();
     let at = recording.windows(5).position(|bytes| bytes == b"three").unwrap();
     recording[at] ^= 1;
@@ -126,15 +132,15 @@ fn a_replay_that_departs_from_the_recorded_run_says_where() {
     let file = folder.path().join("recording");
     let path = file.to_str().unwrap();
     let served = Served::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
-    // A digest may be of the very moment at which a topic is made, and what is shown begins there:
-    // one between the two.
+    // A digest may be taken at the very moment a topic is created, and the reported interval starts
+    // at a digest. Create another topic between the two.
     klamm_ok(&["topics", "--bootstrap", served.bootstrap(), "create", "between:1:3"], "");
     klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "new"], "one\n");
     assert!(served.signal("TERM").0.success());
     let held = klamm(&["replay", path]);
     assert_eq!((held.status.code(), &*held.stderr), (Some(0), &b""[..]));
 
-    // As if this klamm made topics otherwise than the one that recorded the run.
+    // Simulate a release that creates topics differently from the one that made the recording.
     let recording = std::fs::read(&file).unwrap();
     let mut reader = RecordingReader::begin(&recording[..]).unwrap();
     let mut settings = reader.settings().clone();
@@ -151,12 +157,12 @@ fn a_replay_that_departs_from_the_recorded_run_says_where() {
     let (state, said) =
         (String::from_utf8_lossy(&departed.stdout), String::from_utf8_lossy(&departed.stderr));
     assert_eq!(departed.status.code(), Some(1), "{said}");
-    assert!(state.contains("new-4"), "the state is shown all the same: {state}");
+    assert!(state.contains("new-4"), "the state is still printed: {state}");
     let lead = format!("klamm: {path}: this is not the run that was recorded: it departs from it between ");
     assert!(said.starts_with(&lead) && said.lines().count() == 1, "{said}");
     assert!(said.contains(&format!("klamm {} made the recording", env!("CARGO_PKG_VERSION"))), "{said}");
 
-    // What it proposes shows the topic that is another.
+    // The suggested command shows the topic that differs.
     let command = said.split('`').nth(1).unwrap().strip_prefix("klamm ").unwrap();
     let shown = klamm(&command.split(' ').collect::<Vec<_>>());
     assert_eq!(shown.status.code(), Some(1));
@@ -173,20 +179,20 @@ fn a_client_that_does_wrong_is_worth_a_line() {
         if is_all {
             client.shutdown(Shutdown::Write).unwrap();
         }
-        assert_eq!(client.read(&mut [0]).unwrap(), 0, "the broker closes it");
+        assert_eq!(client.read(&mut [0]).unwrap(), 0, "the broker closes the connection");
     };
     told(b"GET / HTTP/1.1\r\n\r\n", false);
     told(b"\0\0\x01\0\0\x12", true);
     told(b"", false);
-    // Produce without records, of version 3 and with acks=0, to partition 0 of "t".
+    // A Produce v3 request with acks=0 and no records, for partition 0 of "t".
     let produce = b"\0\0\0\x25\0\0\0\x03\0\0\0\x01\xff\xff\xff\xff\0\0\0\0\0\0\0\0\0\x01\0\x01t\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
     told(produce, false);
-    // One that is done is not.
+    // A clean disconnect is not logged.
     told(b"", true);
 
     let log = served.log();
     let lines: Vec<_> = log.lines().collect();
-    let expected = ["no request", "ended within a request", "idle", "acks=0"];
+    let expected = ["invalid request", "disconnected in the middle of a request", "idle", "acks=0"];
     assert_eq!(lines.len(), expected.len(), "{log}");
     for (line, expected) in lines.iter().zip(expected) {
         assert!(line.contains("WARN") && line.contains(expected), "{line}");

@@ -1,10 +1,10 @@
-//! `klamm sim`: seeds, and what is told when somebody has seen enough.
+//! Tests of `klamm sim`, including its summary after an interruption.
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 
-/// Interrupts a run of many seeds after the first line; the exit code, and the last line that it
-/// prints.
+/// Interrupts a long simulation after its first line of output. Returns the exit code and the last
+/// line.
 fn interrupted(signal: &str, arguments: &[&str]) -> (Option<i32>, String) {
     let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
         .args(["sim", "--seeds", "1..1000000"])
@@ -43,7 +43,7 @@ fn an_interrupted_run_prints_its_summary() {
 fn an_interrupted_table_of_old_rules_says_how_far_it_came() {
     let (code, last) = interrupted("INT", &["--sensitivity"]);
     assert_eq!(code, Some(130), "{last}");
-    assert!(last.starts_with("interrupted: ") && last.contains("old rules tried in "), "{last}");
+    assert!(last.starts_with("interrupted: ") && last.contains(" legacy behaviors in "), "{last}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! `klamm serve --trace`, `--trace-file`, and `klamm trace`.
+//! Tests of `klamm serve --trace`, `--trace-file` and `klamm trace`.
 
 use std::io::Read as _;
 use std::process::{Command, Stdio};
@@ -25,7 +25,7 @@ fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
     assert_eq!(klamm_ok(&["trace", &record, "--topic", "t", "--kind", "Appended"], ""), appended);
     let none = klamm_ok(&["trace", &trace, "--topic", "t", "--partition", "7"], "");
     assert_eq!(none, "");
-    // A recording that lacks its end says where, and is shown as far as it goes for who asks.
+    // A truncated recording is rejected with the position, unless `--allow-truncated` is given.
     let bytes = std::fs::read(&record).unwrap();
     std::fs::write(&record, &bytes[..bytes.len() - 1]).unwrap();
     for command in ["trace", "replay"] {
@@ -38,12 +38,12 @@ fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
         );
         assert!(!klamm_ok(&[command, &record, "--cut-short"], "").is_empty());
     }
-    // Twice the same file is every line twice, in the order of time.
+    // Passing a file twice yields every event twice, merged by time.
     let twice = klamm_ok(&["trace", &trace, &trace, "--node", "1"], "");
     let once = klamm_ok(&["trace", &trace, "--node", "1"], "");
     assert_eq!(twice.lines().count(), 2 * once.lines().count());
 
-    // Why did the leader's high watermark move?
+    // Explain why the leader's high watermark advanced.
     let moved = klamm_ok(&["trace", &trace, "--topic", "t", "--kind", "HighWatermarkMoved", "--json"], "");
     let moved: serde_json::Value = serde_json::from_str(moved.lines().next().unwrap()).unwrap();
     let id = moved["id"].to_string();
@@ -64,7 +64,7 @@ fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
         "{chain}"
     );
     assert_eq!(klamm_ok(&["trace", &record, "--cut-short", "--why", &id], ""), chain);
-    // Files of older releases have no sentences.
+    // Files from older releases have no sentences.
     let old = path("old.trace");
     let text = std::fs::read_to_string(&trace).unwrap();
     let bare = text.lines().map(|line| {
@@ -105,16 +105,16 @@ fn a_wrong_file_or_range_is_one_clear_line() {
     let wrong = |arguments: &[&str]| {
         let output = klamm(&[&["trace"], arguments].concat());
         assert_eq!(output.status.code(), Some(2));
-        assert!(output.stdout.is_empty(), "nothing is printed of a file that is wrong");
+        assert!(output.stdout.is_empty(), "nothing is printed for an invalid file");
         String::from_utf8(output.stderr).unwrap()
     };
     let event = "{\"id\":1,\"at\":0,\"kind\":\"Stalled\",\"text\":\"x\"}";
     std::fs::write(&path, format!("{{\"klamm_trace\":1}}\n{event}\n{}", &event[..9])).unwrap();
-    let cut = "is cut short; --cut-short shows what is whole of it";
+    let cut = "is truncated; use --allow-truncated to show its complete entries";
     assert_eq!(wrong(&[file]), format!("klamm: {file}:3 {cut}\n"));
     assert_eq!(klamm_ok(&["trace", file, "--cut-short"], ""), "#1 0.000000s [-] x\n");
     std::fs::write(&path, "something else\n").unwrap();
-    assert_eq!(wrong(&[file]), format!("klamm: {file} is neither a trace nor a recording of klamm's\n"));
+    assert_eq!(wrong(&[file]), format!("klamm: {file} is not a klamm trace or recording\n"));
     assert!(wrong(&["nowhere"]).starts_with("klamm: cannot read nowhere: "));
     assert_eq!(
         wrong(&[file, "--from", "2s", "--to", "1s"]),

@@ -1,4 +1,4 @@
-//! `klamm view`: what is a run to look at, and who gets to show it.
+//! Tests of `klamm view`: the files that it accepts, and how it starts the browser.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -11,7 +11,7 @@ use crate::process::{Served, klamm, klamm_ok};
 
 const BEFORE: &str = "<title>a page</title><script type=\"application/json\" id=\"start\">";
 
-/// Runs `klamm` with a page that shows nothing in place of the studio.
+/// Runs `klamm` with an empty HTML template in place of the studio.
 fn with_page(folder: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Output {
     let page = folder.join("studio.html");
     fs::write(&page, format!("{BEFORE}null</script>")).unwrap();
@@ -19,7 +19,8 @@ fn with_page(folder: &Path, arguments: &[&str], environment: &[(&str, &str)]) ->
     klamm.args(arguments).env("KLAMM_PAGE", page).envs(environment.iter().copied()).output().unwrap()
 }
 
-/// What a page begins with that a command writes to the file that is its last argument.
+/// Runs a command with an output path appended, and returns the start data embedded in the HTML
+/// that it writes.
 pub(crate) fn start(folder: &Path, arguments: &[&str]) -> Value {
     let page = folder.join("page.html");
     let output = with_page(folder, &[arguments, &[page.to_str().unwrap()]].concat(), &[]);
@@ -30,7 +31,7 @@ pub(crate) fn start(folder: &Path, arguments: &[&str]) -> Value {
 fn read(page: &Path) -> Value {
     let text = fs::read_to_string(page).unwrap();
     let start = text.strip_prefix(BEFORE).unwrap().strip_suffix("</script>").unwrap();
-    assert!(!start.contains('<'), "what users wrote is no markup: {start}");
+    assert!(!start.contains('<'), "user input must be escaped: {start}");
     serde_json::from_str(start).unwrap()
 }
 
@@ -49,7 +50,7 @@ fn recordings_scenarios_and_reports_are_shown() {
     let shown = start(folder.path(), &["view", &scenario, "--output"]);
     assert_eq!(shown, serde_json::json!({ "engine": "text", "name": scenario, "text": SCENARIO }));
 
-    // What klamm has written, klamm opens again.
+    // A report written by klamm can be opened again.
     let report = folder.path().join("report.html");
     fs::rename(folder.path().join("page.html"), &report).unwrap();
     assert_eq!(start(folder.path(), &["view", report.to_str().unwrap(), "--output"]), shown);
@@ -74,7 +75,7 @@ fn a_trace_is_shown_decision_by_decision() {
     assert!(told.iter().any(|text| text.contains("stopped in order")), "{told:?}");
     let written = fs::read_to_string(&trace).unwrap().lines().count() - 1;
     let events = steps.iter().map(|step| step["trace"].as_array().unwrap().len());
-    assert_eq!(events.sum::<usize>(), written, "each event is in a row");
+    assert_eq!(events.sum::<usize>(), written, "every event is in a timeline entry");
 }
 
 #[test]
@@ -88,7 +89,7 @@ fn the_browser_gets_the_page() {
         let environment = [("BROWSER", browser), ("TMPDIR", home), ("PATH", home)];
         let output = with_page(folder.path(), &["view", &scenario], &environment);
         let page = PathBuf::from(String::from_utf8(output.stdout).unwrap().trim_end());
-        assert_eq!(read(&page)["name"], scenario.as_str(), "it stays when klamm has ended");
+        assert_eq!(read(&page)["name"], scenario.as_str(), "the file outlives the process");
         (page.to_str().unwrap().to_owned(), output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
     let (first, code, said) = view(&format!("{home}/none:{browser} --new %s --quiet"));
@@ -111,8 +112,8 @@ fn what_is_no_run_is_refused_with_what_to_do() {
     };
     for (name, text, why) in [
         ("trace", "{\"klamm_trace\":9}\n", "has trace format 9"),
-        ("notes", "buy milk", "is no recording, report or scenario of klamm's"),
-        ("bytes", "\u{0}\u{1}", "is no recording, report or scenario of klamm's"),
+        ("notes", "buy milk", "is not a klamm recording, trace, report or scenario"),
+        ("bytes", "\u{0}\u{1}", "is not a klamm recording, trace, report or scenario"),
         ("wrong.kdl", "scenario \"A\"\ncrahs 1\n", "did you mean `crash`?"),
         ("simulation", "simulation seed=1 {\n}\n", "klamm scenario run"),
         ("new", "KLAMMREC\u{9}\u{0}\u{0}\u{0}", "has format 9"),
@@ -121,8 +122,8 @@ fn what_is_no_run_is_refused_with_what_to_do() {
         assert!(said.contains(why), "{said}");
     }
     assert!(refused("/nowhere").starts_with("klamm: cannot read /nowhere: "));
-    assert!(refused("/dev/zero").contains("is no recording"));
-    // A page inside or none: where it cannot be written is told, or what is missing.
+    assert!(refused("/dev/zero").contains("is not a klamm recording"));
+    // An unwritable output path is reported, whether or not the studio is built in.
     let scenario = file(folder.path(), "a.kdl", SCENARIO);
     assert!(
         with_page(folder.path(), &["view", &scenario, "--output", "/nowhere/at/all"], &[])

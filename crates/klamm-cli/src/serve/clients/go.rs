@@ -1,9 +1,9 @@
-//! What a Go program has as a file of its own, or pasted: for franz-go, and for sarama.
+//! Generates Go source with the connection settings for franz-go and sarama.
 
 use klamm_server::Client;
 use serde_json::json;
 
-/// `kgo.NewClient(klammOptions()...)`
+/// Generates the code for `kgo.NewClient(klammOptions()...)`.
 pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
     let Client { user, protocol, .. } = client;
     let mut imports = vec!["github.com/twmb/franz-go/pkg/kgo"];
@@ -24,13 +24,13 @@ pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
         options += "\t\tkgo.DialTLSConfig(klammTLS()),\n";
     }
     let body = format!(
-        "// klammOptions connect to the cluster: kgo.NewClient(klammOptions()...)\n\
+        "// klammOptions returns the options for the cluster: kgo.NewClient(klammOptions()...)\n\
          func klammOptions() []kgo.Opt {{\n\treturn []kgo.Opt{{\n{options}\t}}\n}}\n"
     );
     file(client, imports, &body)
 }
 
-/// `sarama.NewClient(klammBrokers, klammConfig())`
+/// Generates the code for `sarama.NewClient(klammBrokers, klammConfig())`.
 pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
     let Client { user, protocol, .. } = client;
     let mut imports = vec!["github.com/IBM/sarama"];
@@ -47,7 +47,7 @@ pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
                  \tconfig.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient {{ return &klammSCRAM{{}} }}\n"
             );
             conversation = format!(
-                "\n// klammSCRAM is there since sarama leaves SCRAM to its users.\n\
+                "\n// klammSCRAM implements sarama.SCRAMClient, which sarama does not provide.\n\
                  type klammSCRAM struct{{ *scram.ClientConversation }}\n\n\
                  func (c *klammSCRAM) Begin(user, password, authorization string) error {{\n\
                  \tclient, err := scram.SHA{bits}.NewClient(user, password, authorization)\n\
@@ -61,14 +61,14 @@ pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
     }
     let body = format!(
         "var klammBrokers = []string{{{}}}\n\n\
-         // klammConfig connects to the cluster: sarama.NewClient(klammBrokers, klammConfig())\n\
+         // klammConfig returns the configuration for the cluster: sarama.NewClient(klammBrokers, klammConfig())\n\
          func klammConfig() *sarama.Config {{\n\tconfig := sarama.NewConfig()\n{settings}\treturn config\n}}\n{conversation}",
         servers(bootstrap)
     );
     file(client, imports, &body)
 }
 
-/// The bits of the hash with which a client logs in by SCRAM; `None` for PLAIN.
+/// Returns the hash size of the client's SCRAM mechanism in bits, or `None` for PLAIN.
 fn scram(client: &Client) -> Option<&'static str> {
     client.mechanism.strip_prefix("SCRAM-SHA-")
 }
@@ -82,7 +82,7 @@ fn file(client: &Client, imports: Vec<&str>, body: &str) -> String {
     let mut tls = String::new();
     if let Some(certificates) = &client.certificates {
         own.extend(["crypto/tls", "crypto/x509"]);
-        // PEM has no backquote.
+        // PEM contains no backquotes, so a Go raw string is safe.
         tls = format!(
             "\nfunc klammTLS() *tls.Config {{\n\
              \tcertificate, err := tls.X509KeyPair([]byte(`{}`), []byte(`{}`))\n\

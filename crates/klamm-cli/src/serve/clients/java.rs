@@ -1,4 +1,4 @@
-//! What Java's clients load: a `client.properties`.
+//! Generates `client.properties` for Java clients.
 
 use klamm_node::config::client_jaas_config;
 use klamm_server::Client;
@@ -35,7 +35,7 @@ pub(super) fn properties(files: &Files<'_>, client: &Client, bootstrap: &str) ->
     properties.iter().map(|(key, value)| format!("{key}={}\n", escaped(value))).collect()
 }
 
-/// A value as `java.util.Properties` reads it back. It reads Latin-1 from a stream.
+/// Escapes a value for `java.util.Properties`, which reads streams as Latin-1.
 fn escaped(value: &str) -> String {
     let mut text = String::new();
     for (i, c) in value.chars().enumerate() {
@@ -44,7 +44,7 @@ fn escaped(value: &str) -> String {
             '\n' => text.push_str("\\n"),
             '\r' => text.push_str("\\r"),
             '\t' => text.push_str("\\t"),
-            // Spaces in front of a value are not part of it.
+            // An unescaped leading space would be dropped.
             ' ' if i == 0 => text.push_str("\\ "),
             ' '..='~' => text.push(c),
             _ => {

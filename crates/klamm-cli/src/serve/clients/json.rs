@@ -1,16 +1,17 @@
-//! What clients take as an object of JSON: those on librdkafka, kafka-python, KafkaJS.
+//! Generates JSON configuration for librdkafka-based clients, kafka-python and KafkaJS.
 
 use klamm_server::Client;
 use serde_json::{Value, json};
 
 use super::Files;
 
-/// For `confluent_kafka.Producer(json.load(…))`, and whatever else takes librdkafka's names.
+/// Generates the configuration for `confluent_kafka.Producer(json.load(…))` and other clients that
+/// use librdkafka's keys.
 pub(super) fn librdkafka(client: &Client, bootstrap: &str) -> String {
     text(&json!(client.librdkafka(bootstrap)))
 }
 
-/// For `kafka.KafkaProducer(**json.load(…))`.
+/// Generates the configuration for `kafka.KafkaProducer(**json.load(…))`.
 pub(super) fn kafka_python(files: &Files<'_>, client: &Client, bootstrap: &str) -> String {
     let mut settings =
         json!({ "bootstrap_servers": servers(bootstrap), "security_protocol": client.protocol.name() });
@@ -27,7 +28,7 @@ pub(super) fn kafka_python(files: &Files<'_>, client: &Client, bootstrap: &str) 
     text(&settings)
 }
 
-/// For `new Kafka(JSON.parse(…))`.
+/// Generates the configuration for `new Kafka(JSON.parse(…))`.
 pub(super) fn kafkajs(client: &Client, bootstrap: &str) -> String {
     let mut settings = json!({ "brokers": servers(bootstrap) });
     if client.protocol.has_login() {

@@ -1,4 +1,4 @@
-//! What `kcat -F` reads.
+//! Generates the configuration file for `kcat -F`.
 
 use klamm_server::Client;
 
@@ -14,7 +14,7 @@ pub(super) fn settings(files: &Files<'_>, client: &Client, bootstrap: &str) -> S
         ];
         settings.extend(paths.map(|(key, path)| (key.to_owned(), path.display().to_string())));
     }
-    // A setting is one line: certificates come as files.
+    // The format has one setting per line, so certificates are referenced as files.
     let lines = settings.iter().filter(|(_, value)| !value.contains('\n'));
     lines.map(|(key, value)| format!("{key}={value}\n")).collect()
 }

@@ -1,4 +1,4 @@
-//! The folder with everything that clients of a secured cluster need.
+//! Generates the configuration files and certificates for the clients of a secured cluster.
 
 use std::fs;
 use std::io;
@@ -16,13 +16,14 @@ mod json;
 mod kcat;
 mod names;
 
-/// What the clients' stores open with. Whoever can read a store can read this beside it.
+/// The password of the clients' keystores and truststore. It is not a secret: it is written to the
+/// same directory.
 const STORE_PASSWORD: &str = "changeit";
-/// Whom Java's clients trust, in the folder.
+/// The file name of the truststore for Java clients.
 const TRUST_STORE: &str = "truststore.p12";
 
-/// What clients of a secured cluster are to know, and the folder that tells them. A temporary one
-/// is gone with this.
+/// The clients of a secured cluster, and the directory for their files. A temporary directory is
+/// deleted on drop.
 pub(super) struct Secured {
     pub(super) protocol: SecurityProtocol,
     clients: Vec<Client>,
@@ -31,18 +32,18 @@ pub(super) struct Secured {
 }
 
 impl Secured {
-    /// Secures the cluster. The folder is the one `given`, or lies within the data directory, or is
-    /// a temporary one.
+    /// Enables `protocol` in `settings`. The directory is `given`, or else inside the data
+    /// directory, or else temporary.
     pub(super) fn prepare(
         settings: &mut ServerSettings,
         protocol: SecurityProtocol,
         given: Option<PathBuf>,
     ) -> Result<Self, Mistake> {
-        // Properties may say who else can log in.
+        // The server properties may define users or other ways to authenticate.
         let says_who = settings.config.keys().any(|key| key.contains("sasl."));
         if protocol.has_login() && settings.users.is_empty() && !says_who {
             return Err(Mistake(format!(
-                "nobody can log in yet: name a user for {protocol}, as --user alice:secret"
+                "{protocol} requires at least one user: add one, such as --user alice:secret"
             )));
         }
         let kept = given.or_else(|| settings.data_dir.as_ref().map(|dir| dir.join("secure")));
@@ -56,10 +57,12 @@ impl Secured {
             }
         };
         fs::create_dir_all(&folder).map_err(|error| match error.kind() {
-            io::ErrorKind::AlreadyExists => Mistake(format!("{} is a file, not a folder", folder.display())),
+            io::ErrorKind::AlreadyExists => {
+                Mistake(format!("{} is a file, not a directory", folder.display()))
+            }
             _ => wrong(&folder, error),
         })?;
-        // Clients start in folders of their own, so they are told all of the path.
+        // Clients have their own working directories, so they need absolute paths.
         let folder = folder.canonicalize().map_err(|error| wrong(&folder, error))?;
         let clients = settings.secure(protocol, Some(&folder)).map_err(|error| Mistake(error.to_string()))?;
         Ok(Self { protocol, clients, folder, _temporary: temporary })
@@ -73,8 +76,8 @@ impl Secured {
         self.clients.iter().map(|client| &*client.user.name)
     }
 
-    /// Writes down what each client needs, once it is known where the brokers are. Returns, for
-    /// each user, what the names of its files begin with.
+    /// Writes each client's files, once the broker addresses are known. Returns each user's name
+    /// and file name prefix.
     pub(super) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, AuthorityError> {
         let stems = names::of_files(self.users()).into_iter().map(|name| self.folder.join(name));
         let mut written = Vec::new();
@@ -86,14 +89,14 @@ impl Secured {
     }
 }
 
-/// One client's files.
+/// The files of one client.
 struct Files<'a> {
     folder: &'a Path,
     stem: &'a Path,
 }
 
 impl Files<'_> {
-    /// The client's file with this ending.
+    /// Returns the path of the client's file with this suffix.
     fn path(&self, ending: &str) -> PathBuf {
         let mut path = self.stem.as_os_str().to_owned();
         path.push(ending);

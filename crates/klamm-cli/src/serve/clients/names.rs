@@ -1,12 +1,12 @@
-//! Names of files for users, whose own names may have anything in them.
+//! Derives safe file names from arbitrary user names.
 
-/// What the folder has for all users.
+/// File stems reserved for the files that all users share.
 const TAKEN: [&str; 2] = ["ca", "truststore"];
-/// Some file systems take no more than 255 bytes, endings among them.
+/// Maximum stem length. Some file systems limit names to 255 bytes, including the suffix.
 const LONGEST: usize = 64;
 
-/// A name for each user's files: the user's own as far as a file can have it, and each only once,
-/// also where capital letters make no difference.
+/// Returns a file stem for each user: the user name with unsafe characters replaced, made unique
+/// even on case-insensitive file systems.
 pub(super) fn of_files<'a>(users: impl Iterator<Item = &'a str>) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for user in users {

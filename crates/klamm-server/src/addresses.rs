@@ -1,7 +1,7 @@
-//! What clients of a further listener are told: the brokers' addresses there.
+//! Rewrites the broker addresses in responses for clients of an additional listener.
 //!
-//! The cluster itself knows each broker by one address. An answer gets those of the listener that
-//! its client came by when it leaves, so a recording needs to know nothing of them.
+//! The world knows only one address per broker. The addresses of the client's listener are
+//! substituted when the response is sent, so recordings do not depend on them.
 
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
@@ -9,7 +9,7 @@ use klamm_wire::{Response, StrBytes};
 
 use crate::endpoint::BrokerEndpoint;
 
-/// The brokers' addresses at one listener, by their ids.
+/// The advertised addresses of one listener, by broker id.
 #[derive(Debug)]
 pub(crate) struct Addresses(SortedMap<i32, (StrBytes, i32)>);
 
@@ -21,7 +21,7 @@ impl Addresses {
         Self(endpoints.iter().map(address).collect())
     }
 
-    /// Puts these addresses wherever an answer names a broker's.
+    /// Replaces every broker address in a response.
     pub(crate) fn put_into(&self, response: &mut Response) {
         macro_rules! put {
             ($entries:expr, $id:ident) => {
@@ -47,7 +47,7 @@ impl Addresses {
         }
     }
 
-    /// An id that is no broker's (-1 for none) keeps what it has.
+    /// Leaves the address unchanged if `id` is not a broker, such as -1 for none.
     fn put(&self, id: i32, host: &mut StrBytes, port: &mut i32) {
         if let Some((its_host, its_port)) = self.0.get(&id) {
             host.clone_from(its_host);
@@ -75,7 +75,7 @@ mod tests {
             .with_coordinators(vec![coordinator(2), coordinator(3)]);
         let mut response = Response::from(ResponseKind::from(found));
         Addresses::of(&[endpoint]).put_into(&mut response);
-        let Response::Other(kind) = response else { panic!("a Fetch") };
+        let Response::Other(kind) = response else { panic!("unexpected Fetch response") };
         let ResponseKind::FindCoordinator(found) = *kind else { panic!("{kind:?}") };
         let told: Vec<_> = found.coordinators.iter().map(|one| (&*one.host, one.port)).collect();
         assert_eq!((found.port, told), (-1, vec![("outside", 19093), ("inside", 9092)]));

@@ -1,4 +1,4 @@
-//! Which addresses the nodes listen on, and what clients are told.
+//! Binds the nodes' ports and determines their advertised addresses.
 
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 
@@ -8,7 +8,7 @@ use crate::endpoint::{BrokerEndpoint, Listener};
 use crate::listener::Port;
 use crate::settings::{ListenerSpec, ServerSettings, StartError};
 
-/// Binds a port for each broker. Nobody is listened to yet.
+/// Binds a port for each broker, without listening on it yet.
 pub(crate) fn bind(settings: &ServerSettings) -> Result<Vec<(BrokerEndpoint, Port)>, StartError> {
     let ServerSettings { host, advertise, port, ports, .. } = settings;
     let brokers = brokers(settings);
@@ -16,8 +16,8 @@ pub(crate) fn bind(settings: &ServerSettings) -> Result<Vec<(BrokerEndpoint, Por
     bind_each(&brokers, host, advertise.as_ref(), port)
 }
 
-/// Binds a port for each controller, on the host that the brokers use. A broker may have asked for
-/// a certain port, so brokers come first.
+/// Binds a port for each controller, on the brokers' host. Call this after binding the brokers,
+/// which may need specific ports.
 pub(crate) fn bind_controllers(
     settings: &ServerSettings,
     controllers: &[NodeId],
@@ -28,7 +28,7 @@ pub(crate) fn bind_controllers(
     bind_each(&nodes, host, advertise.as_ref(), port)
 }
 
-/// Nodes of one kind, in the order of their ports.
+/// The nodes of one kind, in port order.
 struct Nodes {
     kind: &'static str,
     ids: Vec<i32>,
@@ -39,7 +39,7 @@ fn brokers(settings: &ServerSettings) -> Nodes {
     Nodes { kind: "brokers", ids: (0..settings.brokers).map(id).collect() }
 }
 
-/// Binds a port for each broker at each further listener.
+/// Binds a port for each broker on each additional listener.
 pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, Vec<Port>)>, StartError> {
     let mut bound: Vec<(Listener, Vec<Port>)> = Vec::new();
     let nodes = brokers(settings);
@@ -48,7 +48,8 @@ pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, V
         let first = &settings.listener_name;
         if is_taken(first) || bound.iter().any(|(listener, _)| is_taken(&listener.name)) {
             return Err(StartError::Settings(format!(
-                "two listeners are called {name}: each has a name of its own, and {first} is the first one's"
+                "duplicate listener name {name}: names must be unique, and the first listener is \
+                 {first}"
             )));
         }
         let each = bind_each(&nodes, host, advertise.as_ref(), |i| port_of(&nodes, ports, *port, i))?;
@@ -64,19 +65,22 @@ pub(crate) fn bind_further(settings: &ServerSettings) -> Result<Vec<(Listener, V
     Ok(bound)
 }
 
-/// The port that the node after `i` others must have, or that comes to it.
+/// Returns the port of the node at index `i`: its entry in `ports` if there is one, or else the
+/// next consecutive port.
 fn port_of(nodes: &Nodes, ports: &[u16], first: u16, i: u16) -> Result<u16, StartError> {
     ports.get(usize::from(i)).map_or_else(|| nth(nodes, first, i), |port| Ok(*port))
 }
 
-/// The port of the node after `i` others, where the first has `first`; 0 is any free one.
+/// Returns `first + i`, or 0 (any free port) if `first` is 0.
 fn nth(nodes: &Nodes, first: u16, i: u16) -> Result<u16, StartError> {
     if first == 0 {
         return Ok(0);
     }
     first.checked_add(i).ok_or_else(|| {
         let (count, kind) = (nodes.ids.len(), nodes.kind);
-        StartError::Settings(format!("{count} {kind} do not fit between port {first} and port 65535"))
+        StartError::Settings(format!(
+            "{count} {kind} need consecutive ports from {first}, which exceeds port 65535"
+        ))
     })
 }
 
@@ -96,20 +100,21 @@ fn bind_each(
     (0..).zip(&nodes.ids).map(bind).collect()
 }
 
-/// The address to listen on, and the host that clients are told.
+/// Returns the IP address to bind and the host to advertise.
 ///
 /// # Errors
-/// When the host to listen on has no address, or the one to advertise is none.
+///
+/// Returns an error if `host` does not resolve, or `advertise` is not a valid host.
 pub fn whereabouts(host: &str, advertise: Option<&str>) -> Result<(IpAddr, String), StartError> {
     let ip = resolve(host)?;
     let told = match advertise {
         Some(host) if is_host(host) => host,
         Some(other) => {
             return Err(StartError::Settings(format!(
-                "cannot advertise {other:?}: a host name or an IP address is needed, without a port"
+                "cannot advertise {other:?}: expected a host name or IP address without a port"
             )));
         }
-        // "Everywhere" is nothing that a client could connect to.
+        // Clients cannot connect to the wildcard address.
         None if ip.is_unspecified() => "localhost",
         None => host,
     };
@@ -119,26 +124,25 @@ pub fn whereabouts(host: &str, advertise: Option<&str>) -> Result<(IpAddr, Strin
 fn resolve(host: &str) -> Result<IpAddr, StartError> {
     let bad = |source| StartError::Host { host: host.to_owned(), source };
     let mut addresses = (host, 0).to_socket_addrs().map_err(bad)?;
-    addresses
-        .next()
-        .map(|address| address.ip())
-        .ok_or_else(|| bad(std::io::Error::new(std::io::ErrorKind::NotFound, "it has no address")))
+    addresses.next().map(|address| address.ip()).ok_or_else(|| {
+        bad(std::io::Error::new(std::io::ErrorKind::NotFound, "the host name resolves to no addresses"))
+    })
 }
 
-/// Where a host is, seen from here.
+/// The location of a host relative to this machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// This machine, from nowhere else.
+    /// A loopback address.
     Loopback,
-    /// This machine, at all its addresses.
+    /// The wildcard address.
     Everywhere,
-    /// This machine, at one of its addresses.
+    /// Another address of this machine.
     Here,
-    /// Another machine, or none.
+    /// A different machine, or a name that does not resolve.
     Elsewhere,
 }
 
-/// Finds out where a host is. Nothing is sent there.
+/// Classifies a host by resolving it and trying to bind to it. Nothing is sent to the host.
 pub(crate) fn place(host: &str) -> Place {
     match resolve(host) {
         Ok(ip) if ip.is_loopback() => Place::Loopback,
@@ -148,7 +152,7 @@ pub(crate) fn place(host: &str) -> Place {
     }
 }
 
-/// Whether clients can be told to connect to this, with a port behind it.
+/// Returns whether `text` is a host name or IP address without a port.
 fn is_host(text: &str) -> bool {
     let named = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
     text.parse::<IpAddr>().is_ok() || (!text.is_empty() && text.chars().all(named))

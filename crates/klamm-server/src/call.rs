@@ -1,4 +1,4 @@
-//! Requests from inside the process, over the same road as a client's but without a socket.
+//! In-process requests, which take the same path as a client's but use no socket.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::outbox::{Answer, Outbox};
 /// The `client.id` of klamm's own requests.
 const CLIENT_ID: &str = "klamm";
 
-/// The connection of one call. It is closed when the caller has its answer or gives up.
+/// A guard that closes the request's connection when the caller gets the response or cancels.
 struct Open<'a> {
     driver: &'a Driver,
     connection: ConnectionId,
@@ -24,7 +24,7 @@ impl Drop for Open<'_> {
     }
 }
 
-/// Asks a broker; `None` when it goes down before it answers.
+/// Sends a request to a broker. Returns `None` if the broker goes down before responding.
 pub(crate) async fn call(
     driver: &Arc<Driver>,
     broker: NodeId,

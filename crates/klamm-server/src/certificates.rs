@@ -1,4 +1,4 @@
-//! The certificates that a cluster has of an authority of its own.
+//! Generates a cluster's certificates with its own CA.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,33 +10,34 @@ use crate::logins::User;
 use crate::secured::{ClientCertificates, SecurityProtocol};
 use crate::settings::{ServerSettings, StartError};
 
-/// The property with the brokers' certificate.
+/// The property for the brokers' certificate chain.
 pub(crate) const CHAIN: &str = "ssl.keystore.certificate.chain";
-/// The property with its key.
+/// The property for the brokers' private key.
 pub(crate) const KEY: &str = "ssl.keystore.key";
-/// The property with the certificates that are trusted.
+/// The property for the trusted certificates.
 pub(crate) const TRUSTED: &str = "ssl.truststore.certificates";
 const CLIENT_AUTH: &str = "ssl.client.auth";
 
-/// An authority that has made the brokers' certificate, and can make it again with other dates.
+/// The generated CA that issued the brokers' certificate, and can reissue it with a different
+/// validity period.
 #[derive(Debug)]
 pub struct OwnAuthority {
     pub(crate) authority: Authority,
-    /// By which names and addresses clients reach the brokers.
+    /// The host names and addresses by which clients reach the brokers.
     pub(crate) hosts: Vec<String>,
-    /// What the brokers have at first.
+    /// The brokers' initial certificate.
     pub(crate) first: Issued,
-    /// When the cluster got its certificates.
+    /// The time at which the certificates were issued.
     pub(crate) begun: SystemTime,
-    /// When they end.
+    /// The time at which they expire.
     pub(crate) until: SystemTime,
-    /// How long a certificate is good for.
+    /// The validity period of a certificate, in days.
     pub(crate) days: u32,
-    /// What the first user has.
+    /// The first user's certificates.
     pub(crate) client: ClientCertificates,
 }
 
-/// Gives the brokers a certificate, and each user one.
+/// Issues a certificate for the brokers and one for each user.
 pub(crate) fn make_certificates(
     settings: &mut ServerSettings,
     protocol: SecurityProtocol,
@@ -76,7 +77,8 @@ pub(crate) fn make_certificates(
     Ok(certificates.into_iter())
 }
 
-/// Puts a certificate in place of what is set, and says whether clients have to show theirs.
+/// Replaces the configured keystore and truststore. If users authenticate only by certificate, also
+/// requires client certificates, unless `ssl.client.auth` is set.
 fn set(settings: &mut ServerSettings, protocol: SecurityProtocol, own: &Issued, trusted: &str) {
     let of_first = format!("listener.name.{}.", protocol.name().to_lowercase());
     let is_replaced = |key: &str| {
@@ -100,7 +102,7 @@ fn set(settings: &mut ServerSettings, protocol: SecurityProtocol, own: &Issued, 
     }
 }
 
-/// By which names and addresses clients reach the brokers.
+/// Returns the host names and addresses by which clients reach the brokers.
 fn hosts(settings: &ServerSettings) -> Vec<String> {
     let listeners = settings.listeners.iter().flat_map(|one| [Some(&one.host), one.advertise.as_ref()]);
     let told = [Some(&settings.host), settings.advertise.as_ref()].into_iter().chain(listeners).flatten();

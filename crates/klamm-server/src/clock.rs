@@ -1,18 +1,18 @@
-//! The live cluster's time: real time, unless its owner pauses, scales or advances it.
+//! The clock of a live cluster: real time, unless it is paused, scaled or advanced.
 
 use std::time::{Duration, Instant};
 
 use klamm_node::Timestamp;
 
-/// A clock that its owner commands.
+/// A controllable clock.
 #[derive(Debug)]
 pub(crate) struct Clock {
-    /// What the clock showed at `since`.
+    /// The cluster time at the instant `since`.
     base: Timestamp,
     since: Instant,
-    /// Cluster seconds a real second; 0 while paused.
+    /// Cluster seconds per real second. 0 while paused.
     rate: f64,
-    /// The rate to resume with.
+    /// The rate to use after resuming.
     scale: f64,
 }
 
@@ -29,24 +29,24 @@ impl Clock {
         self.base + Duration::try_from_secs_f64(real.as_secs_f64() * self.rate).unwrap_or(Duration::MAX)
     }
 
-    /// Whether it runs ahead of real time: then it may run ahead of what this machine can live
-    /// through as well.
+    /// Returns whether the clock runs faster than real time, in which case the machine may not keep
+    /// up with it.
     pub(crate) fn is_fast(&self) -> bool {
         self.rate > 1.0
     }
 
-    /// Shows `now`, and goes on from there.
+    /// Sets the current time. The clock continues from there.
     pub(crate) fn set(&mut self, now: Timestamp) {
         self.base = now;
         self.since = Instant::now();
     }
 
-    /// A clock that stands at the beginning.
+    /// Creates a clock that is paused at time zero.
     pub(crate) fn stopped() -> Self {
         Self { rate: 0.0, ..Self::start() }
     }
 
-    /// How long to sleep in real time until the clock shows `at`; `None` while it stands still.
+    /// Returns the real time until the clock reaches `at`, or `None` if it is paused before that.
     pub(crate) fn until(&self, at: Timestamp) -> Option<Duration> {
         let left = at.since(self.now());
         if self.rate == 1.0 {
@@ -77,7 +77,7 @@ impl Clock {
         self.scale
     }
 
-    /// Sets the scale; a paused clock stays paused.
+    /// Sets the scale. A paused clock stays paused.
     pub(crate) fn set_scale(&mut self, scale: f64) {
         self.scale = scale;
         if !self.is_paused() {
@@ -85,7 +85,7 @@ impl Clock {
         }
     }
 
-    /// Moves the clock ahead, running or paused.
+    /// Moves the clock forward, whether or not it is paused.
     pub(crate) fn advance(&mut self, by: Duration) {
         self.base += by;
     }

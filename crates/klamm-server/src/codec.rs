@@ -1,4 +1,4 @@
-//! From received bytes to a request of the world's.
+//! Decodes received bytes into requests for the world.
 
 use bytes::{Bytes, BytesMut};
 use klamm_node::ConnectionId;
@@ -12,28 +12,29 @@ use klamm_wire::{ApiKey, KafkaVersion, Request, Response, frame};
 use klamm_world::ClientRequest;
 use parking_lot::{Mutex, MutexGuard};
 
-/// How far the records of one request may expand, in bytes, on a thread that others wait for: a
-/// millisecond or two.
+/// Maximum decompressed size of one request's records that is handled on a runtime thread, in
+/// bytes. That takes 1 to 2 ms.
 const EXPANDED: usize = 1 << 20;
 
-/// What a frame is.
+/// A decoded frame.
 #[derive(Debug)]
 pub(crate) enum Received {
-    /// A request.
     Request(Box<ClientRequest>),
-    /// A Produce request whose records expand far, and were not [looked at](inspect_large) yet.
+    /// A Produce request whose records are too large to decompress inline, and have not been
+    /// [inspected](inspect_large) yet.
     Large(Box<ClientRequest>),
-    /// A question for versions in a version that nobody knows; this frame answers it (KIP-511).
+    /// The response to an ApiVersions request with an unsupported version (KIP-511).
     Unsupported(Bytes),
 }
 
-/// Who has a batch in memory that may be as large as one can be.
+/// Held while a batch of up to the maximum size is decompressed, so that only one is in memory at a
+/// time.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// Checks the records of a request that came as [`Received::Large`]. It may take seconds: call it
-/// on a thread that may block.
+/// Validates the records of a [`Received::Large`] request. This may take seconds, so call it on a
+/// blocking thread.
 ///
-/// Such requests take turns, partition by partition.
+/// Concurrent requests take turns, one partition at a time.
 pub(crate) fn inspect_large(request: &mut ClientRequest) {
     let Request::Produce(produce) = &request.request else { return };
     request.inspected = Some(inspect_each(produce, |records| {
@@ -44,8 +45,8 @@ pub(crate) fn inspect_large(request: &mut ClientRequest) {
     }));
 }
 
-/// Compresses the records of a Produce request as their topics want them. It may take seconds: call
-/// it on a thread that may block.
+/// Recompresses the records of a Produce request with their topics' codecs. This may take seconds,
+/// so call it on a blocking thread.
 pub(crate) fn recode_all(request: &mut ClientRequest, codecs: &Codecs) {
     let inspected = request.inspected.iter_mut().flatten().flatten();
     for (batches, codec) in inspected.zip(codecs.iter().flatten()) {
@@ -62,8 +63,8 @@ pub(crate) fn recode_all(request: &mut ClientRequest, codecs: &Codecs) {
     }
 }
 
-/// Takes the next token that has nothing around it, as the request that it would be with version 1
-/// of SaslHandshake.
+/// Takes the next raw SASL token, wrapped in the SaslAuthenticate request that would carry it after
+/// SaslHandshake v1.
 pub(crate) fn next_token(
     connection: ConnectionId,
     received: &mut BytesMut,
@@ -81,7 +82,7 @@ pub(crate) fn next_token(
     }))))
 }
 
-/// The answer to a bare token: another one.
+/// Encodes the response to a raw SASL token, which is also a raw token.
 pub(crate) fn bare_answer(response: &Response) -> Vec<Bytes> {
     let token = match response {
         Response::Other(response) => match &**response {
@@ -94,8 +95,8 @@ pub(crate) fn bare_answer(response: &Response) -> Vec<Bytes> {
     vec![Bytes::copy_from_slice(&len.to_be_bytes()), token]
 }
 
-/// Takes the next whole request to a broker, or to a controller, from `received`. A Produce
-/// request's records are checked here: outside the lock.
+/// Takes the next complete request to a broker or controller from `received`. The records of a
+/// Produce request are validated here, outside the lock.
 pub(crate) fn next_request(
     connection: ConnectionId,
     received: &mut BytesMut,

@@ -1,5 +1,5 @@
-//! One client's connection: read, split, decode and check outside the lock; encode and write
-//! outside the lock.
+//! A client connection. Reading, decoding, validation, encoding and writing all happen outside the
+//! world's lock.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -28,52 +28,51 @@ use crate::runtime;
 use crate::stream::Stream;
 use crate::tls::{Keyring, Refused};
 
-/// Requests of one connection that may be unanswered before its socket is no longer read.
+/// Maximum in-flight requests per connection. Beyond that, the socket is not read.
 const MAX_IN_FLIGHT: usize = 256;
-/// Fetches among them. An answer may hold `fetch.max.bytes` of a file, and waits in memory for a
-/// client that reads slowly.
+/// Maximum in-flight Fetch requests per connection. A response may hold `fetch.max.bytes` read from
+/// a file, and stays in memory while a slow client reads it.
 const MAX_FETCHES: usize = 4;
-/// Bytes that may be unsent before its socket is no longer read.
+/// Maximum unsent bytes per connection. Beyond that, the socket is not read.
 const MAX_UNSENT: usize = 1 << 20;
-/// How much room is made for reads, at least and at most: as much as reads have been filling
-/// lately. What is kept of a request pins the room it was read into, so room is not made on the
-/// mere chance of more.
+/// Minimum and maximum size of the read buffer, which adapts to recent reads. It does not grow
+/// speculatively, because any retained part of a request pins the whole buffer.
 const ROOM: (usize, usize) = (16 << 10, 512 << 10);
-/// A connection that is worth so much room carries a lot: more than small requests, a few at a
-/// time.
+/// Read buffer size at which a connection counts as bulk traffic, as opposed to a few small
+/// requests at a time.
 const BULK: usize = 64 << 10;
-/// How long a connection may have the thread to itself that it shares with others.
+/// Time that a connection may run on a shared runtime thread before it yields.
 const TURN: Duration = Duration::from_micros(250);
-/// Room for a frame that has begun, beyond what it has already proved to send: a length is only a
-/// claim.
+/// Space reserved for a partial frame while less than this has been received. The size prefix is
+/// untrusted.
 const CLAIM: usize = 1 << 20;
-/// Who has records looked at or compressed elsewhere: however many ask, threads that may block are
-/// left for fsyncs.
+/// Limits concurrent inspection and recompression, so that blocking threads remain available for
+/// fsyncs.
 static LARGE: Semaphore = Semaphore::const_new(16);
-/// Slices in one vectored write.
+/// Maximum number of slices in one vectored write.
 const MAX_SLICES: usize = 64;
 
-/// Limits on connections, from the node's properties.
+/// Connection limits from the node's properties.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     /// `socket.request.max.bytes`.
     pub(crate) max_request: usize,
     /// `sasl.server.max.receive.size`.
     pub(crate) max_login: usize,
-    /// `connections.max.idle.ms`; `None` for never.
+    /// `connections.max.idle.ms`, or `None` for no limit.
     pub(crate) max_idle: Option<Duration>,
-    /// Whose versions of the APIs are served.
+    /// The Kafka release whose API versions are served.
     pub(crate) release: KafkaVersion,
-    /// Whether a controller answers, and not a broker.
+    /// Whether the node is a controller instead of a broker.
     pub(crate) is_controller: bool,
 }
 
-/// A client that has been let in.
+/// An accepted client connection.
 pub(crate) struct Guest {
     pub(crate) stream: Stream,
-    /// Where it connects from.
+    /// The client's address.
     pub(crate) source: Source,
-    /// The distinguished name of the certificate that it has shown.
+    /// The distinguished name of the client's certificate.
     pub(crate) certificate: Option<StrBytes>,
 }
 
@@ -85,58 +84,58 @@ struct Connection {
     broker: NodeId,
     outbox: Arc<Outbox>,
     limits: Limits,
-    /// The brokers' addresses, where the client came by a further listener.
+    /// The addresses to advertise, if the client connected to an additional listener.
     told: Option<Arc<Addresses>>,
-    /// The keys that a request over this connection may renew.
+    /// The keystores that a request on this connection may reload.
     keyring: Arc<Keyring>,
-    /// New keys that do not work, until their requests are answered.
+    /// Failed keystore reloads, kept until the responses to their requests are sent.
     refused: Vec<Refused>,
-    /// What the client sends next may be part of a login: the world knows, and is asked before each
-    /// frame.
+    /// Whether the next frame may be part of a SASL exchange. If so, the world is queried for the
+    /// stage before each frame.
     may_log_in: bool,
-    /// What the world is at is a bare token, and so is its answer.
+    /// Whether the in-flight frame is a raw SASL token, which makes its response a raw token too.
     is_bare: bool,
-    /// Received and not yet split into frames.
+    /// Received bytes that have not been split into frames.
     received: BytesMut,
-    /// How much room to make when there is too little left.
+    /// The space to reserve when the read buffer runs low.
     room: usize,
-    /// Decoded and not yet handed to the world.
+    /// Decoded requests that have not been passed to the world.
     requests: Vec<ClientRequest>,
-    /// What the records of the first of them have to be compressed with.
+    /// The codecs with which the first of `requests` must be recompressed.
     codecs: Option<Codecs>,
-    /// Decoded, but too much for now: one Fetch too many, or records while the files lag behind.
+    /// A decoded request under backpressure: one Fetch too many, or a Produce while write-behind
+    /// I/O is lagging.
     waiting: Option<Box<ClientRequest>>,
-    /// Decoded, with records or keys that have to be looked at elsewhere.
+    /// A decoded request whose records or keystores must be checked on a blocking thread.
     large: Option<Box<ClientRequest>>,
-    /// Requests that the world has not answered.
+    /// The number of requests that the world has not responded to.
     in_flight: usize,
-    /// Fetches among them.
+    /// The number of in-flight Fetch requests.
     fetches: usize,
-    /// Answers a frame that the world never saw, once everything before it is answered.
+    /// The response to a frame that bypassed the world. It is sent after all earlier responses.
     held_back: Option<Bytes>,
-    /// Taken from the outbox; empty between turns.
+    /// Responses taken from the outbox. Empty between loop iterations.
     answers: Vec<Answer>,
-    /// Encoded and not yet sent.
+    /// Encoded responses that have not been written.
     unsent: VecDeque<Bytes>,
     unsent_bytes: usize,
-    /// Why the connection is closed once what is unsent has left.
+    /// The reason for closing the connection once `unsent` has been written.
     closing: Option<End>,
-    /// Nothing more is read: the client has closed its side, or sent what is no request.
+    /// Whether reading has stopped, because the client closed its side or sent an invalid request.
     ended: bool,
     idle: IdleTimer,
-    /// Since when it has had its thread to itself.
+    /// The time at which this task last yielded its thread.
     turn: Instant,
-    /// It carries a lot, and is served where such connections are.
+    /// Whether the connection has moved to a runtime for bulk traffic.
     is_bulk: bool,
 }
 
-/// Ends the wait of a connection on which nothing happens. It is set again when it goes off, not
-/// with everything that happens.
+/// The idle timeout of a connection. The timer is rearmed when it fires, not on every activity.
 #[derive(Default)]
 struct IdleTimer(Option<Pin<Box<Sleep>>>);
 
 impl IdleTimer {
-    /// Whether it is `until`, which never moves back.
+    /// Polls whether `until` has been reached. `until` must never decrease.
     fn poll(&mut self, until: Instant, context: &mut Context<'_>) -> Poll<()> {
         let sleep = self.0.get_or_insert_with(|| Box::pin(sleep_until(until.into())));
         while sleep.as_mut().poll(context).is_ready() {
@@ -149,15 +148,15 @@ impl IdleTimer {
     }
 }
 
-/// What a connection can go on with.
+/// The event that woke a connection.
 enum Woken {
-    /// The world has answered.
+    /// The world has put something in the outbox.
     Answered,
-    /// How many bytes came; 0 when no more will.
+    /// The number of bytes read. 0 means end of stream.
     Read(usize),
-    /// The socket takes bytes again.
+    /// The socket is writable again.
     Writable,
-    /// Nothing has happened for `connections.max.idle.ms`.
+    /// There was no activity for `connections.max.idle.ms`.
     Idle,
 }
 
@@ -174,7 +173,7 @@ pub(crate) async fn serve(
     let host = source.host.clone();
     driver.with("connect", |state| {
         state.connect(id, broker, source, login, outbox.clone());
-        // Whoever logs in is who it logs in as.
+        // With SASL, the principal comes from SASL and not from the certificate.
         if let Some(name) = certificate.filter(|_| !may_log_in) {
             state.show_certificate(id, listener, name);
         }
@@ -219,38 +218,38 @@ pub(crate) async fn serve(
         Ok(Some(End::Closed(why))) => {
             tracing::debug!(client = &*host, broker = broker.0, why, "connection closed");
         }
-        // With Kafka it would have found the port closed.
+        // Not worth a warning: Kafka's port would still be closed at this point.
         Ok(Some(End::Dropped(_))) if driver.look("broker", |state| waiting(state, broker).is_some()) => {
-            let why = "the controller has not let the broker in yet";
+            let why = "the controller has not unfenced the broker yet";
             tracing::debug!(client = &*host, broker = broker.0, why, "connection closed");
         }
         Ok(Some(End::Dropped(why))) => {
             tracing::warn!(client = &*host, broker = broker.0, why, "connection dropped");
         }
-        // It goes elsewhere once.
+        // Unreachable: a connection moves to the bulk runtime only once.
         Ok(None) => {}
-        // A client that goes away without closing is everyday.
+        // Clients commonly disconnect without a clean close.
         Err(error) => tracing::debug!(client = &*host, broker = broker.0, %error, "connection lost"),
     }
     driver.with("disconnect", |state| state.disconnect(id));
 }
 
-/// Has `work` done that may take long, on a thread that may block.
+/// Runs slow `work` on a blocking thread.
 async fn at_leisure<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     let _turn = LARGE.acquire().await;
     Ok(tokio::task::spawn_blocking(work).await?)
 }
 
 impl Connection {
-    /// Goes on in the runtime that this is spawned on: the socket and the timer belong to the one
-    /// before.
+    /// Continues on the current runtime. The socket and the timer are re-registered, because they
+    /// belong to the previous one.
     async fn carry_bulk(mut self) -> io::Result<Option<End>> {
         self.stream = self.stream.settle_here()?;
         self.idle = IdleTimer::default();
         self.run().await
     }
 
-    /// Serves it until it ends, or has to go on elsewhere (`None`).
+    /// Serves the connection until it ends. Returns `None` if it must move to the bulk runtime.
     async fn run(&mut self) -> io::Result<Option<End>> {
         let mut active = Instant::now();
         loop {
@@ -298,8 +297,8 @@ impl Connection {
             }
             if self.ended && self.in_flight == 0 && is_all_sent {
                 return Ok(Some(match self.received.is_empty() {
-                    true => End::Closed("the client is done"),
-                    false => End::Dropped("it ended within a request"),
+                    true => End::Closed("the client disconnected"),
+                    false => End::Dropped("the client disconnected in the middle of a request"),
                 }));
             }
             if self.room >= BULK && !self.is_bulk {
@@ -310,15 +309,15 @@ impl Connection {
                 Woken::Read(0) => self.ended = true,
                 Woken::Read(_) => active = Instant::now(),
                 Woken::Answered | Woken::Writable => {}
-                // Whoever waits for an answer is closed too
+                // This also closes clients that are waiting for a response
                 // (`Selector.maybeCloseOldestConnection`).
-                Woken::Idle => return Ok(Some(End::Dropped("it was idle for connections.max.idle.ms"))),
+                Woken::Idle => return Ok(Some(End::Dropped("idle for connections.max.idle.ms"))),
             }
         }
     }
 
-    /// Whether more may be read: not while the client leaves its answers unread, nor while it has
-    /// asked a lot.
+    /// Returns whether to read more. Reading pauses while the client is not reading its responses,
+    /// or has too many requests in flight.
     fn wants_input(&self) -> bool {
         !self.ended
             && self.waiting.is_none()
@@ -326,7 +325,7 @@ impl Connection {
             && self.in_flight < MAX_IN_FLIGHT
     }
 
-    /// Waits for whatever this connection can go on with.
+    /// Waits until the connection can make progress.
     async fn wait(&mut self, active: Instant) -> io::Result<Woken> {
         let wants_input = self.wants_input();
         let has_unsent = !self.unsent.is_empty() || self.stream.holds_back();
@@ -355,7 +354,7 @@ impl Connection {
         })
         .await?;
         if looks > 1 {
-            // Others had theirs meanwhile.
+            // The task was suspended, so its time slice starts again.
             self.turn = Instant::now();
         }
         if let Woken::Read(count) = woken {
@@ -368,8 +367,8 @@ impl Connection {
         Ok(woken)
     }
 
-    /// Splits and decodes what was received, and hands it to the world in one go; whether there was
-    /// anything.
+    /// Decodes the received frames and passes them to the world under one lock. Returns `true` if
+    /// there were any.
     fn hand_over(&mut self) -> bool {
         while self.held_back.is_none()
             && self.unsent_bytes < MAX_UNSENT
@@ -383,7 +382,7 @@ impl Connection {
                 self.may_log_in = true;
                 #[cfg(feature = "oauth")]
                 if let Err(why) = crate::authority::read_files(&self.driver) {
-                    tracing::warn!(why, "cannot read the keys of tokens; those that were read before stay");
+                    tracing::warn!(why, "cannot read the JWKS file; keeping the previous keys");
                 }
             }
             if request.api_key == ApiKey::Fetch {
@@ -409,7 +408,7 @@ impl Connection {
         true
     }
 
-    /// The next request that was received whole.
+    /// Returns the next complete request.
     fn next_request(&mut self) -> Option<Box<ClientRequest>> {
         if let Some(request) = self.waiting.take() {
             return Some(request);
@@ -431,7 +430,7 @@ impl Connection {
             false => codec::next_request(self.id, &mut self.received, max_request, release, is_controller),
         };
         match next {
-            // Nobody has files read before the login is over.
+            // Only authenticated clients may trigger reading keystore files.
             Ok(Some(Received::Request(request)))
                 if !self.may_log_in && self.keyring.may_be_renewed(&request) =>
             {
@@ -450,11 +449,14 @@ impl Connection {
             Ok(None) => None,
             Err(error) => {
                 let client = self.stream.client();
-                // The first bytes of a handshake.
+                // These are the first bytes of a TLS handshake.
                 if begins_with_tls {
-                    tracing::warn!(client, "closing a connection: it speaks TLS, and this listener does not");
+                    tracing::warn!(
+                        client,
+                        "closing connection: the client sent a TLS handshake to a listener without TLS"
+                    );
                 } else {
-                    tracing::warn!(client, %error, "closing a connection: what it sent is no request");
+                    tracing::warn!(client, %error, "closing connection: invalid request");
                 }
                 self.ended = true;
                 self.received.clear();
@@ -463,8 +465,8 @@ impl Connection {
         }
     }
 
-    /// The broker closed the connection. Kafka begins a request only when the answer to the one
-    /// before is written, so what was answered still leaves; nothing more is read.
+    /// Handles a close by the broker. Reading stops, but pending responses are still sent, because
+    /// Kafka starts a request only after writing the previous response.
     fn close_behind_answers(&mut self, why: End) {
         self.closing.get_or_insert(why);
         self.ended = true;
@@ -505,7 +507,7 @@ impl Connection {
                         Some(damage) => {
                             let mut frame = slices.concat();
                             if damage.apply(&mut frame) {
-                                self.closing = Some(End::Closed("a fault cut an answer off"));
+                                self.closing = Some(End::Closed("a fault truncated a response"));
                             }
                             vec![frame.into()]
                         }
@@ -514,7 +516,7 @@ impl Connection {
                     self.unsent.extend(slices);
                 }
                 Err(error) => {
-                    tracing::error!(%error, "closing a connection: klamm has a bug");
+                    tracing::error!(%error, "closing connection: cannot encode a response (this is a bug in klamm)");
                     self.ended = true;
                 }
             }
@@ -527,7 +529,8 @@ impl Connection {
         }
     }
 
-    /// Writes what the socket takes; whether it took anything.
+    /// Writes as much as the socket accepts without blocking. Returns `true` if any bytes were
+    /// written.
     fn write(&mut self) -> io::Result<bool> {
         let mut wrote = self.stream.push()?;
         while !self.unsent.is_empty() {
@@ -559,14 +562,13 @@ impl Connection {
         }
     }
 
-    /// Makes room for what comes next.
+    /// Reserves buffer space for the next read.
     fn make_room(&mut self) {
-        // As much as the frame that has begun lacks, but no more at once than it has already proved
-        // to send: a length is only a claim.
+        // Reserve the rest of a partial frame, but at most `MAX_SPECULATIVE_RESERVE` or as much as
+        // has been received so far, because the size prefix is untrusted.
         let missing = frame::missing(&self.received, self.limits.max_request).unwrap_or(0);
         let missing = missing.min(self.received.len().max(CLAIM));
-        // The last of the room is given up rather than filled by a read that is hardly worth its
-        // call.
+        // Abandon a small remainder of the buffer instead of spending a system call to fill it.
         if self.received.capacity() - self.received.len() < missing.max(self.room / 16) {
             self.received.reserve(missing.max(self.room));
         }

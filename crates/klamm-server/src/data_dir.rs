@@ -1,5 +1,4 @@
-//! A directory that a cluster keeps its logs in: one folder a node, and the cluster's id beside
-//! them.
+//! A cluster's data directory, which has one subdirectory per node and a file with the cluster id.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
@@ -14,27 +13,27 @@ use klamm_world::cluster_id;
 
 use crate::settings::StartError;
 
-/// Where the cluster's id stands. A node refuses a disk that is another cluster's, so the id must
-/// outlive the run.
+/// The file with the cluster id. The id must persist across runs, because a node rejects a disk
+/// from another cluster.
 const CLUSTER_ID: &str = "cluster.id";
-/// Locked while a cluster runs; holds the id of its process.
+/// The file that is locked while a cluster runs. It contains the process id.
 const LOCK: &str = ".lock";
-/// What a node's folder begins with.
+/// The name prefix of a node's directory.
 const NODE: &str = "node-";
 
-/// A data directory that no other cluster can use meanwhile.
+/// A data directory, locked for exclusive use.
 #[derive(Debug)]
 pub(crate) struct DataDir {
     path: PathBuf,
-    /// The cluster whose data it is.
     pub(crate) cluster_id: StrBytes,
-    /// The disks of the nodes that have run here, and of those that `add_nodes` has added.
+    /// The disks of the nodes that have run here, and of those added by `add_nodes`.
     pub(crate) disks: SortedMap<NodeId, Box<dyn Disk>>,
-    /// Their log directories.
+    /// The log directories on those disks.
     pub(crate) log_dirs: Vec<LogDir>,
-    /// Folders that belong to another node or cluster. They matter when that node is to start.
+    /// Directories that belong to another node or cluster. They are an error only if that node is
+    /// started.
     foreign: SortedMap<NodeId, MetaProperties>,
-    /// Held as long as the cluster runs.
+    /// Held while the cluster runs.
     pub(crate) lock: File,
 }
 
@@ -42,13 +41,13 @@ pub(crate) struct DataDir {
 #[derive(Debug)]
 pub(crate) struct LogDir {
     pub(crate) node: NodeId,
-    /// As `log.dirs` has it, without the slash in front.
+    /// The path as in `log.dirs`, without the leading slash.
     pub(crate) path: String,
     pub(crate) logs: Vec<ClosedLog>,
 }
 
 impl DataDir {
-    /// Opens a directory, making it (and an id, from the seed) where there is none.
+    /// Opens a data directory. Creates it if needed, with a cluster id derived from `seed`.
     pub(crate) fn open(path: &Path, seed: u64) -> Result<Self, StartError> {
         let bad = |source| StartError::DataDir { path: path.to_owned(), source };
         fs::create_dir_all(path).map_err(bad)?;
@@ -72,7 +71,7 @@ impl DataDir {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(bad(error)),
             text => text.unwrap_or_default().trim_start_matches('\u{feff}').trim().to_owned(),
         };
-        // Without the file, the nodes know whose they are.
+        // If the file is missing, take the cluster id from a node's `meta.properties`.
         let known =
             if told.is_empty() { owners.first().map(|(_, meta)| meta.cluster_id.clone()) } else { None };
         dir.cluster_id = match known {
@@ -93,18 +92,18 @@ impl DataDir {
         Ok(dir)
     }
 
-    /// Whether nothing was ever written here.
+    /// Returns whether the directory contains no log directories yet.
     pub(crate) const fn is_new(&self) -> bool {
         self.log_dirs.is_empty()
     }
 
-    /// Gives each of these nodes a disk.
+    /// Opens a disk for each node.
     pub(crate) fn add_nodes(&mut self, nodes: impl Iterator<Item = NodeId>) -> Result<(), StartError> {
         for node in nodes {
             if let Some(meta) = self.foreign.get(&node) {
                 return Err(self.unusable(&format!(
-                    "{NODE}{node} belongs to node {} of cluster {}, and the directory to cluster {}; remove {NODE}{node}, \
-                     or put back the one that was there",
+                    "{NODE}{node} belongs to node {} of cluster {}, but the data directory belongs to \
+                     cluster {}; remove {NODE}{node}, or restore the original",
                     meta.node_id, meta.cluster_id, self.cluster_id
                 )));
             }
@@ -118,8 +117,8 @@ impl DataDir {
         Ok(())
     }
 
-    /// Finds the log directories on the disks, and whom they belong to. Skips what cannot be read:
-    /// its node will report it.
+    /// Finds the log directories on the disks and returns their owners. Unreadable ones are
+    /// skipped, because their node reports them.
     fn survey(&mut self) -> Vec<(NodeId, MetaProperties)> {
         let mut owners = Vec::new();
         for (node, disk) in &self.disks {
@@ -135,7 +134,7 @@ impl DataDir {
                         owners.push((*node, meta));
                         self.log_dirs.push(LogDir { node: *node, path, logs });
                     }
-                    // `log.dirs` may name one that lies deeper.
+                    // `log.dirs` may name a nested directory.
                     Ok(None) => left.extend(dirs_in(&path).into_iter().map(|name| format!("{path}/{name}"))),
                     Err(_) => {}
                 }
@@ -144,19 +143,19 @@ impl DataDir {
         owners
     }
 
-    /// An error of a node's disk.
+    /// Wraps an error of a node's disk.
     pub(crate) fn failed(&self, node: NodeId, error: LogError) -> StartError {
         let path = self.path.join(format!("{NODE}{node}"));
         StartError::DataDir { path, source: io::Error::other(error) }
     }
 
-    /// Why the directory cannot be used.
+    /// Returns the error for an unusable data directory.
     pub(crate) fn unusable(&self, why: &str) -> StartError {
         StartError::DataDir { path: self.path.clone(), source: io::Error::other(why) }
     }
 }
 
-/// Locks a file, and writes down in it who did.
+/// Locks a file and writes the process id to it.
 fn lock(path: &Path) -> io::Result<File> {
     let mut file = File::options().create(true).read(true).write(true).truncate(false).open(path)?;
     match file.try_lock() {
@@ -164,11 +163,11 @@ fn lock(path: &Path) -> io::Result<File> {
         Err(TryLockError::Error(error)) => return Err(error),
         Err(TryLockError::WouldBlock) => {
             let mut holder = String::new();
-            // Where it cannot be read, the message has no number.
+            // If the file is unreadable, the message omits the process id.
             let _ = file.read_to_string(&mut holder);
             let holder = holder.trim();
             let of = if holder.is_empty() { String::new() } else { format!(" (process {holder})") };
-            return Err(io::Error::other(format!("another cluster uses it{of}")));
+            return Err(io::Error::other(format!("already in use by another cluster{of}")));
         }
     }
     file.set_len(0)?;

@@ -1,13 +1,13 @@
-//! A door for a cluster's owner: a TCP port, by which another process has the cluster made anew and
-//! does things to it.
+//! The TCP protocol of `--scenario-port`, by which another process resets the cluster and drives
+//! its clock and faults. This is not the HTTP control API (`--http`).
 //!
-//! Both ways run recordings ([`klamm_world::recording`]). The visitor's says what is to happen:
-//! settings of the cluster, then commands and times. The answer says what happened: the settings
-//! with the brokers' addresses, then every input, those of the clients' connections among them. So
-//! the visitor's [`Mirror`](crate::Mirror) is the cluster, and can be looked at like one.
+//! Both directions carry a recording ([`klamm_world::recording`]). The client's contains what
+//! should happen: the cluster settings, then timestamped commands. The server's contains what did
+//! happen: the settings with the brokers' addresses, then every input, including those from Kafka
+//! clients. The client's [`Mirror`](crate::Mirror) therefore has the same state as the cluster.
 //!
-//! What the door sends comes in frames: a byte that says what it is, a length (4 bytes, little end
-//! first), and so many bytes.
+//! The server sends frames that consist of a type byte, a 4-byte little-endian length, and the
+//! payload.
 
 use std::io::{self, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -25,59 +25,60 @@ use crate::logins::SASL_PLAINTEXT;
 use crate::server::Server;
 use crate::settings::{ListenerSpec, ServerSettings};
 
-/// Whose door it is: the brokers as a `bootstrap.servers` value.
+/// Frame type that identifies the cluster. The payload is its `bootstrap.servers`.
 const GREETING: u8 = 0;
 const INPUTS: u8 = 1;
 const REACHED: u8 = 2;
-/// Why the door does not do what it is asked, for a person; nothing follows.
+/// Frame type of a fatal error. The payload is a human-readable message.
 const REFUSED: u8 = 3;
-/// Where clients log in: the brokers as a `bootstrap.servers` value.
+/// Frame type whose payload is the `bootstrap.servers` of the SASL listener.
 const LOGINS: u8 = 4;
-/// No frame is longer: one request and a little.
+/// Maximum frame size: one request plus some overhead.
 const MAX_FRAME: u32 = 1 << 30;
-/// What the keys begin with that say how clients log in at a listener called [`SASL_PLAINTEXT`].
+/// The prefix of the SASL settings of the listener named [`SASL_PLAINTEXT`].
 const LOGIN_KEYS: &str = "listener.name.sasl_plaintext.";
-/// How long the cluster may take to be again what it was before a visit.
+/// Timeout for restoring the original cluster after a session.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a greeting may take.
+/// Timeout for the handshake.
 const GREETING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A served cluster with a door.
+/// A running cluster that can be controlled over TCP.
 #[derive(Debug)]
 pub struct Door {
     address: SocketAddr,
     house: Arc<Mutex<House>>,
 }
 
-/// What the door leads to.
+/// The cluster under remote control.
 #[derive(Debug)]
 struct House {
-    /// How the cluster was started, which it is again when a visitor has gone.
+    /// The original settings, which are restored when a client disconnects.
     settings: ServerSettings,
     bootstrap: String,
     server: Option<Server>,
-    /// Whether it is a visitor's cluster.
+    /// Whether the current cluster was started by a client.
     visited: bool,
-    /// No further cluster is started.
+    /// Whether the server has stopped, so that no new cluster may start.
     closed: bool,
 }
 
 impl Door {
-    /// Opens a door to a cluster that was started with `settings`.
+    /// Accepts control connections for a cluster that was started with `settings`.
     ///
     /// # Errors
-    /// When a thread cannot be started.
+    ///
+    /// Returns an error if the thread cannot be spawned.
     pub fn open(listener: TcpListener, server: Server, settings: ServerSettings) -> io::Result<Self> {
         let settings = settings.at_ports_of(&server);
         let bootstrap = server.bootstrap_servers();
         let house = House { settings, bootstrap, server: Some(server), visited: false, closed: false };
         let (address, house) = (listener.local_addr()?, Arc::new(Mutex::new(house)));
         let visited = house.clone();
-        std::thread::Builder::new().name("klamm door".to_owned()).spawn(move || {
+        std::thread::Builder::new().name("klamm remote control".to_owned()).spawn(move || {
             for visitor in listener.incoming().filter_map(Result::ok) {
-                // One after another: there is one cluster.
+                // Serve one client at a time, because there is only one cluster.
                 if let Err(error) = visit(&visitor, &visited) {
-                    tracing::warn!(%error, "a visitor at the control door is gone");
+                    tracing::warn!(%error, "scenario client disconnected");
                 }
                 if visited.lock().closed {
                     return;
@@ -87,7 +88,7 @@ impl Door {
         Ok(Self { address, house })
     }
 
-    /// Where the door is.
+    /// Returns the address of the control port.
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
@@ -97,7 +98,7 @@ impl Door {
         let mut house = self.house.lock();
         house.closed = true;
         match house.server.take() {
-            // A visitor's stands still: it would wait for time that does not pass.
+            // A client's cluster has a paused clock, so a graceful shutdown would never finish.
             Some(server) if !house.visited => server.stop(),
             _ => {}
         }
@@ -107,17 +108,17 @@ impl Door {
 impl House {
     /// Replaces the cluster.
     fn start(&mut self, settings: ServerSettings, visited: bool) -> Result<(), String> {
-        // Its ports are free when this returns.
+        // Dropping the server releases its ports.
         self.server = None;
         if self.closed {
-            return Err("klamm serve is stopping".to_owned());
+            return Err("klamm serve is shutting down".to_owned());
         }
         self.visited = visited;
         self.server = Some(Server::start(settings).map_err(|error| error.to_string())?);
         Ok(())
     }
 
-    /// The settings that a visitor asks for, at this cluster's addresses.
+    /// Converts a client's requested settings to server settings at this cluster's addresses.
     fn asked(&self, asked: &WorldSettings) -> Result<ServerSettings, String> {
         let count = |number: usize| u16::try_from(number).map_err(|error| error.to_string());
         let rack = |rack: Option<&str>| rack.unwrap_or_default().to_owned();
@@ -146,7 +147,7 @@ impl House {
         })
     }
 
-    /// A listener for clients that log in, where the settings say how.
+    /// Returns a SASL listener if the requested settings configure one.
     fn logins(&self, asked: &WorldSettings) -> Vec<ListenerSpec> {
         let listener = || ListenerSpec {
             name: SASL_PLAINTEXT.to_owned(),
@@ -161,19 +162,19 @@ impl House {
     }
 }
 
-/// Lets a visitor in until it goes.
+/// Serves a client until it disconnects.
 fn visit(visitor: &TcpStream, house: &Arc<Mutex<House>>) -> io::Result<()> {
     visitor.set_nodelay(true)?;
     let mut out = visitor;
     frame(&mut out, GREETING, house.lock().bootstrap.as_bytes())?;
     let refuse = |mut out: &TcpStream, why: &str| frame(&mut out, REFUSED, why.as_bytes());
-    // Who says nothing must not keep others out.
+    // A silent client must not block others.
     visitor.set_read_timeout(Some(GREETING_TIMEOUT))?;
     let begun = RecordingReader::begin(BufReader::new(visitor));
     visitor.set_read_timeout(None)?;
     let mut reader = match begun {
         Ok(reader) => reader,
-        // Who only knocks is gone by now.
+        // A client that only probed has already disconnected.
         Err(error) => {
             let _ = refuse(visitor, &error.to_string());
             return Ok(());
@@ -190,12 +191,12 @@ fn visit(visitor: &TcpStream, house: &Arc<Mutex<House>>) -> io::Result<()> {
         Ok(()) => std::thread::scope(|scope| {
             let teller = scope.spawn(move || tell(visitor, &told));
             let outcome = obey(&mut reader, house);
-            // The teller ends when the cluster is gone.
+            // The forwarder thread ends when the cluster is replaced.
             let restored = restore(house);
             if let Err(why) = outcome.and(restored) {
                 let _ = refuse(visitor, &why);
             }
-            teller.join().unwrap_or_else(|_| Err(io::Error::other("it panicked")))
+            teller.join().unwrap_or_else(|_| Err(io::Error::other("the forwarder thread panicked")))
         }),
         Err(why) => {
             let restored = restore(house);
@@ -203,32 +204,34 @@ fn visit(visitor: &TcpStream, house: &Arc<Mutex<House>>) -> io::Result<()> {
             restored.map_err(io::Error::other).and(refused)
         }
     };
-    // Whatever the visitor still sends is not read.
+    // Discard anything else that the client sends.
     let _ = visitor.shutdown(std::net::Shutdown::Both);
     outcome
 }
 
-/// The cluster is again what it was before the visitor came.
+/// Restarts the cluster with its original settings.
 fn restore(house: &Mutex<House>) -> Result<(), String> {
     let mut house = house.lock();
     if house.closed {
         return Ok(());
     }
     let settings = house.settings.clone();
-    house
-        .start(settings, false)
-        .inspect_err(|error| tracing::error!(error, "the cluster does not start again"))
+    house.start(settings, false).inspect_err(|error| tracing::error!(error, "cannot restart the cluster"))
 }
 
-/// Does what the visitor says until it has no more to say.
+/// Applies the client's inputs until its recording ends.
 fn obey(reader: &mut RecordingReader<impl Read>, house: &Mutex<House>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
         if !matches!(input, Input::Tick | Input::Pass { .. } | Input::Command(_)) {
-            return Err("clients go to the brokers' listeners, not to the door".to_owned());
+            return Err(
+                "the scenario port accepts only commands and clock inputs; send Kafka requests to the \
+                 brokers' listeners"
+                    .to_owned(),
+            );
         }
         match &house.lock().server {
             Some(server) => server.play(at, input),
-            None => return Err("klamm serve is stopping".to_owned()),
+            None => return Err("klamm serve is shutting down".to_owned()),
         }
     }
     Ok(())
@@ -244,7 +247,7 @@ fn tell(mut visitor: &TcpStream, told: &Receiver<Followed>) -> io::Result<()> {
             }
         };
         if told.is_err() {
-            // The visitor is gone, and who reads from it finds out too.
+            // The client has disconnected. The reading thread notices that too.
             break;
         }
     }
@@ -260,7 +263,7 @@ fn frame(out: &mut impl Write, kind: u8, bytes: &[u8]) -> io::Result<()> {
     out.write_all(&frame)
 }
 
-/// The next frame; `None` when there is no other.
+/// Reads the next frame. Returns `None` at the end of the stream.
 fn next_frame(source: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
     let mut head = [0; 5];
     match source.read_exact(&mut head) {
@@ -270,7 +273,7 @@ fn next_frame(source: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
     let [kind, len @ ..] = head;
     let len = u32::from_le_bytes(len);
     if len > MAX_FRAME {
-        return Err(io::Error::other(format!("a frame claims {len} bytes")));
+        return Err(io::Error::other(format!("frame too large: {len} bytes")));
     }
     let mut bytes = Vec::new();
     source.take(len.into()).read_to_end(&mut bytes)?;
@@ -280,7 +283,7 @@ fn next_frame(source: &mut impl Read) -> io::Result<Option<(u8, Vec<u8>)>> {
     Ok(Some((kind, bytes)))
 }
 
-/// A visit at a door, from the visitor's side.
+/// The client side of a remote control session.
 #[derive(Debug)]
 pub struct Visit {
     writer: RecordingWriter<TcpStream>,
@@ -288,16 +291,18 @@ pub struct Visit {
 }
 
 impl Visit {
-    /// Asks whose door it is: the brokers as a `bootstrap.servers` value.
+    /// Returns the `bootstrap.servers` of the cluster that the server at `address` controls.
     ///
     /// # Errors
-    /// When nothing is there, or something else; for a person.
+    ///
+    /// Returns a human-readable message if no remote control server is listening there.
     pub fn knock(address: &str) -> Result<String, String> {
         Self::greeted(address).map(|(_, bootstrap)| bootstrap)
     }
 
     fn greeted(address: &str) -> Result<(TcpStream, String), String> {
-        let nobody = |error: io::Error| format!("no klamm opens its control door at {address}: {error}");
+        let nobody =
+            |error: io::Error| format!("cannot connect to a klamm scenario server at {address}: {error}");
         let stream = TcpStream::connect(address).map_err(nobody)?;
         stream.set_nodelay(true).map_err(nobody)?;
         stream.set_read_timeout(Some(GREETING_TIMEOUT)).map_err(nobody)?;
@@ -305,19 +310,21 @@ impl Visit {
         stream.set_read_timeout(None).map_err(nobody)?;
         match greeting {
             Some((GREETING, bootstrap)) => Ok((stream, String::from_utf8_lossy(&bootstrap).into_owned())),
-            _ => Err(nobody(io::Error::other("something else listens there"))),
+            _ => Err(nobody(io::Error::other("the peer is not a klamm scenario server"))),
         }
     }
 
-    /// Has the cluster made anew as `settings` say; its time stands still. The brokers' addresses
-    /// are those of the cluster that was served, and what follows is told from its beginning.
+    /// Resets the cluster to `settings`, with its clock paused. The brokers keep their addresses,
+    /// and all inputs of the new cluster are streamed back from its start.
     ///
     /// # Errors
-    /// When nothing is there, or something else; for a person. A cluster that cannot be is told by
-    /// [`Visit::next`].
+    ///
+    /// Returns a human-readable message if no remote control server is listening there. Invalid
+    /// settings are reported by [`RemoteControlClient::next`].
     pub fn begin(address: &str, settings: &WorldSettings) -> Result<Self, String> {
         let (stream, _) = Self::greeted(address)?;
-        let lost = |error: io::Error| format!("the control door at {address}: {error}");
+        let lost =
+            |error: io::Error| format!("connection to the scenario server at {address} failed: {error}");
         let mut source = BufReader::new(stream.try_clone().map_err(lost)?);
         let (sender, told) = channel();
         let listen = move || {
@@ -348,37 +355,42 @@ impl Visit {
                 }
             }
         };
-        std::thread::Builder::new().name("klamm visit".to_owned()).spawn(listen).map_err(lost)?;
+        std::thread::Builder::new().name("klamm remote client".to_owned()).spawn(listen).map_err(lost)?;
         Ok(Self { writer: RecordingWriter::begin(stream, settings).map_err(lost)?, told })
     }
 
-    /// Lets time pass until `at`, and then `input` happen: a command, or nothing.
+    /// Advances the clock to `at`, then applies `input`, which is a command or a tick.
     ///
     /// # Errors
-    /// When the door is gone.
+    ///
+    /// Returns an error if the connection is closed.
     pub fn play(&mut self, at: Timestamp, input: &Input) -> io::Result<()> {
         self.writer.input(at, input)?;
         self.writer.flush()
     }
 
-    /// What is told next; `None` when nothing is within `wait`.
+    /// Returns the next message, or `None` if none arrives within `wait`.
     ///
     /// # Errors
-    /// Why the door does not go on, for a person.
+    ///
+    /// Returns a human-readable message if the server reports an error or disconnects.
     pub fn next(&self, wait: Duration) -> Result<Option<Followed>, String> {
         match self.told.recv_timeout(wait) {
             Ok(told) => told.map(Some),
             Err(RecvTimeoutError::Timeout) => Ok(None),
-            Err(RecvTimeoutError::Disconnected) => Err("klamm serve has closed its control door".to_owned()),
+            Err(RecvTimeoutError::Disconnected) => {
+                Err("klamm serve closed the scenario connection".to_owned())
+            }
         }
     }
 }
 
 impl Drop for Visit {
-    /// Waits, but not for ever, until the door hangs up: then the cluster is again what it was.
+    /// Waits, with a timeout, until the server closes the connection, which means that the original
+    /// cluster has been restored.
     fn drop(&mut self) {
-        // The thread that listens has the socket as well: without a word the door would never learn
-        // that nobody says anything more.
+        // The reader thread also holds the socket, so the server sees end of stream only after an
+        // explicit shutdown.
         let _ = self.writer.get_ref().shutdown(std::net::Shutdown::Write);
         let until = Instant::now() + RESTORE_TIMEOUT;
         while self.told.recv_timeout(until.saturating_duration_since(Instant::now())).is_ok() {}

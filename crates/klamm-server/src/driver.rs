@@ -1,4 +1,4 @@
-//! The world behind its lock, its timer, and the way of its outputs to the connections.
+//! The world behind its lock, its timer task, and the routing of its outputs to connections.
 
 mod disks;
 mod recording;
@@ -29,25 +29,27 @@ use crate::written::Written;
 
 use self::disks::Disks;
 
-/// How much cluster time passes under one hold of the lock when the clock is advanced or fast, idle
-/// time aside.
+/// Maximum cluster time simulated per lock acquisition when the clock is advanced or runs fast.
+/// Idle time does not count.
 const ADVANCE_STEP: Duration = Duration::from_secs(1);
 
-/// How long one connection's requests may hold the lock, but for the last [`FEW`].
+/// Time for which one connection's requests may hold the lock. The last batch of
+/// [`REQUESTS_PER_TIME_CHECK`] may exceed it.
 const TURN: Duration = Duration::from_micros(250);
 
-/// After how many requests somebody looks at the clock.
+/// Number of requests handled between checks of the elapsed time.
 const FEW: usize = 4;
 
-/// How many trace events wait for a listener that is slow; older ones it misses, and is told so.
+/// Number of trace events buffered for a slow subscriber. It misses older events, and is notified
+/// of that.
 const TRACE_BACKLOG: usize = 1 << 16;
 
-/// One live world. Everything that happens to it goes through [`Driver::with`].
+/// A live world. All changes to it go through [`Driver::with`].
 pub(crate) struct Driver {
     state: Mutex<State>,
-    /// The earliest deadline moved, or the clock did.
+    /// Wakes the timer task when the earliest deadline or the clock changes.
     timer: Notify,
-    /// Something happened; whoever waits for a condition looks again.
+    /// Signals every change, so that waiters recheck their conditions.
     changed: watch::Sender<u64>,
     next_connection: AtomicU64,
     pub(crate) written: Arc<Written>,
@@ -59,42 +61,43 @@ impl fmt::Debug for Driver {
     }
 }
 
-/// What the lock guards.
+/// The state guarded by the lock.
 pub(crate) struct State {
     pub(crate) world: World,
     pub(crate) clock: Clock,
     pub(crate) recorder: Option<FileRecorder>,
-    /// The recording in memory, or why there is none.
+    /// The in-memory recording, or the reason that there is none.
     pub(crate) kept: Result<Kept, NotKept>,
-    /// What was decided since that recording was given up; the newest of it.
+    /// The latest trace events since the in-memory recording was abandoned.
     since: Option<TraceStream>,
-    /// Tells whoever follows.
+    /// Streams the inputs to a mirror.
     pub(crate) teller: Option<Teller>,
     #[cfg(feature = "oauth")]
     pub(crate) authorities: Arc<Authorities>,
-    /// Messages of nodes that failed to start, until somebody asks.
+    /// The errors of nodes that failed to start, kept until they are read.
     pub(crate) failures: SortedMap<NodeId, String>,
     connections: FxHashMap<ConnectionId, Arc<Outbox>>,
-    /// Whether each listener should accept, and whose it is.
+    /// For each listener, its node and whether it should accept connections.
     listening: Vec<(NodeId, watch::Sender<bool>)>,
     outputs: Vec<Output>,
-    /// The connections to wake once the lock is released.
+    /// The connections to wake after the lock is released.
     wakes: Vec<Arc<Outbox>>,
-    /// The connection whose task holds the lock: it looks into its outbox anyway.
+    /// The connection whose task holds the lock. It needs no wakeup, because it checks its outbox
+    /// afterwards.
     holder: Option<ConnectionId>,
-    /// When the timer task will look again.
+    /// The time at which the timer task next wakes.
     armed: Timestamp,
-    /// Why the world does nothing more.
+    /// The reason that the world has stopped, if it has.
     dead: Option<String>,
     inside: Option<&'static str>,
-    /// Why the fault of the present command was refused.
+    /// The error of the current fault command, if it was rejected.
     refused: Option<FaultError>,
     written: Arc<Written>,
-    /// Where the disks' work is done; `None` when every disk is in memory.
+    /// The queues for disk I/O. `None` if all disks are in memory.
     disks: Option<Disks>,
-    /// Those who listen to the trace; `None` while nobody ever did.
+    /// The channel to trace subscribers. `None` while there are none.
     listeners: Option<broadcast::Sender<Arc<TraceEvent>>>,
-    /// The messages for those who watch the network.
+    /// The captured network messages.
     pub(crate) watched: Watched,
 }
 
@@ -134,12 +137,12 @@ impl Driver {
         }
     }
 
-    /// Takes the lock for `purpose` and lets `f` work on the world. Then it wakes the connections
-    /// that have something to send.
+    /// Runs `f` under the lock, then wakes the connections that have something to send. `purpose`
+    /// is reported if `f` panics.
     pub(crate) fn with<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
         if let Some(purpose) = state.inside.replace(purpose) {
-            // The last holder of the lock panicked, so the world may be inconsistent.
+            // The previous holder of the lock panicked, so the world may be inconsistent.
             state.die(format!("klamm has a bug: it panicked while handling \"{purpose}\""));
         }
         let result = f(&mut state);
@@ -161,7 +164,7 @@ impl Driver {
         result
     }
 
-    /// Performs the world's timers until the driver is dropped.
+    /// Runs the world's timers until the driver is dropped.
     pub(crate) async fn keep_time(self: Arc<Self>) {
         loop {
             let sleep = self.with("timer", |state| {
@@ -170,7 +173,8 @@ impl Driver {
                     recorder.flush();
                 }
                 let next = state.world.next_deadline();
-                // Paused, nothing is due; resuming and advancing notify.
+                // Nothing becomes due while paused. Resuming or advancing the clock wakes this
+                // task.
                 let sleep = next.and_then(|at| state.clock.until(at));
                 state.armed = if sleep.is_some() { next.unwrap_or(Timestamp::MAX) } else { Timestamp::ZERO };
                 if next.is_none() {
@@ -191,12 +195,12 @@ impl Driver {
         }
     }
 
-    /// A new connection's id.
+    /// Allocates a connection id.
     pub(crate) fn next_connection(&self) -> ConnectionId {
         ConnectionId(self.next_connection.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Changes the clock; the timer is set anew.
+    /// Changes the clock and rearms the timer.
     pub(crate) fn set_clock(&self, change: impl FnOnce(&mut Clock)) {
         self.with("clock", |state| {
             state.present();
@@ -205,15 +209,14 @@ impl Driver {
         self.timer.notify_one();
     }
 
-    /// Lets cluster time pass at once. Everything due in it happens, at its own time; stretches in
-    /// which nothing but idle traffic would happen are passed over. It ends early when `go_on` says
-    /// so.
+    /// Advances cluster time without waiting. Every timer fires at its own time, and periods with
+    /// only idle traffic are skipped. Stops early if `should_continue` returns `false`.
     pub(crate) fn advance(&self, by: Duration, mut go_on: impl FnMut() -> bool) {
         let mut left = by;
         while !left.is_zero() && go_on() {
             left -= self.with("advance", |state| {
                 if state.dead.is_some() {
-                    // Nothing is due any more.
+                    // A dead world has no timers.
                     state.clock.advance(left);
                     return left;
                 }
@@ -229,7 +232,7 @@ impl Driver {
         self.timer.notify_one();
     }
 
-    /// Lets time pass until `at`, then `input` happen, and tells whoever follows that it has.
+    /// Advances the clock to `at`, applies `input`, and sends a checkpoint to the mirror.
     pub(crate) fn play(&self, at: Timestamp, input: Input) {
         let mut input = Some(input);
         while input.is_some() {
@@ -251,9 +254,11 @@ impl Driver {
         self.timer.notify_one();
     }
 
-    /// Lets `span` of cluster time pass at once, or as much of it as `enough` asks for, before
-    /// anybody else has a part in the world: fsyncs are performed as they are asked for, for time
-    /// must not pass them by. [`Driver::flush_disks`] comes later.
+    /// Advances cluster time by `span`, or until `is_done`, during startup while nothing else uses
+    /// the world.
+    ///
+    /// Fsyncs run synchronously, so that time cannot overtake them. [`Driver::flush_disks`] takes
+    /// over afterwards.
     pub(crate) fn pass_alone(&self, span: Duration, mut enough: impl FnMut(&World) -> bool) {
         self.with("start", |state| {
             let end = state.clock.now() + span;
@@ -282,8 +287,7 @@ impl Driver {
         });
     }
 
-    /// Waits until `condition` returns something. It is asked at once, and again after everything
-    /// that happens.
+    /// Waits until `condition` returns `Some`. It is evaluated immediately and after every change.
     pub(crate) async fn wait_for<T>(
         &self,
         purpose: &'static str,
@@ -292,8 +296,7 @@ impl Driver {
         let mut changed = self.changed.subscribe();
         loop {
             changed.mark_unchanged();
-            // Asking must not count as something that happened: two who wait would keep each other
-            // awake.
+            // Checking must not count as a change, or two waiters would keep waking each other.
             if let Some(result) = self.look(purpose, &mut condition) {
                 return result;
             }
@@ -303,8 +306,8 @@ impl Driver {
         }
     }
 
-    /// Waits until the cluster's clock shows `at`, and a moment more: it is looked at only every so
-    /// often.
+    /// Waits until the cluster clock reaches `at`. It may return slightly late, because the clock
+    /// is polled.
     #[cfg(feature = "oauth")]
     pub(crate) async fn reach(&self, at: Timestamp) {
         const EVERY: Duration = Duration::from_millis(100);
@@ -321,7 +324,7 @@ impl Driver {
         }
     }
 
-    /// Looks at the world without anything happening to it.
+    /// Runs `f` under the lock without signaling a change.
     pub(crate) fn look<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.state.lock();
         let before = state.inside.replace(purpose);
@@ -332,7 +335,7 @@ impl Driver {
 }
 
 impl State {
-    /// Begins to listen to the trace.
+    /// Subscribes to the trace.
     pub(crate) fn listen(&mut self) -> broadcast::Receiver<Arc<TraceEvent>> {
         self.world.listen_to_trace(true);
         match &self.listeners {
@@ -345,11 +348,11 @@ impl State {
         }
     }
 
-    /// Hands on what was decided under this hold of the lock.
+    /// Publishes the trace events emitted while the lock was held.
     fn tell_listeners(&mut self) {
         let Some(listeners) = &self.listeners else { return };
         for event in self.world.take_heard() {
-            // Nobody is there any more: nothing is lost.
+            // An error only means that there are no subscribers left.
             let _ = listeners.send(event);
         }
         if listeners.receiver_count() == 0 {
@@ -358,15 +361,17 @@ impl State {
         }
     }
 
-    /// Lets `input` happen now, and sends its outputs on their way.
+    /// Applies `input` at the current time and routes its outputs.
     pub(crate) fn input(&mut self, input: Input) {
         let now = self.present();
         self.input_at(now, input);
     }
 
-    /// The cluster's time now. A fast clock shows no more than has been lived through, and a step:
-    /// were it all made up for at once, however long that takes, there would be more each time, and
-    /// whoever shares the thread would wait.
+    /// Returns the current cluster time.
+    ///
+    /// A fast clock is held to at most one step ahead of the world. Catching up without a limit
+    /// could take so long that the backlog grows each time, and would starve the other tasks on the
+    /// thread.
     pub(crate) fn present(&mut self) -> Timestamp {
         let (from, now) = (self.world.now(), self.clock.now());
         if !self.clock.is_fast() || now.since(from) <= ADVANCE_STEP {
@@ -389,7 +394,7 @@ impl State {
         let mut outputs = std::mem::take(&mut self.outputs);
         self.world.handle(now, input, &mut outputs);
         self.wrote_down();
-        // Before the answers, which wait for what was written until now.
+        // Submit disk jobs first, because responses wait for the writes submitted before them.
         if self.disks.is_some() {
             for (node, job) in self.world.take_flush_jobs() {
                 self.hand_out(node, job);
@@ -401,14 +406,14 @@ impl State {
         self.outputs = outputs;
     }
 
-    /// Makes something go wrong.
+    /// Injects a fault.
     pub(crate) fn inject(&mut self, fault: Fault) -> Result<FaultId, FaultError> {
         let id = self.world.next_fault_id();
         self.fault_command(Command::Inject { id, fault: Box::new(fault) })?;
         Ok(id)
     }
 
-    /// Ends a fault.
+    /// Heals a fault.
     pub(crate) fn heal(&mut self, id: FaultId) -> Result<(), FaultError> {
         self.fault_command(Command::Heal(id))
     }
@@ -419,12 +424,12 @@ impl State {
         self.refused.take().map_or(Ok(()), Err)
     }
 
-    /// Commands the world.
+    /// Applies a command to the world.
     pub(crate) fn command(&mut self, command: Command) {
         self.input(Input::Command(command));
     }
 
-    /// A connection is there.
+    /// Registers a new connection.
     pub(crate) fn connect(
         &mut self,
         connection: ConnectionId,
@@ -434,7 +439,7 @@ impl State {
         outbox: Arc<Outbox>,
     ) {
         if self.dead.is_some() {
-            outbox.close(End::Closed("the cluster is dead"));
+            outbox.close(End::Closed("the cluster is no longer running"));
             self.wakes.push(outbox);
             return;
         }
@@ -442,29 +447,30 @@ impl State {
         self.input(Input::Connect { connection, broker, host, login });
     }
 
-    /// A connection's client has shown a certificate with this distinguished name.
+    /// Reports the distinguished name of the certificate that a connection's client presented.
     pub(crate) fn show_certificate(&mut self, connection: ConnectionId, listener: StrBytes, name: StrBytes) {
         self.input(Input::Certificate { connection, listener, name });
     }
 
-    /// A connection's client is gone.
+    /// Reports that a connection's client has disconnected.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
         if self.connections.remove(&connection).is_some() {
             self.input(Input::Disconnect { connection });
         }
     }
 
-    /// A connection's client asks. The connection's task holds the lock and looks into its outbox
-    /// afterwards.
+    /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
     pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
         self.holder = Some(connection);
         self.input(Input::Request(request));
         self.holder = None;
     }
 
-    /// As [`State::request`], of several. Those from the first one on whose records have to be
-    /// compressed are left: not here, where everybody waits. So are those that would take longer
-    /// than a turn.
+    /// Like [`State::request`], for several requests.
+    ///
+    /// Stops at the first request whose records need recompression, which must not run under the
+    /// lock, and returns its codecs. Also stops when the time slice is used up. Unhandled requests
+    /// remain in `requests`.
     pub(crate) fn requests(
         &mut self,
         connection: ConnectionId,
@@ -486,7 +492,7 @@ impl State {
         codecs
     }
 
-    /// Adds a broker's listener, which follows what is sent.
+    /// Registers a broker's listener. `listening` controls whether it accepts connections.
     pub(crate) fn add_listener(&mut self, broker: NodeId, listening: watch::Sender<bool>) {
         self.listening.push((broker, listening));
     }
@@ -497,7 +503,7 @@ impl State {
         }
     }
 
-    /// Why the world does nothing more.
+    /// Returns the reason that the world has stopped, if it has.
     pub(crate) fn dead(&self) -> Option<&str> {
         self.dead.as_deref()
     }
@@ -533,14 +539,14 @@ impl State {
             #[cfg(not(feature = "oauth"))]
             Output::KeyMissing { .. } => {}
             Output::FaultRefused { id, error } => {
-                tracing::warn!(fault = id.0, %error, "a fault was refused");
+                tracing::warn!(fault = id.0, %error, "fault rejected");
                 self.refused = Some(error);
             }
             Output::LoginRefused { client, cause } => {
                 if let Some(cause) = cause {
-                    tracing::warn!(%client, why = cause, "a client cannot log in");
+                    tracing::warn!(%client, why = cause, "client authentication failed");
                 }
-                // Why its connection ends is told with that.
+                // That warning already explains why the connection is closed.
                 self.holder = None;
             }
             Output::Stalled(stall) => self.die(stall.to_string()),
@@ -549,9 +555,9 @@ impl State {
 
     fn why_closed(&self, connection: ConnectionId) -> End {
         if self.holder == Some(connection) {
-            return End::Dropped("over what it asked: it failed with acks=0, has no answer, or met a fault");
+            return End::Dropped("a request failed with acks=0, has no response, or was hit by a fault");
         }
-        End::Closed("the broker closed it")
+        End::Closed("closed by the broker")
     }
 
     fn answer(&mut self, connection: ConnectionId, answer: Answer) {
@@ -565,21 +571,21 @@ impl State {
         }
     }
 
-    /// Ends this world: every connection is closed, and nothing is handled any more.
+    /// Stops this world after a fatal error: closes every connection and ignores further inputs.
     pub(crate) fn die(&mut self, why: String) {
         if self.dead.is_some() {
             return;
         }
-        tracing::error!("this cluster is dead: {why}");
+        tracing::error!("fatal cluster error: {why}");
         let events = self.world.trace().events();
         let older = events.len().saturating_sub(50);
         for event in events.skip(older) {
-            tracing::error!("before that: {event}");
+            tracing::error!("preceding event: {event}");
         }
         self.dead = Some(why);
-        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close decides nothing")]
+        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
         for (_, outbox) in self.connections.drain() {
-            outbox.cut(End::Closed("the cluster is dead"));
+            outbox.cut(End::Closed("the cluster stopped after a fatal error"));
             self.wakes.push(outbox);
         }
         for (_, listening) in &self.listening {
@@ -587,12 +593,12 @@ impl State {
         }
     }
 
-    /// Closes every connection and listener for good, and ends the trace.
+    /// Permanently closes every connection and listener, and ends the trace.
     pub(crate) fn close_all(&mut self) {
         self.tell_listeners();
         self.listeners = None;
         self.dead.get_or_insert_with(|| "the cluster was stopped".to_owned());
-        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close decides nothing")]
+        #[expect(clippy::iter_over_hash_type, reason = "the order in which sockets close does not matter")]
         for (_, outbox) in self.connections.drain() {
             outbox.cut(End::Closed("the cluster was stopped"));
             self.wakes.push(outbox);

@@ -1,5 +1,7 @@
-//! A data directory that was written with other settings. A start that cannot work is refused
-//! before anything is changed; whatever stays as it was gets a line in the log.
+//! Reconciles an existing data directory with settings that differ from those it was written with.
+//!
+//! An incompatible start is rejected before anything is changed. Each setting that has no effect is
+//! logged.
 
 use std::fmt::Display;
 
@@ -15,18 +17,19 @@ use klamm_wire::KafkaVersion;
 use crate::data_dir::{DataDir, LogDir};
 use crate::settings::{ServerSettings, StartError, TopicSpec};
 
-/// How many names a line has before it says how many more there are.
+/// Maximum number of names listed in a log line before "and N more".
 const NAMED: usize = 5;
-/// The keys that say how many partitions a topic of the cluster's own begins with.
+/// The properties that set the initial partition count of each internal topic.
 const OWN_TOPICS: [(&str, &str); 3] = [
     ("offsets.topic.num.partitions", "__consumer_offsets"),
     ("transaction.state.log.num.partitions", "__transaction_state"),
     ("share.coordinator.state.topic.num.partitions", "__share_group_state"),
 ];
 
-/// Prepares a data directory for a cluster with these settings: every node gets a disk, and the
-/// controllers get the metadata. Returns the end offset of the metadata log, 0 where there is
-/// none. `config` is changed where the directory needs it.
+/// Prepares a data directory for a cluster with these settings: opens a disk for every node, and
+/// copies the metadata to the controllers. May adjust `config` to fit the directory.
+///
+/// Returns the end offset of the metadata log, or 0 if there is none.
 pub(crate) fn take_up(
     dir: &mut DataDir,
     settings: &ServerSettings,
@@ -36,7 +39,7 @@ pub(crate) fn take_up(
 ) -> Result<i64, StartError> {
     let brokers: Vec<NodeId> =
         (settings.first_broker_id..).take(settings.brokers.into()).map(NodeId).collect();
-    let unreadable = |dir: &DataDir, error: LogError| dir.unusable(&format!("its metadata: {error}"));
+    let unreadable = |dir: &DataDir, error: LogError| dir.unusable(&format!("invalid metadata: {error}"));
     let handover = Handover::plan(&dir.disks, controllers).map_err(|error| unreadable(dir, error))?;
     let mut lines = Vec::new();
     match &handover {
@@ -56,12 +59,12 @@ pub(crate) fn take_up(
     for line in lines {
         tracing::warn!("{line}");
     }
-    // The others' disks are let go.
+    // Close the disks of nodes that are not started.
     dir.disks.retain(|node, _| brokers.contains(node) || controllers.contains(node));
     Ok(handover.map_or(0, |handover| handover.metadata().end_offset))
 }
 
-/// Refuses a directory that has logs of topics but no metadata.
+/// Rejects a directory that has topic logs but no metadata.
 fn refuse_without_metadata(dir: &DataDir) -> Result<(), StartError> {
     let logs =
         dir.log_dirs.iter().flat_map(|log_dir| &log_dir.logs).filter(|log| log.topic != METADATA_TOPIC);
@@ -70,13 +73,13 @@ fn refuse_without_metadata(dir: &DataDir) -> Result<(), StartError> {
         return Ok(());
     }
     Err(dir.unusable(&format!(
-        "it has logs of topics ({}) but no metadata: the folders of the controllers are missing, such as \
-         node-100; put them back, or use another directory",
+        "it contains topic logs ({}) but no metadata: the controller directories, such as node-100, \
+         are missing; restore them, or use another directory",
         list(topics)
     )))
 }
 
-/// Refuses a release that cannot read the cluster's metadata.
+/// Rejects a release that cannot read the cluster's metadata.
 fn check_release(dir: &DataDir, image: &MetadataImage, release: KafkaVersion) -> Result<(), StartError> {
     let Some(level) = unsupported(image, release) else { return Ok(()) };
     let able: Vec<_> =
@@ -91,8 +94,9 @@ fn check_release(dir: &DataDir, image: &MetadataImage, release: KafkaVersion) ->
     )))
 }
 
-/// The cluster's `metadata.version`, if nodes of a release do not support it
-/// (`ClusterControlManager.registerBroker`). Other features that are too high for them are lowered.
+/// Returns the cluster's `metadata.version` if `release` does not support it
+/// (`ClusterControlManager.registerBroker`). Other features that are too high are downgraded
+/// instead.
 fn unsupported(image: &MetadataImage, release: KafkaVersion) -> Option<i16> {
     let (_, level) = image.features.iter().find(|(name, _)| &***name == METADATA_VERSION)?;
     let supported =
@@ -100,7 +104,7 @@ fn unsupported(image: &MetadataImage, release: KafkaVersion) -> Option<i16> {
     (!(supported.min..=supported.max).contains(&level)).then_some(level)
 }
 
-/// Finds the settings that do not change a directory that is there.
+/// Compares the requested settings with the stored metadata, which takes precedence.
 struct Kept<'a> {
     settings: &'a ServerSettings,
     image: &'a MetadataImage,
@@ -110,7 +114,7 @@ struct Kept<'a> {
 }
 
 impl Kept<'_> {
-    /// One line for each of them.
+    /// Returns one warning per difference.
     fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         lines.extend(self.lowered());
@@ -122,17 +126,20 @@ impl Kept<'_> {
         lines
     }
 
-    /// Features that this release knows at lower levels only.
+    /// Reports features that are downgraded to the highest level that this release supports.
     fn lowered(&self) -> impl Iterator<Item = String> {
         features::above(&self.image.features, self.release).into_iter().map(|(name, level)| {
             let now = self.image.features.level(&name);
-            format!("{name} goes from {now} down to {level}, the highest that Kafka {} knows", self.release)
+            format!(
+                "downgrading {name} from {now} to {level}, the highest level that Kafka {} supports",
+                self.release
+            )
         })
     }
 
     fn features(&self) -> Option<String> {
         if self.image.features.iter().len() == 0 {
-            // It ended before it had any, and gets them now.
+            // The previous run ended before features were bootstrapped, so this run does it.
             return None;
         }
         let new =
@@ -149,14 +156,14 @@ impl Kept<'_> {
         });
         let differing: Vec<String> = differing.collect();
         (!differing.is_empty())
-            .then(|| format!("the cluster keeps its feature levels: {}", differing.join(", ")))
+            .then(|| format!("keeping the stored feature levels: {}", differing.join(", ")))
     }
 
     fn starts(&self, broker: NodeId) -> bool {
         self.brokers.contains(&broker)
     }
 
-    /// Brokers that have replicas and are not started.
+    /// Reports brokers that have replicas but are not started.
     fn missing_brokers(&self) -> Option<String> {
         let (mut placed, mut fewer, mut gone) = (SortedSet::new(), 0, Vec::new());
         for topic in self.image.topics.iter() {
@@ -179,11 +186,11 @@ impl Kept<'_> {
             return None;
         }
         let mut line = format!(
-            "these brokers have replicas in the data directory and are not started: {}",
+            "these brokers have replicas in the data directory but are not started: {}",
             list(missing)
         );
         if fewer > 0 {
-            line += &format!("; partitions with fewer replicas: {fewer}");
+            line += &format!("; under-replicated partitions: {fewer}");
         }
         if !gone.is_empty() {
             line += &format!("; partitions without a leader: {}", list(gone));
@@ -193,7 +200,7 @@ impl Kept<'_> {
             only => format!("broker {} is", list(only)),
         };
         line += &format!(
-            "; {asked} started: to have all replicas, start {} from id {first} on",
+            "; {asked} started: to bring all replicas online, start {} beginning with id {first}",
             last - first + 1
         );
         Some(line)
@@ -202,12 +209,8 @@ impl Kept<'_> {
     fn new_brokers(&self) -> Option<String> {
         let is_new = |id: &&NodeId| self.image.cluster.broker(**id).is_none();
         let new: Vec<&NodeId> = self.brokers.iter().filter(is_new).collect();
-        let line = || {
-            format!(
-                "these brokers are new, and the topics in the data directory stay on the others: {}",
-                list(&new)
-            )
-        };
+        let line =
+            || format!("these brokers are new, and existing topics are not moved to them: {}", list(&new));
         (!new.is_empty() && !self.image.topics.is_empty()).then(line)
     }
 
@@ -220,36 +223,39 @@ impl Kept<'_> {
         }
         let replicas = topic.partitions.first().map_or(0, |partition| partition.replicas.len());
         if asked.replication > 0 && usize::try_from(asked.replication) != Ok(replicas) {
-            differing.push(format!("{replicas} replicas of each partition, not {}", asked.replication));
+            differing.push(format!("replication factor {replicas}, not {}", asked.replication));
         }
         let resource = ConfigResource::topic(topic.name.clone());
         for (key, value) in &asked.config {
             match self.image.configs.value(&resource, key) {
                 Some(now) if **now == **value => {}
                 Some(now) => differing.push(format!("{key}={now}, not {value}")),
-                None => differing.push(format!("no {key}={value}")),
+                None => differing.push(format!("{key} is not set to {value}")),
             }
         }
-        (!differing.is_empty())
-            .then(|| format!("topic {} exists and stays as it is: {}", asked.name, differing.join("; ")))
+        (!differing.is_empty()).then(|| {
+            format!("topic {} already exists and is left unchanged: {}", asked.name, differing.join("; "))
+        })
     }
 
-    /// A key that was changed while the cluster ran keeps that value. The cluster's own topics
-    /// keep their partitions.
+    /// Reports a property that has no effect, because a dynamic config overrides it or an internal
+    /// topic already exists.
     fn key(&self, key: &str, value: &str) -> Option<String> {
         if let Some((_, name)) = OWN_TOPICS.iter().find(|(own, _)| *own == key) {
             let partitions = self.image.topics.by_name(name)?.partitions.len();
             return (partitions.to_string() != value).then(|| {
-                format!("topic {name} exists and stays as it is: {partitions} partitions, not {value}")
+                format!(
+                    "topic {name} already exists and is left unchanged: {partitions} partitions, not \
+                     {value}"
+                )
             });
         }
         let now = self.image.configs.value(&ConfigResource::broker_default(), key)?;
-        (**now != *value)
-            .then(|| format!("{key} stays {now}, as it was set while the cluster ran, and not {value}"))
+        (**now != *value).then(|| format!("{key}={value} is overridden by the dynamic config {key}={now}"))
     }
 }
 
-/// Logs that the metadata does not know. Their brokers will set them aside.
+/// Reports logs that are not in the metadata. Their brokers will mark them as stray.
 fn strays(dir: &DataDir, image: &MetadataImage, brokers: &[NodeId]) -> Option<String> {
     let mut names = SortedSet::new();
     for log_dir in dir.log_dirs.iter().filter(|log_dir| brokers.contains(&log_dir.node)) {
@@ -262,15 +268,16 @@ fn strays(dir: &DataDir, image: &MetadataImage, brokers: &[NodeId]) -> Option<St
     }
     let line = || {
         format!(
-            "the metadata does not know these logs, so their directories are renamed to end with -stray: {}",
+            "these logs are not in the cluster metadata, so their directories are renamed with the \
+             suffix -stray: {}",
             list(&names)
         )
     };
     (!names.is_empty()).then(line)
 }
 
-/// Adds log directories to `log.dirs` that have replicas and were left out of it: a broker would
-/// begin those replicas anew elsewhere. Returns lines for the log.
+/// Adds to `log.dirs` any omitted log directory that has replicas, which the broker would otherwise
+/// recreate empty elsewhere. Returns the warnings to log.
 fn keep_log_dirs(
     dir: &mut DataDir,
     brokers: &[NodeId],
@@ -296,10 +303,11 @@ fn keep_log_dirs(
         }) {
             let name = format!("{}-{}", log.topic, log.partition);
             lines.push(format!(
-                "log.dirs leaves out /{path}, where broker {node} has another log of {name}: /{path} is not used"
+                "log.dirs omits /{path}, where broker {node} has a second log of {name}: ignoring \
+                 /{path}"
             ));
         } else if !paths.contains(path) {
-            lines.push(format!("log.dirs leaves out /{path}, which has replicas: /{path} stays in use"));
+            lines.push(format!("log.dirs omits /{path}, which contains replicas: still using /{path}"));
             paths.push(path.clone());
         }
     }
@@ -313,15 +321,17 @@ fn keep_log_dirs(
     Ok(lines)
 }
 
-/// The replicas in a log directory, without the broker's copy of the metadata.
+/// Returns the replicas in a log directory, excluding the broker's copy of the metadata log.
 fn replicas(log_dir: &LogDir) -> impl Iterator<Item = &ClosedLog> {
     log_dir.logs.iter().filter(|log| log.topic != METADATA_TOPIC)
 }
 
-/// Removes copies of the metadata log that brokers must not start with; they fetch it again. A
-/// broker has one copy, but may have several after its log directories have changed. A copy with
-/// more records than the controllers' log belongs to newer metadata: a broker that starts with it
-/// would take its replicas for deleted ones.
+/// Removes copies of the metadata log that a broker must not start with. The broker fetches the log
+/// again.
+///
+/// A broker should have one copy, but may have several after its log directories have changed. A
+/// copy that is ahead of the controllers' log belongs to newer metadata, and would make the broker
+/// treat its replicas as deleted.
 fn drop_bad_copies(
     dir: &mut DataDir,
     brokers: &[NodeId],
@@ -351,7 +361,7 @@ fn drop_bad_copies(
     Ok(())
 }
 
-/// A few names, and how many there are beyond them.
+/// Formats the first few names, followed by the number of remaining ones.
 fn list<T: Display>(names: impl IntoIterator<Item = T>) -> String {
     let names: Vec<String> = names.into_iter().map(|name| name.to_string()).collect();
     let more = names.len().saturating_sub(NAMED);

@@ -1,4 +1,4 @@
-//! Where clients find the brokers.
+//! The brokers' advertised endpoints.
 
 use klamm_node::{NodeId, host_port};
 use klamm_sorted::SortedMap;
@@ -6,38 +6,37 @@ use klamm_wire::StrBytes;
 
 use crate::logins::PLAINTEXT;
 
-/// Where a broker listens.
+/// A broker's advertised endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BrokerEndpoint {
-    /// Its node id.
+    /// The broker id.
     pub id: i32,
-    /// The host that clients are told.
+    /// The advertised host.
     pub host: String,
-    /// The port that clients are told.
+    /// The advertised port.
     pub port: u16,
 }
 
-/// A further listener that each broker has.
+/// An additional listener on every broker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listener {
-    /// What it is called.
     pub name: String,
-    /// Where clients are told that the brokers are, in order of their ids.
+    /// The brokers' advertised endpoints, sorted by id.
     pub brokers: Vec<BrokerEndpoint>,
-    /// Whether clients have to log in there.
+    /// Whether clients must authenticate with SASL.
     pub needs_login: bool,
-    /// What clients speak there, as their `security.protocol` has it: `SASL_SSL`.
+    /// The `security.protocol` for clients, such as `SASL_SSL`.
     pub protocol: String,
 }
 
 impl Listener {
-    /// The brokers as a `bootstrap.servers` value.
+    /// Returns the endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
         joined(&self.brokers)
     }
 }
 
-/// What each broker shows as its `listeners`, if that is more than one called PLAINTEXT.
+/// Returns each broker's `listeners` value. Empty if the only listener is `PLAINTEXT`.
 pub(crate) fn shown(
     first: &str,
     endpoints: &[BrokerEndpoint],
@@ -55,7 +54,7 @@ pub(crate) fn shown(
     endpoints.iter().enumerate().map(all).collect()
 }
 
-/// Endpoints as a `bootstrap.servers` value.
+/// Formats endpoints as a `bootstrap.servers` value.
 pub(crate) fn joined(endpoints: &[BrokerEndpoint]) -> String {
     let addresses: Vec<_> =
         endpoints.iter().map(|endpoint| host_port(&endpoint.host, endpoint.port)).collect();

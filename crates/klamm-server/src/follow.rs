@@ -1,5 +1,5 @@
-//! Telling somebody every input as it happens: whoever hands them to a world of the same settings
-//! has the same cluster.
+//! Streams a world's inputs as they happen. Applying them to a world with the same settings yields
+//! an identical cluster.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -11,27 +11,28 @@ use klamm_world::{Input, Output, World, WorldSettings};
 
 use crate::endpoint::Listener;
 
-/// What a follower is told, in order.
+/// A message to a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Followed {
-    /// The next bytes of the recording, always whole entries. The first are its beginning.
+    /// The next bytes of the recording, always complete entries. The first message contains the
+    /// header.
     Inputs(Vec<u8>),
-    /// Where clients log in, if that is at a further listener: each broker's address, in order of
-    /// their ids.
+    /// The addresses of the SASL listener, sorted by broker id, if it is an additional listener.
     Logins(Vec<String>),
-    /// Everything up to here is what [`Server::play`](crate::Server::play) was asked for.
+    /// A checkpoint: all inputs caused by a [`Server::play`](crate::Server::play) call have been
+    /// sent.
     Reached {
-        /// How many events the cluster's trace has had.
+        /// The number of trace events so far.
         events: u64,
-        /// Its rolling hash.
+        /// The rolling hash of the trace.
         hash: u64,
     },
 }
 
-/// Tells a follower.
+/// Sends inputs to a mirror.
 #[derive(Debug)]
 pub(crate) struct Teller {
-    /// `None` once nobody listens any more.
+    /// `None` once the mirror has disconnected.
     writer: Option<RecordingWriter<Pipe>>,
     sender: Sender<Followed>,
 }
@@ -47,7 +48,7 @@ impl Teller {
     pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
         let Some(writer) = &mut self.writer else { return };
         if let Err(error) = writer.input(now, input).and_then(|()| writer.flush()) {
-            tracing::debug!(%error, "nobody follows any more");
+            tracing::debug!(%error, "mirror disconnected");
             self.writer = None;
         }
     }
@@ -59,12 +60,12 @@ impl Teller {
 
     pub(crate) fn reached(&self, world: &World) {
         let (events, hash) = (world.trace().recorded(), world.trace().hash());
-        // An error says that nobody follows any more.
+        // An error means that the mirror has disconnected.
         let _ = self.sender.send(Followed::Reached { events, hash });
     }
 }
 
-/// Collects an entry, and hands it on when it is whole.
+/// A writer that buffers an entry and sends it on flush.
 #[derive(Debug)]
 struct Pipe {
     bytes: Vec<u8>,
@@ -83,7 +84,7 @@ impl Write for Pipe {
     }
 }
 
-/// A world that goes through what another one goes through.
+/// A world that replays another world's inputs as they arrive.
 #[derive(Debug)]
 pub struct Mirror {
     reader: RecordingReader<Backlog>,
@@ -91,7 +92,7 @@ pub struct Mirror {
     outputs: Vec<Output>,
 }
 
-/// Bytes that were told and not yet read.
+/// Bytes that were received but not read yet.
 #[derive(Debug, Default)]
 struct Backlog(VecDeque<u8>);
 
@@ -102,20 +103,22 @@ impl Read for Backlog {
 }
 
 impl Mirror {
-    /// Begins with the first bytes that a follower is told.
+    /// Creates a mirror from the bytes of the first message.
     ///
     /// # Errors
-    /// When they are no recording's beginning.
+    ///
+    /// Returns an error if they are not a valid recording header.
     pub fn begin(first: Vec<u8>) -> Result<Self, RecordingError> {
         let reader = RecordingReader::begin(Backlog(first.into()))?;
         let world = World::new(reader.settings().clone(), klamm_sorted::SortedMap::new());
         Ok(Self { reader, world, outputs: Vec::new() })
     }
 
-    /// Goes through further inputs. `see` is shown each, and what the world has to say to it.
+    /// Applies further inputs, and calls `observe` with each input and its outputs.
     ///
     /// # Errors
-    /// When the bytes make no sense.
+    ///
+    /// Returns an error if the bytes cannot be decoded.
     pub fn feed(
         &mut self,
         bytes: Vec<u8>,
@@ -130,12 +133,12 @@ impl Mirror {
         Ok(())
     }
 
-    /// The world as it is after everything that was fed.
+    /// Returns the world after all inputs fed so far.
     pub const fn world(&self) -> &World {
         &self.world
     }
 
-    /// Whether the world is what the other one was when it said so.
+    /// Returns whether the world matches a checkpoint of the original.
     pub fn is(&self, events: u64, hash: u64) -> bool {
         self.world.trace().recorded() == events && self.world.trace().hash() == hash
     }
@@ -151,8 +154,8 @@ mod tests {
     use super::*;
     use crate::{Server, ServerSettings};
 
-    /// A mirror of a cluster whose broker 1 was killed, without the inputs that `leave_out` names
-    /// by their order.
+    /// Mirrors a cluster whose broker 1 crashes, skipping the messages at the indexes in `skip`.
+    /// Also returns whether the last checkpoint matched.
     fn mirrored(leave_out: &[usize]) -> (Mirror, bool) {
         let (follow, told) = channel();
         let settings =
@@ -163,7 +166,7 @@ mod tests {
         server.play(at + std::time::Duration::from_secs(60), Input::Tick);
         drop(server);
         let mut told = told.into_iter();
-        let Some(Followed::Inputs(first)) = told.next() else { panic!("nothing is told") };
+        let Some(Followed::Inputs(first)) = told.next() else { panic!("expected the recording header") };
         let mut mirror = Mirror::begin(first).unwrap();
         let mut same = true;
         let inputs = told.enumerate().filter(|(at, _)| !leave_out.contains(at));
@@ -182,7 +185,7 @@ mod tests {
         let (mirror, same) = mirrored(&[]);
         assert!(same && !mirror.world().is_up(NodeId(1)) && mirror.world().is_up(NodeId(2)));
         assert!(mirror.world().trace().recorded() > 10);
-        // One that misses a broker's start does not, and it is noticed.
+        // A mirror that misses a broker's start diverges, and the checkpoint detects it.
         assert!(!mirrored(&[1]).1);
     }
 }

@@ -1,8 +1,8 @@
 //! The live driver: real listeners, real time, and a [`World`](klamm_world::World) behind one lock.
 //!
-//! Every socket task and timer of every [`Server`] runs on one shared runtime of a few threads,
-//! whatever runtime (or none) the caller has: a test that blocks its own thread does not block the
-//! cluster it talks to.
+//! All socket tasks and timers of every [`Server`] run on one shared runtime with a few threads,
+//! independent of the caller's runtime, if any. A test that blocks its own thread therefore does
+//! not block the cluster.
 
 mod addresses;
 #[cfg(feature = "oauth")]

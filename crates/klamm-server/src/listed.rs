@@ -1,4 +1,4 @@
-//! What `listeners` and `advertised.listeners` say, and which names do not fit together in them
+//! Parses `listeners` and `advertised.listeners`, and validates the listener names
 //! (`KafkaConfig.validateValues`).
 
 use klamm_sorted::SortedMap;
@@ -9,7 +9,7 @@ use crate::settings::{ListenerSpec, StartError};
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
-/// Which of them the brokers use among themselves.
+/// The property that names the inter-broker listener.
 const OWN: &str = "inter.broker.listener.name";
 
 /// One entry of `listeners` or `advertised.listeners`.
@@ -21,13 +21,13 @@ pub(crate) struct Listener<'a> {
 }
 
 impl Listener<'_> {
-    /// Whether it has this name; case does not matter.
+    /// Returns whether the listener has this name, ignoring case.
     pub(crate) fn is(&self, name: &str) -> bool {
         self.name.eq_ignore_ascii_case(name.trim())
     }
 }
 
-/// The entries of one of the two properties.
+/// Parses the entries of `listeners` or `advertised.listeners`.
 pub(crate) fn listeners<'a>(
     properties: &'a SortedMap<String, String>,
     key: &str,
@@ -49,7 +49,7 @@ pub(crate) fn listeners<'a>(
         .collect()
 }
 
-/// Those that are not the controllers'.
+/// Returns the listeners that are not controller listeners.
 pub(crate) fn of_brokers<'a>(
     all: &[Listener<'a>],
     properties: &SortedMap<String, String>,
@@ -58,13 +58,13 @@ pub(crate) fn of_brokers<'a>(
     all.iter().filter(|one| !names.split(',').any(|name| one.is(name))).copied().collect()
 }
 
-/// Whether they are those of a node that is a controller only.
+/// Returns whether the properties describe a controller-only node.
 pub(crate) fn are_controllers(properties: &SortedMap<String, String>) -> bool {
     properties.get("process.roles").is_some_and(|roles| roles.trim() == "controller")
 }
 
-/// Refuses properties that name a listener which is not there. `further` are those that are opened
-/// besides.
+/// Rejects properties that refer to an undefined listener. `extra` are the listeners defined
+/// outside the properties.
 pub(crate) fn check(
     properties: &SortedMap<String, String>,
     further: &[ListenerSpec],
@@ -77,21 +77,24 @@ pub(crate) fn check(
     if told.iter().any(|listener| listener.host == "0.0.0.0") {
         return wrong(
             ADVERTISED,
-            "no client can connect to 0.0.0.0; name a host, such as localhost".to_owned(),
+            "clients cannot connect to 0.0.0.0; advertise a host name, such as localhost".to_owned(),
         );
     }
     let is_opened = |told: &&Listener<'_>| all.is_empty() || all.iter().any(|one| one.is(told.name));
     if let Some(stray) = told.iter().find(|told| !is_opened(told)) {
         let names: Vec<_> = all.iter().map(|listener| listener.name).collect();
-        return wrong(ADVERTISED, format!("{LISTENERS} has no {}, but {}", stray.name, names.join(", ")));
+        return wrong(
+            ADVERTISED,
+            format!("{} is not defined in {LISTENERS}; expected one of: {}", stray.name, names.join(", ")),
+        );
     }
     let Some(own) = properties.get(OWN).filter(|_| !are_controllers(properties)) else { return Ok(()) };
     let own = own.trim();
     if properties.contains_key("security.inter.broker.protocol") {
-        return wrong(OWN, "security.inter.broker.protocol is set too; leave one of them out".to_owned());
+        return wrong(OWN, "security.inter.broker.protocol is also set; set only one of them".to_owned());
     }
     let listed = of_brokers(if told.is_empty() { &all } else { &told }, properties);
-    // A listener that no property names is called after what is spoken there.
+    // If no property names the listener, it is named after its security protocol.
     let is_unnamed = listed.is_empty() && own.parse::<SecurityProtocol>().is_ok();
     let mut names: Vec<_> = listed.iter().map(|listener| listener.name).collect();
     if names.is_empty() {
@@ -101,5 +104,5 @@ pub(crate) fn check(
     if is_unnamed || names.iter().any(|name| name.eq_ignore_ascii_case(own)) {
         return Ok(());
     }
-    wrong(OWN, format!("the brokers have no listener of this name, but {}", names.join(", ")))
+    wrong(OWN, format!("no broker listener has this name; expected one of: {}", names.join(", ")))
 }

@@ -1,5 +1,5 @@
-//! One broker's listener: it accepts while the broker is up, and keeps its port while the broker is
-//! down.
+//! A broker's listener. It accepts connections while the broker is up, and keeps the port reserved
+//! while the broker is down.
 
 use std::io;
 use std::net::SocketAddr;
@@ -19,44 +19,44 @@ use crate::driver::{Driver, State};
 use crate::stream::Stream;
 use crate::tls::Keyring;
 
-/// Connections that the kernel may hold for a listener before it accepts them.
+/// The listen backlog.
 const BACKLOG: i32 = 1024;
-/// The incarnation of a node that was started once.
+/// The incarnation of a node that has been started once.
 const FIRST_LIFE: u32 = 1;
 
-/// A port that is ours whether or not anybody listens on it.
+/// A port that stays reserved whether or not it is being listened on.
 #[derive(Debug)]
 pub(crate) struct Port {
-    /// Bound and never listening: connections are refused while nothing else listens, and nobody
-    /// else gets the port.
+    /// A socket that is bound but never listens. It keeps other processes from taking the port, and
+    /// connections are refused unless another socket listens.
     reservation: Option<Arc<Socket>>,
-    /// The address, with the port that the kernel chose.
+    /// The bound address, with the actual port.
     pub(crate) address: SocketAddr,
 }
 
 impl Port {
-    /// Binds `address`; with port 0 the kernel chooses.
+    /// Binds `address`. With port 0, the kernel chooses a port.
     pub(crate) fn bind(address: SocketAddr) -> io::Result<Self> {
         let reservation = socket(address)?;
         let address = reservation.local_addr()?.as_socket().ok_or(io::ErrorKind::Unsupported)?;
         Ok(Self { reservation: Some(Arc::new(reservation)), address })
     }
 
-    /// What keeps the port after this is gone, where a second socket can have the address
-    /// meanwhile.
+    /// Returns a handle that keeps the port reserved after this value is dropped. Only on Linux,
+    /// where a second socket can bind the address meanwhile.
     pub(crate) fn reservation(&self) -> Option<Arc<Socket>> {
         self.reservation.clone().filter(|_| cfg!(target_os = "linux"))
     }
 
-    /// Begins to listen; the kernel completes connections from here on.
+    /// Starts listening. From now on the kernel completes incoming connections.
     pub(crate) fn open(mut self, manner: Manner) -> io::Result<Listening> {
         let socket = self.listen()?;
         Ok(Listening { port: self, socket, manner })
     }
 
     fn listen(&mut self) -> io::Result<Socket> {
-        // Linux lets a second socket have the address as long as none listens. Elsewhere it is
-        // given up for a moment.
+        // Linux lets a second socket bind the address as long as no socket is listening. Other
+        // systems require releasing the port briefly.
         if !cfg!(target_os = "linux") {
             self.reservation = None;
         }
@@ -65,7 +65,7 @@ impl Port {
         Ok(listening)
     }
 
-    /// Keeps the port while nobody listens.
+    /// Reserves the port while nothing listens on it.
     fn reserve(&mut self) {
         if self.reservation.is_none() {
             self.reservation = socket(self.address).ok().map(Arc::new);
@@ -73,22 +73,21 @@ impl Port {
     }
 }
 
-/// How clients are received who come by a listener.
+/// The settings that a listener applies to its connections.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Manner {
-    /// The addresses that they are told; the cluster's own when absent.
+    /// The addresses to advertise. `None` keeps the cluster's own.
     pub(crate) told: Option<Arc<Addresses>>,
-    /// The listener's name, if they have to log in.
+    /// The listener's name, if it requires SASL.
     pub(crate) login: Option<StrBytes>,
     /// The listener's name.
     pub(crate) listener: StrBytes,
-    /// Whether they speak TLS.
     pub(crate) has_tls: bool,
-    /// The keys of all listeners.
+    /// The TLS keys of all listeners.
     pub(crate) keyring: Arc<Keyring>,
 }
 
-/// A port with a socket that listens on it and that nobody accepts from yet.
+/// A listening socket from which no connections are accepted yet.
 #[derive(Debug)]
 pub(crate) struct Listening {
     port: Port,
@@ -98,7 +97,7 @@ pub(crate) struct Listening {
 
 fn socket(address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    // Connections of the broker's earlier life may linger in TIME_WAIT.
+    // Connections from the broker's previous incarnation may linger in TIME_WAIT.
     #[cfg(unix)]
     socket.set_reuse_address(true)?;
     socket.set_nonblocking(true)?;
@@ -106,8 +105,8 @@ fn socket(address: SocketAddr) -> io::Result<Socket> {
     Ok(socket)
 }
 
-/// Accepts for one broker until `listening` is closed. It follows what `listening` says, and tells
-/// `is_listening`.
+/// Runs one broker's listener until the `listening` channel is closed. `listening` is the desired
+/// state, and `is_listening` reports the actual state.
 pub(crate) async fn run(
     driver: Arc<Driver>,
     broker: NodeId,
@@ -135,7 +134,7 @@ pub(crate) async fn run(
         socket = match port.listen() {
             Ok(socket) => socket,
             Err(error) => {
-                tracing::error!(%address, %error, "cannot listen again");
+                tracing::error!(%address, %error, "cannot reopen the listener");
                 return;
             }
         };
@@ -143,20 +142,23 @@ pub(crate) async fn run(
     }
 }
 
-/// How often a broker was started that the controller has not let in since; `None` where it has.
+/// Returns a broker's incarnation if it has started but the controller has not unfenced it yet.
 pub(crate) fn waiting(state: &State, broker: NodeId) -> Option<u32> {
     let nodes = state.world.nodes();
     let found = nodes.iter().find(|node| node.node == broker && node.state == NodeState::Waiting);
     found.map(|node| node.incarnation)
 }
 
-/// Waits until a broker has been let in for the first time. Kafka opens its port then; here it is
-/// open from the start. Whoever comes before waits, for no other broker would serve it sooner.
+/// Waits until a broker is unfenced for the first time.
+///
+/// Kafka opens its port only then, but here it is open from the start. Early clients wait, because
+/// no other broker could serve them sooner.
 async fn until_begun(driver: &Driver, broker: NodeId) {
     driver.wait_for("listener", |state| (waiting(state, broker) != Some(FIRST_LIFE)).then_some(())).await;
 }
 
-/// Lets a client in, with TLS where it is spoken. Nobody waits for it meanwhile.
+/// Sets up an accepted socket, including the TLS handshake if the listener uses TLS. Runs in the
+/// connection's own task.
 async fn welcome(
     driver: &Arc<Driver>,
     broker: NodeId,
@@ -168,7 +170,7 @@ async fn welcome(
     if let Err(error) = socket.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
-    // A client whose machine is gone is noticed in the end (as Kafka's `SocketServer` has it).
+    // Detect clients whose host has disappeared, as Kafka's `SocketServer` does.
     if let Err(error) = SockRef::from(&socket).set_keepalive(true) {
         tracing::debug!(%error, "cannot set SO_KEEPALIVE");
     }
@@ -181,13 +183,13 @@ async fn welcome(
             Some(Guest { stream: Stream::Tls(Box::new(stream)), source, certificate })
         }
         Err(why) => {
-            tracing::warn!(client = %peer, broker = broker.0, why, "a client cannot connect with TLS");
+            tracing::warn!(client = %peer, broker = broker.0, why, "TLS handshake failed");
             None
         }
     }
 }
 
-/// Accepts until the broker goes down.
+/// Accepts connections until the broker goes down.
 async fn accept(
     driver: &Arc<Driver>,
     broker: NodeId,
@@ -207,7 +209,7 @@ async fn accept(
             Ok((stream, peer)) => {
                 let (driver, manner, alive) = (driver.clone(), manner.clone(), alive.clone());
                 let mut listening = listening.clone();
-                // On the server's own thread, where this runs.
+                // The task is spawned on the server's own runtime, where this loop runs.
                 tokio::spawn(async move {
                     tokio::select! {
                         biased;
@@ -226,8 +228,8 @@ async fn accept(
                 });
             }
             Err(error) => {
-                // Out of descriptors, or a connection that broke before it was accepted: neither
-                // ends the listener.
+                // Running out of file descriptors, or a connection that failed before it was
+                // accepted, must not stop the listener.
                 tracing::warn!(broker = broker.0, %error, "cannot accept a connection");
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }

@@ -1,4 +1,4 @@
-//! Where clients have to log in, and who can.
+//! The security protocol of each listener, its SASL mechanisms, and its users.
 
 use std::fmt;
 use std::str::FromStr;
@@ -19,28 +19,26 @@ use crate::call::call;
 use crate::driver::Driver;
 use crate::settings::{ServerSettings, StartError};
 
-/// The name of a listener where clients log in, and what is spoken there.
+/// The security protocol for SASL without TLS, which is also a listener name.
 pub(crate) const SASL_PLAINTEXT: &str = "SASL_PLAINTEXT";
-/// The same with TLS below.
+/// The security protocol for SASL over TLS.
 const SASL_SSL: &str = "SASL_SSL";
-/// What is spoken where TLS protects everything, and nobody has to log in.
+/// The security protocol for TLS without SASL.
 const SSL: &str = "SSL";
-/// What a listener is called where nobody has to log in.
+/// The security protocol without TLS or SASL, which is also the default listener name.
 pub(crate) const PLAINTEXT: &str = "PLAINTEXT";
-/// How users with a password can log in.
+/// The password-based SASL mechanisms.
 const MECHANISMS: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const ENABLED: &str = "sasl.enabled.mechanisms";
 
-/// A user who can log in.
+/// A SASL user.
 #[derive(Clone, PartialEq, Eq)]
 pub struct User {
-    /// The name.
     pub name: String,
-    /// The password.
     pub password: String,
 }
 
-/// Nobody reads a password.
+/// Omits the password.
 impl fmt::Debug for User {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("User").field("name", &self.name).finish_non_exhaustive()
@@ -50,18 +48,19 @@ impl fmt::Debug for User {
 impl FromStr for User {
     type Err = String;
 
-    /// Reads `NAME:PASSWORD`. The password may have colons in it.
+    /// Parses `NAME:PASSWORD`. The password may contain colons.
     fn from_str(text: &str) -> Result<Self, String> {
         match text.split_once(':') {
             Some((name, password)) if !name.is_empty() && !password.is_empty() => {
                 Ok(Self { name: name.to_owned(), password: password.to_owned() })
             }
-            _ => Err("a user is NAME:PASSWORD, such as alice:secret".to_owned()),
+            _ => Err("expected NAME:PASSWORD, such as alice:secret".to_owned()),
         }
     }
 }
 
-/// What is spoken on a listener: what `listener.security.protocol.map` says of its name.
+/// Returns a listener's security protocol from `listener.security.protocol.map`. An unmapped
+/// listener yields its own name.
 pub(crate) fn protocol(properties: &SortedMap<String, String>, listener: &str) -> String {
     let map = properties.get("listener.security.protocol.map").map_or("", String::as_str);
     let mut pairs = map.split(',').filter_map(|pair| pair.split_once(':'));
@@ -69,14 +68,15 @@ pub(crate) fn protocol(properties: &SortedMap<String, String>, listener: &str) -
     mapped.map_or(listener, |(_, protocol)| protocol.trim()).to_ascii_uppercase()
 }
 
-/// What clients set as `security.protocol` who come by a listener. A name that says nothing stands
-/// for PLAINTEXT.
+/// Returns the `security.protocol` for a listener's clients. An unrecognized name means
+/// `PLAINTEXT`.
 pub(crate) fn client_protocol(properties: &SortedMap<String, String>, listener: &str) -> &'static str {
     let protocol = protocol(properties, listener);
     [SASL_PLAINTEXT, SASL_SSL, SSL].into_iter().find(|known| *known == protocol).unwrap_or(PLAINTEXT)
 }
 
-/// Has `listener.security.protocol.map` name every listener, as it must in Kafka.
+/// Adds any missing listeners to `listener.security.protocol.map`, because Kafka requires an entry
+/// for each.
 pub(crate) fn map_all<'a>(
     properties: &mut SortedMap<String, String>,
     listeners: impl IntoIterator<Item = &'a str>,
@@ -96,17 +96,17 @@ pub(crate) fn map_all<'a>(
     }
 }
 
-/// Whether clients have to log in on a listener.
+/// Returns whether a listener requires SASL.
 pub(crate) fn are_needed(properties: &SortedMap<String, String>, listener: &str) -> bool {
     [SASL_PLAINTEXT, SASL_SSL].contains(&&*protocol(properties, listener))
 }
 
-/// Whether clients speak TLS on a listener.
+/// Returns whether a listener uses TLS.
 pub(crate) fn has_tls(properties: &SortedMap<String, String>, listener: &str) -> bool {
     [SSL, SASL_SSL].contains(&&*protocol(properties, listener))
 }
 
-/// Whether a listener is one where clients have to log in, and properties say who can.
+/// Returns whether a listener requires SASL and the properties configure a way to authenticate.
 pub(crate) fn can_log_in(properties: &SortedMap<String, String>, listener: &str) -> bool {
     let users = format!("listener.name.{}.plain.sasl.jaas.config", listener.to_lowercase());
     are_needed(properties, listener)
@@ -115,29 +115,31 @@ pub(crate) fn can_log_in(properties: &SortedMap<String, String>, listener: &str)
             || cfg!(feature = "oauth") && takes_tokens(properties, listener))
 }
 
-/// Whether clients can log in with tokens.
+/// Returns whether a listener accepts OAUTHBEARER.
 fn takes_tokens(properties: &SortedMap<String, String>, listener: &str) -> bool {
     are_needed(properties, listener)
         && enabled(properties, listener).split(',').any(|name| name.trim() == OAUTHBEARER)
 }
 
-/// What clients set as `sasl.mechanism` at a listener where they have to log in.
+/// Returns the `sasl.mechanism` that clients of a SASL listener should use.
 pub(crate) fn mechanism(properties: &SortedMap<String, String>, listener: &str) -> &'static str {
     let enabled = enabled(properties, listener);
     let is_enabled = |known: &&str| enabled.split(',').any(|name| name.trim() == *known);
     MECHANISMS.into_iter().chain([OAUTHBEARER]).find(is_enabled).unwrap_or(MECHANISMS[0])
 }
 
-/// How users with a password log in at a listener: the first way of theirs that it knows.
+/// Returns the first password-based mechanism that a listener has enabled, or PLAIN if there is
+/// none.
 pub(crate) fn password_mechanism(properties: &SortedMap<String, String>, listener: &str) -> &'static str {
     let found = mechanism(properties, listener);
     if found == OAUTHBEARER { MECHANISMS[0] } else { found }
 }
 
-/// Whoever signs the tokens that are taken somewhere.
+/// Returns the JWKS sources of all listeners that accept signed JWTs.
 ///
 /// # Errors
-/// When the rules for tokens make no sense.
+///
+/// Returns an error if the OAUTHBEARER configuration is invalid.
 #[cfg(feature = "oauth")]
 pub(crate) fn authorities(
     settings: &ServerSettings,
@@ -160,11 +162,14 @@ pub(crate) fn authorities(
     Ok(authorities)
 }
 
-/// Lets the users of `settings` in wherever clients have to log in. Where that is nowhere, it is at
-/// the first listener from now on, unless that has TLS: there they can show certificates.
+/// Adds the users of `settings` to every SASL listener.
+///
+/// If there are users but no SASL listener, the first listener becomes one, unless it uses TLS,
+/// where users can authenticate by certificate.
 ///
 /// # Errors
-/// When there is a listener where nobody could log in.
+///
+/// Returns an error if no client could authenticate on one of the listeners.
 pub(crate) fn prepare(
     settings: &mut ServerSettings,
     properties: &mut SortedMap<String, String>,
@@ -185,27 +190,28 @@ pub(crate) fn prepare(
         let takes_tokens = takes_tokens(properties, &name);
         if takes_tokens && cfg!(not(feature = "oauth")) {
             return Err(StartError::Settings(format!(
-                "clients can log in with tokens at the listener {name} ({ENABLED}={enabled}): that needs the feature \
-                 `oauth` of the crate klamm"
+                "listener {name} enables OAUTHBEARER ({ENABLED}={enabled}), which requires the \
+                 `oauth` feature of the klamm crate"
             )));
         }
         if !takes_tokens
             && !MECHANISMS.iter().any(|known| enabled.split(',').any(|name| name.trim() == *known))
         {
             return Err(StartError::Settings(format!(
-                "clients have to log in at the listener {name}, and {ENABLED}={enabled} has no way that klamm knows: \
-                 set it to one of {}, {OAUTHBEARER}",
+                "listener {name} requires SASL, but {ENABLED}={enabled} contains no supported \
+                 mechanism: set it to one of {}, {OAUTHBEARER}",
                 MECHANISMS.join(", ")
             )));
         }
         let key = of_listener("plain.sasl.jaas.config");
         let mut users = properties.get(&key).map_or_else(|| Ok(SortedMap::new()), |value| plain_users(value));
         let users =
-            users.as_mut().map_err(|error| StartError::Settings(format!("the listener {name}: {error}")))?;
+            users.as_mut().map_err(|error| StartError::Settings(format!("listener {name}: {error}")))?;
         users.extend(settings.users.iter().map(|user| (user.name.clone(), user.password.clone())));
         if users.is_empty() && enabled.trim() == MECHANISMS[0] {
             return Err(StartError::Settings(format!(
-                "nobody can log in at the listener {name}: name a user, such as alice:secret, or set {key}"
+                "listener {name} requires SASL but has no users: add a user, such as alice:secret, or \
+                 set {key}"
             )));
         }
         let users = users.iter().map(|(name, password)| (name.as_str(), password.as_str()));
@@ -214,11 +220,12 @@ pub(crate) fn prepare(
     Ok(())
 }
 
-/// Has the cluster keep what users need to log in with SCRAM, as an administrator would, and waits
-/// until every broker knows it.
+/// Creates the users' SCRAM credentials through the admin API, and waits until every broker has
+/// them.
 ///
 /// # Errors
-/// When the cluster refuses one.
+///
+/// Returns an error if the cluster rejects a credential.
 pub(crate) async fn keep(driver: &Arc<Driver>, users: &[User]) -> Result<(), StartError> {
     if users.is_empty() {
         return Ok(());
@@ -226,7 +233,7 @@ pub(crate) async fn keep(driver: &Arc<Driver>, users: &[User]) -> Result<(), Sta
     let (broker, cluster) = driver
         .look("users", |state| (state.world.settings().brokers[0].node, state.world.cluster_id().clone()));
     let mut answers = Vec::new();
-    // A request names each user once.
+    // Send one request per mechanism, because a request may list each user only once.
     for mechanism in ScramMechanism::ALL {
         let upsertions = users
             .iter()
@@ -236,15 +243,18 @@ pub(crate) async fn keep(driver: &Arc<Driver>, users: &[User]) -> Result<(), Sta
         let request = Request::AlterUserScramCredentials(request);
         let response = call(driver, broker, ApiKey::AlterUserScramCredentials, 0, request).await;
         let Some(Response::Other(response)) = response else {
-            return Err(StartError::Settings("the users are not known: the broker went down".to_owned()));
+            return Err(StartError::Settings(
+                "cannot create the SCRAM credentials: the broker went down".to_owned(),
+            ));
         };
         if let ResponseKind::AlterUserScramCredentials(response) = *response {
             answers.extend(response.results);
         }
     }
     if let Some(refused) = answers.iter().find(|answer| answer.error_code != 0) {
-        let (user, why) = (&refused.user, refused.error_message.as_deref().unwrap_or("it is refused"));
-        return Err(StartError::Settings(format!("the user {user} cannot log in: {why}")));
+        let (user, why) =
+            (&refused.user, refused.error_message.as_deref().unwrap_or("the request was rejected"));
+        return Err(StartError::Settings(format!("cannot create SCRAM credentials for user {user}: {why}")));
     }
     let is_known = |world: &World| users.iter().all(|user| world.is_user_known(&user.name));
     driver.wait_for("users", |state| is_known(&state.world).then_some(())).await;
@@ -288,7 +298,7 @@ mod tests {
         let (name, properties) = prepared(settings).unwrap();
         assert_eq!(name, "PLAINTEXT");
         assert!(properties.contains_key("listener.name.out.plain.sasl.jaas.config"));
-        // Whoever names no user and no such listener has what was always there.
+        // Without users or SASL listeners, nothing changes.
         assert_eq!(prepared(with(&[], &[])).unwrap(), ("PLAINTEXT".to_owned(), SortedMap::new()));
     }
 
@@ -296,8 +306,8 @@ mod tests {
     fn a_listener_where_nobody_can_log_in_is_refused() {
         let secure =
             |config| ServerSettings { listener_name: SASL_PLAINTEXT.to_owned(), ..with(config, &[]) };
-        assert!(prepared(secure(&[])).unwrap_err().contains("=GSSAPI has no way that klamm knows"));
-        assert!(prepared(secure(&[(ENABLED, "PLAIN")])).unwrap_err().contains("name a user"));
+        assert!(prepared(secure(&[])).unwrap_err().contains("=GSSAPI contains no supported mechanism"));
+        assert!(prepared(secure(&[(ENABLED, "PLAIN")])).unwrap_err().contains("add a user"));
         prepared(secure(&[(ENABLED, "SCRAM-SHA-256")])).unwrap();
         let key = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
         let error = prepared(secure(&[(ENABLED, "PLAIN"), (key, "alice=secret")])).unwrap_err();

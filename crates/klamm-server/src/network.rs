@@ -1,4 +1,4 @@
-//! Watching a live cluster's network.
+//! Captures the network messages of a live cluster.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -8,11 +8,11 @@ use klamm_world::{Flight, World};
 
 use crate::driver::Driver;
 
-/// How many messages wait for whoever watches: the newest. Nobody can follow more.
+/// Maximum number of buffered messages. Older ones are dropped, because no viewer can follow more.
 const MOST: usize = 2_000;
 
-/// The requests and answers of a cluster, from the moment on at which they were asked for. Dropping
-/// it ends the watching, which costs the cluster a little with each message.
+/// A subscription to a cluster's requests and responses, from the time it was created. Capturing
+/// adds a small cost to each message, and stops when this is dropped.
 pub struct Network {
     driver: Arc<Driver>,
     next: u64,
@@ -30,7 +30,7 @@ impl Network {
         Self { driver, next }
     }
 
-    /// The messages that left since this was last asked, of a great many the newest 2,000.
+    /// Returns the messages sent since the last call, at most the latest 2,000.
     pub fn take(&mut self) -> Vec<Flight> {
         self.driver.look("watch", |state| state.watched.since(&mut state.world, &mut self.next))
     }
@@ -42,17 +42,17 @@ impl Drop for Network {
     }
 }
 
-/// What those who watch have not all taken yet.
+/// The captured messages that not every subscriber has read yet.
 #[derive(Debug, Default)]
 pub(crate) struct Watched {
     flights: VecDeque<Flight>,
-    /// How many there were before these.
+    /// The number of messages dropped before `flights`.
     older: u64,
     watchers: usize,
 }
 
 impl Watched {
-    /// The number of the next message.
+    /// Adds a subscriber and returns the index of the next message.
     fn join(&mut self, world: &mut World) -> u64 {
         self.watchers += 1;
         world.watch_network();
@@ -74,7 +74,7 @@ impl Watched {
         }
     }
 
-    /// Takes what the world has seen since, and returns the number of the next message.
+    /// Moves new messages from the world to the buffer, and returns the index of the next message.
     fn wind(&mut self, world: &mut World) -> u64 {
         self.flights.extend(world.take_flights());
         let above = self.flights.len().saturating_sub(MOST);

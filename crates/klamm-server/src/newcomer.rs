@@ -1,4 +1,4 @@
-//! Where a controller listens that was not there at the start.
+//! Listeners for controllers that are added after startup.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -12,19 +12,19 @@ use tokio::sync::mpsc;
 use crate::connection::Limits;
 use crate::listener::{Listening, Manner, Port};
 
-/// What a server keeps for controllers to come.
+/// The settings that a server keeps for opening the listeners of added controllers.
 #[derive(Debug)]
 pub(crate) struct Room {
-    /// Where controllers listen.
+    /// The address on which controllers listen.
     pub(crate) ip: IpAddr,
-    /// The host that clients are told.
+    /// The advertised host.
     pub(crate) host: StrBytes,
     pub(crate) limits: Limits,
-    /// Keeps the server waiting for the listener at its end.
+    /// Makes the server wait for the listener during shutdown.
     pub(crate) alive: mpsc::WeakSender<()>,
 }
 
-/// A place to listen that nobody has yet.
+/// An open listener that is not assigned to a controller yet.
 pub(crate) struct Place {
     pub(crate) address: Address,
     pub(crate) socket: Listening,
@@ -32,7 +32,7 @@ pub(crate) struct Place {
 }
 
 impl Room {
-    /// Opens any free port. The kernel completes connections from here on.
+    /// Listens on a free port. From now on the kernel completes incoming connections.
     pub(crate) fn open(&self) -> io::Result<Place> {
         let port = Port::bind(SocketAddr::new(self.ip, 0))?;
         let address = Address { host: self.host.clone(), port: port.address.port() };

@@ -1,5 +1,4 @@
-//! What stands in the place of TLS where klamm is built without it: the same names, and nothing
-//! behind them.
+//! Stand-ins for the TLS types, used when the `tls` feature is disabled.
 
 use std::convert::Infallible;
 use std::io::{self, IoSlice};
@@ -17,14 +16,14 @@ use crate::connection::Limits;
 use crate::driver::Driver;
 use crate::settings::StartError;
 
-/// The keys of no listener.
+/// An empty keyring.
 #[derive(Debug, Default)]
 pub(crate) struct Keyring;
 
-/// There is none.
+/// An uninhabited TLS stream.
 pub(crate) struct TlsStream(Infallible);
 
-/// Nothing is refused.
+/// An uninhabited keystore reload error.
 #[derive(Debug)]
 pub(crate) struct Refused(Infallible);
 
@@ -37,7 +36,7 @@ impl Keyring {
         match listeners.first() {
             None => Ok(Self),
             Some(listener) => Err(StartError::Settings(format!(
-                "the listener {listener} speaks TLS, and klamm was built without it: switch on its feature `tls`"
+                "listener {listener} uses TLS, but klamm was built without it: enable the `tls` feature"
             ))),
         }
     }

@@ -1,4 +1,5 @@
-//! What the world has answered to one connection and the connection's task has not written yet.
+//! The responses that the world has produced for a connection and that its task has not written
+//! yet.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -9,29 +10,28 @@ use klamm_wire::{ApiKey, Response};
 use klamm_world::Damage;
 use parking_lot::Mutex;
 
-/// One answer, in the order of the connection's requests.
+/// The outcome of one request. Replies are queued in request order.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    /// Encode and send this.
+    /// A response to encode and send.
     Response { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response },
-    /// Encode this, damage its frame, and send what is left.
+    /// A response whose frame is corrupted or truncated after encoding.
     Damaged { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response, damage: Damage },
-    /// The request is done and has no response.
+    /// The request completed without a response.
     Nothing,
 }
 
-/// Why a connection ends.
+/// The reason that a connection closes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
-    /// Somebody wanted it so, or it happens every day.
+    /// An intentional or routine close.
     Closed(&'static str),
-    /// What its client did, or did not do, is the reason: a line for whoever looks after the
-    /// client.
+    /// A close caused by the client's behavior, which is logged as a warning.
     Dropped(&'static str),
 }
 
-/// A connection's answers. The world's side fills it under the world's lock, so that the order is
-/// the world's; the connection's task empties it outside.
+/// A connection's queue of replies. It is filled under the world's lock, which fixes the order, and
+/// drained outside the lock by the connection's task.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     contents: Mutex<Contents>,
@@ -40,12 +40,13 @@ pub(crate) struct Outbox {
 #[derive(Debug, Default)]
 struct Contents {
     answers: Vec<Answer>,
-    /// Answers that wait for a write, and those behind them, each with the write that it waits for.
+    /// Replies that wait for a write, and those queued after them, each with the number of the
+    /// write that it waits for.
     held: VecDeque<(u64, Answer)>,
     closed: Option<End>,
-    /// The task was woken and has not looked since.
+    /// Whether the task has been woken and has not polled since.
     woken: bool,
-    /// The task, while it waits.
+    /// The waker of the waiting task.
     waiting: Option<Waker>,
 }
 
@@ -54,7 +55,7 @@ impl Outbox {
         Arc::default()
     }
 
-    /// Adds an answer. It leaves when those before it have.
+    /// Queues a reply after all earlier ones.
     pub(crate) fn push(&self, answer: Answer) {
         let mut contents = self.contents.lock();
         if contents.held.is_empty() {
@@ -64,12 +65,12 @@ impl Outbox {
         }
     }
 
-    /// Adds an answer that waits until the write `until` is done.
+    /// Queues a reply that is held until write number `until` has completed.
     pub(crate) fn hold(&self, answer: Answer, until: u64) {
         self.contents.lock().held.push_back((until, answer));
     }
 
-    /// Lets go of what waited for the writes up to `done`; whether that was anything.
+    /// Releases the replies that waited for writes up to `done`. Returns `true` if there were any.
     pub(crate) fn release(&self, done: u64) -> bool {
         let mut contents = self.contents.lock();
         let before = contents.held.len();
@@ -79,19 +80,20 @@ impl Outbox {
         contents.held.len() < before
     }
 
-    /// Tells the task to close its connection, once what waits has left.
+    /// Closes the connection after the held replies have been sent.
     pub(crate) fn close(&self, why: End) {
         self.contents.lock().closed = Some(why);
     }
 
-    /// Tells the task to close its connection, whatever waits.
+    /// Closes the connection, discarding the held replies.
     pub(crate) fn cut(&self, why: End) {
         let mut contents = self.contents.lock();
         contents.held.clear();
         contents.closed = Some(why);
     }
 
-    /// Wakes the task. Not under the world's lock: a wake may enter the kernel.
+    /// Wakes the task. Do not call this under the world's lock, because waking may make a system
+    /// call.
     pub(crate) fn wake(&self) {
         let mut contents = self.contents.lock();
         contents.woken = true;
@@ -102,12 +104,12 @@ impl Outbox {
         }
     }
 
-    /// Waits until there may be something to take.
+    /// Waits until the outbox may have changed.
     pub(crate) async fn woken(&self) {
         poll_fn(|context| self.poll_woken(context)).await;
     }
 
-    /// As [`Outbox::woken`], for the one task that looks.
+    /// The polling form of [`Outbox::woken`]. Only one task may poll.
     pub(crate) fn poll_woken(&self, context: &Context<'_>) -> Poll<()> {
         let mut contents = self.contents.lock();
         if std::mem::take(&mut contents.woken) {
@@ -119,8 +121,8 @@ impl Outbox {
         Poll::Pending
     }
 
-    /// Swaps the answers into `into`, which must be empty; why the connection is to be closed, if
-    /// it is.
+    /// Swaps the ready replies into `into`, which must be empty. Returns the close reason if the
+    /// connection should now close.
     pub(crate) fn take(&self, into: &mut Vec<Answer>) -> Option<End> {
         let mut contents = self.contents.lock();
         std::mem::swap(&mut contents.answers, into);

@@ -1,4 +1,4 @@
-//! Kafka's server properties, from a file and one by one, and what is to be said about them.
+//! Reads and validates Kafka server properties, and reports those that need the user's attention.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -13,33 +13,34 @@ use klamm_sorted::{SortedMap, SortedSet};
 use crate::settings::{ServerSettings, StartError};
 use crate::shape::{self, Shape};
 
-/// The largest file that is read, in bytes.
+/// Maximum size of a properties file, in bytes.
 const LARGEST_FILE: u64 = 1 << 20;
 
-/// Server properties by Kafka's names, each of them checked.
+/// Validated server properties, keyed by Kafka's names.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Properties {
     values: SortedMap<String, String>,
-    /// What a file has that is no key of Kafka 4.
+    /// Keys from a file that do not exist in Kafka 4.
     foreign: SortedSet<String>,
-    /// Whether a file says where on a disk the logs are.
+    /// Whether a file sets `log.dir` or `log.dirs`.
     has_paths: bool,
 }
 
 impl Properties {
-    /// Reads a Kafka `server.properties`.
+    /// Reads a Kafka `server.properties` file.
     ///
     /// # Errors
-    /// When the file cannot be read, has a key that is a misspelt one, or a value that Kafka
-    /// refuses; with the line.
+    ///
+    /// Returns an error if the file cannot be read, or contains a misspelled key or a value that
+    /// Kafka rejects. The error includes the line number.
     pub fn read(path: &Path) -> Result<Self, StartError> {
         let wrong = |why: String| StartError::Settings(format!("{}: {why}", path.display()));
         let mut bytes = Vec::new();
         File::open(path)
             .and_then(|file| file.take(LARGEST_FILE + 1).read_to_end(&mut bytes))
-            .map_err(|error| wrong(format!("the properties file cannot be read: {}", plain(&error))))?;
+            .map_err(|error| wrong(format!("cannot read the properties file: {}", plain(&error))))?;
         if bytes.len() as u64 > LARGEST_FILE {
-            return Err(wrong("this is no properties file: it is larger than 1 MiB".to_owned()));
+            return Err(wrong("not a properties file: larger than 1 MiB".to_owned()));
         }
         let mut properties = Self::default();
         for entry in read_properties(&bytes).map_err(|error| wrong(error.to_string()))? {
@@ -56,14 +57,15 @@ impl Properties {
         Ok(properties)
     }
 
-    /// Sets one, in place of what it was.
+    /// Sets a property, replacing any previous value.
     ///
     /// # Errors
-    /// When Kafka has no key of this name, or refuses the value.
+    ///
+    /// Returns an error if the key is unknown, or Kafka would reject the value.
     pub fn set(&mut self, name: impl Into<String>, value: impl Into<String>) -> Result<(), ConfigError> {
         let (name, value) = (name.into(), value.into());
         match broker_key(&name).or_else(|| listener_key(&name)) {
-            // Whether it can stay a reference is seen when all are there.
+            // References are checked later, once all properties are known.
             Some(_) if is_reference(&value) => {}
             Some(key) if key.scope == Scope::Managed => {
                 key.parse(&value)?;
@@ -76,14 +78,17 @@ impl Properties {
 }
 
 impl ServerSettings {
-    /// Takes server properties over. What they say of the cluster's shape (`node.id`, `listeners`,
-    /// `broker.rack` …) goes into these settings where `given` has nothing else, all others into
-    /// [`ServerSettings::config`]. Returns what a user should know about them, if anything, in one
-    /// line: which have no effect, and what one broker's properties mean for several.
+    /// Applies server properties to these settings.
+    ///
+    /// Properties that describe the topology (`node.id`, `listeners`, `broker.rack`, …) set the
+    /// corresponding fields, unless `given` overrides them. All others go into
+    /// [`ServerSettings::config`]. Returns a one-line note for the user, if needed: which
+    /// properties are ignored, and how one broker's properties were extended to several.
     ///
     /// # Errors
-    /// When there is no listener that clients could use, or a value is a
-    /// reference (`${file:…}`) that a `config.providers` would look up.
+    ///
+    /// Returns an error if there is no listener that clients can use, or a value is a reference
+    /// (`${file:…}`) that needs `config.providers`.
     pub fn take_properties(
         &mut self,
         properties: Properties,
@@ -95,29 +100,30 @@ impl ServerSettings {
             |(name, value): &(&String, &String)| is_unused(name) || is_other_class(name, value);
         let unused: Vec<&str> = values.iter().filter(has_no_effect).map(|(name, _)| name.as_str()).collect();
         if !unused.is_empty() {
-            notes.push(format!("without effect here: {}", unused.join(", ")));
+            notes.push(format!("ignored by klamm: {}", unused.join(", ")));
         }
         if !foreign.is_empty() {
             let foreign: Vec<&str> = foreign.iter().map(String::as_str).collect();
-            notes.push(format!("no keys of Kafka 4: {}", foreign.join(", ")));
+            notes.push(format!("unknown to Kafka 4: {}", foreign.join(", ")));
         }
-        // Nobody reads these passwords, and a recording has the settings in it.
+        // Hide unused passwords, because a recording contains the settings.
         for (_, value) in values.iter_mut().filter(|(name, _)| is_secret(name) && is_unused(name)) {
             "[hidden]".clone_into(value);
         }
-        // Nothing has to be looked up for a key that nobody reads.
+        // References in unused properties need not be resolved.
         values.retain(|name, value| !(is_unused(name) && is_reference(value)));
-        // A listener whose keys would have to be looked up is not opened.
+        // References in TLS properties are not an error: that listener is just not opened.
         let mut references = values.iter().filter(|(_, value)| is_reference(value));
         if let Some((name, value)) = references.find(|(name, _)| !is_about_tls(name)) {
             return Err(StartError::Settings(format!(
-                "{name}={value}: klamm has no config.providers to look this up; set {name} to the value itself"
+                "{name}={value}: klamm does not support config.providers; set {name} to the actual \
+                 value"
             )));
         }
         shape::settle(self, &values, given, &mut notes)?;
         values.retain(|_, value| !is_reference(value));
         if has_paths && self.data_dir.is_none() {
-            notes.push("log.dirs: the logs are kept in memory".to_owned());
+            notes.push("log.dirs: ignored, because logs are kept in memory".to_owned());
         }
         values.retain(|name, _| broker_key(name).is_none_or(|key| key.scope != Scope::Managed));
         self.config.extend(values);
@@ -125,19 +131,20 @@ impl ServerSettings {
     }
 }
 
-/// Whether a property's value must not be shown: a password, or whatever a plug-in is told.
+/// Returns whether a property's value must be hidden: a password, or an unknown key that may belong
+/// to a plugin.
 pub(crate) fn is_secret(name: &str) -> bool {
     broker_key(name).or_else(|| listener_key(name)).is_none_or(ConfigKey::is_sensitive)
 }
 
-/// Whether a value stands for another one that a plug-in looks up (`ConfigTransformer`):
-/// `${file:/path:key}`, `${env:NAME}`.
+/// Returns whether a value is a config provider reference (`ConfigTransformer`), such as
+/// `${file:/path:key}` or `${env:NAME}`.
 pub(crate) fn is_reference(value: &str) -> bool {
     let mut references = value.split("${").skip(1).filter_map(|rest| rest.split_once('}'));
     references.any(|(reference, _)| reference.contains(':'))
 }
 
-/// An error of the operating system without its number.
+/// Formats an I/O error without its OS error number.
 fn plain(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()

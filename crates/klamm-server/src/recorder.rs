@@ -1,4 +1,4 @@
-//! Writing a live run down. Entries are built under the world's lock, where their order is.
+//! Records a live run. Entries are built under the world's lock, which determines their order.
 
 mod file;
 mod kept;
@@ -14,29 +14,28 @@ use klamm_node::Timestamp;
 use klamm_world::recording::RecordingWriter;
 use klamm_world::{Input, World, WorldSettings};
 
-/// How much of the cluster's time passes at least between two digests.
+/// Minimum cluster time between two digests.
 const BETWEEN_DIGESTS: Duration = Duration::from_millis(10);
 
-/// Records every input.
+/// A recorder of every input.
 #[derive(Debug)]
 pub(crate) struct Recorder<W> {
     /// `None` once the recording has failed.
     writer: Option<RecordingWriter<W>>,
-    /// How many events the trace had at the last digest.
+    /// The number of trace events at the last digest.
     digested: u64,
-    /// When the next digest is due.
+    /// The earliest time of the next digest.
     due: Timestamp,
 }
 
 impl<W: Write> Recorder<W> {
-    /// Begins a recording of a world to which nothing has happened yet, and which digests its
-    /// trace.
+    /// Starts a recording. The world must be in its initial state, with trace digests enabled.
     pub(crate) fn begin(out: W, settings: &WorldSettings) -> io::Result<Self> {
         let writer = RecordingWriter::begin_digested(out, settings)?;
         Ok(Self { writer: Some(writer), digested: 0, due: Timestamp::ZERO })
     }
 
-    /// Adds an input. Time alone is not recorded: the next input says how much of it passed.
+    /// Records an input. Ticks are omitted, because the next input carries the time.
     pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
         if matches!(input, Input::Tick) {
             return;
@@ -44,8 +43,8 @@ impl<W: Write> Recorder<W> {
         self.write(|writer| writer.input(now, input));
     }
 
-    /// The world has handled an input, recorded or not: if it has decided something since the last
-    /// digest, and time has passed, another one is due.
+    /// Called after every input, recorded or not. Writes a digest if one is due and there are new
+    /// trace events.
     pub(crate) fn handled(&mut self, world: &World) {
         if world.trace().recorded() != self.digested && world.now() >= self.due {
             self.digest(world);
@@ -59,19 +58,19 @@ impl<W: Write> Recorder<W> {
         self.write(|writer| writer.digest(now, trace.digest()));
     }
 
-    /// Says how far the run has come: whoever replays what is recorded so far ends in this state.
+    /// Writes a checkpoint, so that replaying the recording so far ends in the current state.
     pub(crate) fn reached(&mut self, world: &World) {
         self.write(|writer| writer.input(world.now(), &Input::Tick));
         self.digest(world);
         self.flush();
     }
 
-    /// Hands what was recorded so far on.
+    /// Flushes the recording to its output.
     pub(crate) fn flush(&mut self) {
         self.write(RecordingWriter::flush);
     }
 
-    /// Where it is written to; `None` once that has failed.
+    /// Returns the output, or `None` if the recording has failed.
     pub(crate) fn out(&self) -> Option<&W> {
         self.writer.as_ref().map(RecordingWriter::get_ref)
     }
@@ -79,7 +78,7 @@ impl<W: Write> Recorder<W> {
     fn write(&mut self, write: impl FnOnce(&mut RecordingWriter<W>) -> io::Result<()>) {
         let Some(writer) = &mut self.writer else { return };
         if let Err(error) = write(writer) {
-            tracing::warn!("the recording ends here: {error}");
+            tracing::warn!("recording stopped: {error}");
             self.writer = None;
         }
     }

@@ -1,4 +1,4 @@
-//! Replaying a recording.
+//! Replays a recording.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -8,54 +8,59 @@ use klamm_node::TraceEvent;
 use klamm_world::World;
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 
-/// How much of a recording is wanted.
+/// The part of a recording to replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
-    /// All of it: one that is cut short is refused.
+    /// The whole recording. A truncated one is rejected.
     All,
-    /// What is whole of it: of a run that was killed, or of a file that is still written.
+    /// The complete entries, for the recording of a killed process or a file that is still being
+    /// written.
     WhatIsWhole,
 }
 
-/// How a replay ended.
+/// The result of a replay.
 #[derive(Debug)]
 pub struct Replayed {
-    /// The world as it was at the end.
+    /// The final state.
     pub world: World,
-    /// Whether it is that of the run that was recorded.
+    /// Whether the replay matched the recorded run.
     pub fidelity: Fidelity,
 }
 
-/// Replays the recording at `path` to its end, and tells whether it is the same run.
+/// Replays the recording at `path`, and reports whether the replay matched the recorded run.
 ///
 /// # Errors
-/// When the file cannot be read, is no recording of a format that this klamm knows, or is cut
-/// short.
+///
+/// Returns an error if the file is unreadable, is not a recording in a supported format, or is
+/// truncated.
 pub fn replay_run(path: &Path, extent: Extent) -> Result<Replayed, RecordingError> {
     run(path, extent, |_| {})
 }
 
-/// Replays the recording at `path` to its end, and renders the state that the cluster ended in.
+/// Replays the recording at `path`, and renders the final cluster state.
 ///
 /// # Errors
-/// As [`replay_run`].
+///
+/// See [`replay_run`].
 pub fn replay(path: &Path, extent: Extent) -> Result<String, RecordingError> {
     Ok(told(replay_run(path, extent)?).status().to_string())
 }
 
-/// Replays the recording at `path` to its end, and returns the world as it was then.
+/// Replays the recording at `path`, and returns the final world.
 ///
 /// # Errors
-/// As [`replay_run`].
+///
+/// See [`replay_run`].
 pub fn replay_world(path: &Path) -> Result<World, RecordingError> {
     replay_run(path, Extent::All).map(told)
 }
 
-/// Replays the recording at `path` to its end, and shows every trace event of it. Whether they are
-/// those of the run that was recorded is returned.
+/// Replays the recording at `path`, calling `on_event` with each trace event. Returns whether the
+/// events match the recorded run.
 ///
 /// # Errors
-/// As [`replay_run`].
+///
+/// See [`replay_run`].
 pub fn replay_trace(
     path: &Path,
     extent: Extent,
@@ -70,7 +75,7 @@ pub fn replay_trace(
     Ok(replayed.fidelity)
 }
 
-/// `see` is shown the world before anything happens, and after each thing that did.
+/// Replays a recording, calling `observe` at the start and after each input.
 fn run(path: &Path, extent: Extent, mut see: impl FnMut(&mut World)) -> Result<Replayed, RecordingError> {
     let reader = RecordingReader::begin(BufReader::new(File::open(path)?))?;
     let mut replay = Replay::begin(match extent {
@@ -85,8 +90,7 @@ fn run(path: &Path, extent: Extent, mut see: impl FnMut(&mut World)) -> Result<R
     Ok(Replayed { world, fidelity })
 }
 
-/// The world, for those who do not ask whether it is the one that was recorded: the log says where
-/// it is not.
+/// Returns the world, and logs a warning if the replay diverged.
 fn told(replayed: Replayed) -> World {
     if matches!(replayed.fidelity, Fidelity::Departed { .. }) {
         tracing::warn!("{}", replayed.fidelity);

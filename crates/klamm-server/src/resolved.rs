@@ -1,4 +1,4 @@
-//! What a server's settings come to: properties, rules, node ids.
+//! Derives the properties, legacy behaviors, node ids and limits from a server's settings.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::endpoint::BrokerEndpoint;
 use crate::properties::is_secret;
 use crate::settings::{ServerSettings, StartError};
 
-/// The server properties: the user's, over those that a cluster of this size needs.
+/// Returns the user's server properties, on top of the defaults for a cluster of this size.
 pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, String>, StartError> {
     for (key, value) in &settings.config {
         validate_static_broker_config(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
@@ -27,8 +27,8 @@ pub(crate) fn properties(settings: &ServerSettings) -> Result<SortedMap<String, 
     Ok(properties)
 }
 
-/// Hides the keys of listeners and their passwords: TLS is spoken outside of the world, and a
-/// recording has its settings in it.
+/// Hides the listeners' private keys and passwords. The world does not handle TLS, and a recording
+/// contains its settings.
 pub(crate) fn hide_keys(properties: &mut SortedMap<String, String>) {
     for (_, value) in properties.iter_mut().filter(|(name, _)| config::is_about_tls(name) && is_secret(name))
     {
@@ -36,7 +36,7 @@ pub(crate) fn hide_keys(properties: &mut SortedMap<String, String>) {
     }
 }
 
-/// The release, and its rules with those that were set otherwise.
+/// Returns the Kafka release and its legacy behaviors, with the user's overrides applied.
 pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, Eras), StartError> {
     let wrong = |error: &dyn std::error::Error| StartError::Settings(error.to_string());
     let version = match settings.kafka_version.as_deref() {
@@ -53,26 +53,32 @@ pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, Eras),
 pub(crate) fn controllers(settings: &ServerSettings) -> Result<Vec<NodeId>, StartError> {
     let (brokers, controllers) = (settings.brokers, settings.controllers);
     if brokers == 0 {
-        return Err(StartError::Settings("a cluster has at least one broker".to_owned()));
+        return Err(StartError::Settings("a cluster needs at least one broker".to_owned()));
     }
     if !matches!(controllers, 1 | 3) {
-        return Err(StartError::Settings(format!("a cluster has 1 or 3 controllers, not {controllers}")));
+        return Err(StartError::Settings(format!(
+            "the number of controllers must be 1 or 3, not {controllers}"
+        )));
     }
     let first = settings.first_broker_id;
     if first < 0 {
-        return Err(StartError::Settings(format!("the first broker's id is {first}; ids begin at 0")));
+        return Err(StartError::Settings(format!(
+            "the first broker id must not be negative, but is {first}"
+        )));
     }
     let count = i32::from(controllers);
     let usual = WorldSettings::FIRST_CONTROLLER;
     let ids = first.checked_add(i32::from(brokers)).and_then(|after| {
-        // Controllers give way to brokers.
+        // If the default controller ids overlap the broker ids, put the controllers after the
+        // brokers.
         let at = if first < usual + count && after > usual { after } else { usual };
         Some(at..at.checked_add(count)?)
     });
     match ids {
         Some(ids) => Ok(ids.map(NodeId).collect()),
         None => Err(StartError::Settings(format!(
-            "{brokers} brokers and {controllers} controllers do not fit between id {first} and {}",
+            "{brokers} brokers and {controllers} controllers need consecutive ids from {first}, which \
+             exceeds {}",
             i32::MAX
         ))),
     }
@@ -106,7 +112,7 @@ pub(crate) fn limits(properties: &SortedMap<String, String>, release: KafkaVersi
     }
 }
 
-/// A broker key's value, or its default; `None` for a negative one.
+/// Returns a numeric broker property or its default, or `None` if it is negative.
 pub(crate) fn number(properties: &SortedMap<String, String>, key: &str) -> Option<u64> {
     let value = properties.get(key).map(String::as_str);
     value.or_else(|| config::broker_key(key)?.default)?.parse().ok()

@@ -1,4 +1,4 @@
-//! Who there is and who may do what, changed while the cluster runs, as an administrator would.
+//! Changes users and ACLs of a running cluster through the admin API.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,29 +19,29 @@ use crate::logins::User;
 use crate::settings::StartError;
 use crate::topics::broker_that_is_up;
 
-/// How long a change may take to be known everywhere, in real time.
+/// Timeout, in real time, for a change to reach every broker.
 const DEADLINE: Duration = Duration::from_secs(30);
 
-/// Gives a user a password for SCRAM.
+/// Creates or updates a user's SCRAM credentials.
 pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), StartError> {
     let seed = driver.look("users", |state| state.world.cluster_id().clone());
     for mechanism in ScramMechanism::ALL {
         let upsertion = mechanism.upsertion(&user.name, &user.password, seed.as_bytes());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]);
-        let what = format!("the user {} cannot log in", user.name);
+        let what = format!("cannot set the SCRAM credentials of user {}", user.name);
         change(driver, what, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
 }
 
-/// Takes a user's passwords for SCRAM away.
+/// Deletes a user's SCRAM credentials.
 pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), StartError> {
     for mechanism in ScramMechanism::ALL {
         let deletion = ScramCredentialDeletion::default()
             .with_name(StrBytes::from(user.to_owned()))
             .with_mechanism(mechanism.id());
         let request = AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]);
-        let what = format!("the user {user} cannot be deleted");
+        let what = format!("cannot delete user {user}");
         change(driver, what, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
@@ -49,15 +49,15 @@ pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), 
 
 pub(crate) async fn create_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = CreateAclsRequest::default().with_creations(vec![acl.creation()]);
-    change(driver, "the ACL cannot be created".to_owned(), Request::CreateAcls(request)).await
+    change(driver, "cannot create the ACL".to_owned(), Request::CreateAcls(request)).await
 }
 
 pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = DeleteAclsRequest::default().with_filters(vec![acl.deletion()]);
-    change(driver, "the ACL cannot be deleted".to_owned(), Request::DeleteAcls(request)).await
+    change(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
 }
 
-/// Has the cluster change its metadata, and waits until every broker knows.
+/// Sends a request that changes metadata, and waits until every broker has applied the change.
 async fn change(driver: &Arc<Driver>, what: String, request: Request) -> Result<(), StartError> {
     let failed = |why: &str| StartError::Settings(format!("{what}: {why}"));
     let (key, version) = match &request {
@@ -75,10 +75,10 @@ async fn change(driver: &Arc<Driver>, what: String, request: Request) -> Result<
         driver.wait_for("rights", |state| is_known(&state.world)).await;
         Ok(())
     };
-    timeout(DEADLINE, changed).await.unwrap_or_else(|_| Err(failed("the cluster does not answer")))
+    timeout(DEADLINE, changed).await.unwrap_or_else(|_| Err(failed("timed out waiting for the cluster")))
 }
 
-/// Why a change was refused, in Kafka's words.
+/// Returns Kafka's error message if the change was rejected.
 fn refused(response: Option<Response>) -> Result<(), String> {
     let Some(Response::Other(response)) = response else { return Err("the broker went down".to_owned()) };
     let first = match *response {
@@ -92,7 +92,7 @@ fn refused(response: Option<Response>) -> Result<(), String> {
             let filter = answer.filter_results.into_iter().next();
             if filter.as_ref().is_some_and(|filter| filter.error_code == 0 && filter.matching_acls.is_empty())
             {
-                return Err("there is none such".to_owned());
+                return Err("no matching ACL exists".to_owned());
             }
             filter.map(|filter| (filter.error_code, filter.error_message))
         }
@@ -104,6 +104,6 @@ fn refused(response: Option<Response>) -> Result<(), String> {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
             Err(message.map_or_else(|| error.to_string(), |message| format!("{message} ({error})")))
         }
-        None => Err("the broker answered something else".to_owned()),
+        None => Err("unexpected response from the broker".to_owned()),
     }
 }

@@ -1,9 +1,8 @@
-//! The threads that every server of this process shares, and waiting for them from a thread that
-//! has no runtime.
+//! The threads that all servers in this process share, and a `block_on` that works on any thread.
 //!
-//! Each thread runs a runtime of its own, and a server lives on one of them with its connections:
-//! an answer to one connection that completes another's request wakes a task of the same thread,
-//! not a thread. Connections that carry a lot are spread over all of them.
+//! Each thread runs its own runtime. A server and its connections stay on one thread, so that when
+//! one connection's request completes another's, the wakeup does not cross threads. Bulk
+//! connections are spread over all threads.
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,44 +19,41 @@ static WORKERS: LazyLock<Box<[LazyLock<Handle>]>> = LazyLock::new(|| {
     (0..threads).map(|_| LazyLock::new(start_worker as fn() -> Handle)).collect()
 });
 
-/// A thread that runs what is spawned on the handle. It lives as long as the process.
+/// Starts a thread that runs the tasks spawned on the returned handle, for the lifetime of the
+/// process.
 fn start_worker() -> Handle {
-    let runtime = Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .expect("the operating system lets a process open a poll descriptor");
+    let runtime = Builder::new_current_thread().enable_all().build().expect("a tokio runtime can be created");
     let handle = runtime.handle().clone();
     std::thread::Builder::new()
         .name("klamm".to_owned())
         .spawn(move || runtime.block_on(std::future::pending::<()>()))
-        .expect("the operating system lets a process start a thread");
+        .expect("a runtime thread can be spawned");
     handle
 }
 
-/// The shared runtime that waits and timers of servers belong to, started when first asked for.
+/// Returns the shared runtime for the servers' waits and timers, starting it on first use.
 pub(crate) fn handle() -> &'static Handle {
     &WORKERS[0]
 }
 
-/// The runtime for the next server's brokers: each server gets the next thread.
+/// Returns the runtime for a new server's brokers, in round-robin order.
 ///
-/// Its brokers take turns with the world in any case. Were they on different threads, the world
-/// would move from one processor's caches to another's with each turn, which costs a small request
-/// more than all of its own work.
+/// The brokers are serialized by the world's lock anyway. On different threads, the world would
+/// move between CPU caches on every acquisition, which costs more than handling a small request.
 pub(crate) fn for_next_server() -> &'static Handle {
     static NEXT: AtomicUsize = AtomicUsize::new(0);
     &WORKERS[NEXT.fetch_add(1, Ordering::Relaxed) % WORKERS.len()]
 }
 
-/// The runtime for connections of a broker that carry a lot: there the work outside the world is
-/// most of it, and is worth more than one thread.
+/// Returns the runtime for a broker's bulk connections. Most of their work is outside the lock, so
+/// they benefit from more threads.
 pub(crate) fn for_bulk(broker: NodeId) -> &'static Handle {
     &WORKERS[usize::try_from(broker.0).unwrap_or(0) % WORKERS.len()]
 }
 
-/// Runs a future to its end on this thread, whether or not the thread is inside somebody's runtime.
+/// Runs a future to completion on this thread, even if the thread is inside another runtime.
 ///
-/// `Runtime::block_on` refuses to nest; a test's `Drop` may run anywhere.
+/// `Runtime::block_on` cannot be nested, and a test's `Drop` may run anywhere.
 pub fn block_on<F: Future>(future: F) -> F::Output {
     struct Unpark(Thread);
     impl Wake for Unpark {
@@ -77,7 +73,7 @@ pub fn block_on<F: Future>(future: F) -> F::Output {
     }
 }
 
-/// Makes a future that needs the shared runtime's timers run on any executor.
+/// Wraps a future that needs the shared runtime's timers, so that it can run on any executor.
 pub(crate) async fn enter<F: Future>(future: F) -> F::Output {
     let mut future = pin!(future);
     std::future::poll_fn(|context| {
@@ -87,9 +83,9 @@ pub(crate) async fn enter<F: Future>(future: F) -> F::Output {
     .await
 }
 
-/// Hundreds of clusters need more descriptors than the 1,024 that many systems start a process
-/// with.
+/// Raises the file descriptor limit. Hundreds of clusters need more than the common default of
+/// 1,024.
 fn raise_file_limit() {
-    // A refusal leaves the limit as it was: an `accept` that runs into it waits and says so.
+    // On failure the limit is unchanged. An `accept` that hits it logs a warning and retries.
     let _ = rlimit::increase_nofile_limit(u64::MAX);
 }

@@ -1,4 +1,5 @@
-//! A cluster that one option secures: with certificates of its own, and with what each client sets.
+//! Secures a cluster with a single option, generating its certificates and each client's
+//! configuration.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,22 +11,22 @@ use crate::certificates::make_certificates;
 use crate::logins::{User, are_needed, has_tls, password_mechanism, protocol};
 use crate::settings::{ServerSettings, StartError};
 
-/// What is spoken between clients and brokers, where not everybody may say or hear it.
+/// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SecurityProtocol {
-    /// Clients log in. Everybody on the way can read what they say.
+    /// SASL authentication without encryption.
     SaslPlaintext,
-    /// TLS. Users show who they are by certificates.
+    /// TLS. Users authenticate with client certificates.
     Ssl,
-    /// TLS, and clients log in.
+    /// SASL authentication over TLS.
     SaslSsl,
 }
 
 impl SecurityProtocol {
-    /// All of them.
+    /// All variants.
     pub const ALL: [Self; 3] = [Self::SaslPlaintext, Self::Ssl, Self::SaslSsl];
 
-    /// Kafka's name for it, as in `security.protocol`.
+    /// Returns the `security.protocol` value.
     pub const fn name(self) -> &'static str {
         match self {
             Self::SaslPlaintext => "SASL_PLAINTEXT",
@@ -34,12 +35,12 @@ impl SecurityProtocol {
         }
     }
 
-    /// Whether it is TLS.
+    /// Returns whether the protocol uses TLS.
     pub const fn has_tls(self) -> bool {
         matches!(self, Self::Ssl | Self::SaslSsl)
     }
 
-    /// Whether clients log in by SASL.
+    /// Returns whether the protocol uses SASL.
     pub const fn has_login(self) -> bool {
         matches!(self, Self::SaslPlaintext | Self::SaslSsl)
     }
@@ -56,43 +57,43 @@ impl FromStr for SecurityProtocol {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let found = Self::ALL.into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(text));
-        found.ok_or_else(|| format!("{text:?} is none of ssl, sasl_plaintext, sasl_ssl"))
+        found.ok_or_else(|| {
+            format!("invalid security protocol {text:?}: expected ssl, sasl_plaintext or sasl_ssl")
+        })
     }
 }
 
-/// What a client needs for TLS, as PEM.
+/// A client's TLS material, in PEM format.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ClientCertificates {
-    /// The certificate of the authority that it trusts.
+    /// The CA certificate to trust.
     pub authority: String,
-    /// Its own.
+    /// The client's certificate.
     pub certificate: String,
-    /// The key of its own, in PKCS#8.
+    /// The client's private key, in PKCS#8.
     pub key: String,
 }
 
-/// Nobody reads a key.
+/// Omits the private key.
 impl fmt::Debug for ClientCertificates {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ClientCertificates").finish_non_exhaustive()
     }
 }
 
-/// How one user connects.
+/// The connection settings of one user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Client {
-    /// Who it is.
     pub user: User,
-    /// What is spoken.
     pub protocol: SecurityProtocol,
-    /// How it logs in, where it does: Kafka's `sasl.mechanism`.
+    /// The `sasl.mechanism`, if the protocol uses SASL.
     pub mechanism: &'static str,
-    /// Where TLS is spoken.
+    /// Present if the protocol uses TLS.
     pub certificates: Option<ClientCertificates>,
 }
 
 impl Client {
-    /// What it sets, by librdkafka's names.
+    /// Returns the settings as librdkafka properties.
     pub fn librdkafka(&self, bootstrap_servers: &str) -> BTreeMap<String, String> {
         let mut config =
             vec![("bootstrap.servers", bootstrap_servers), ("security.protocol", self.protocol.name())];
@@ -115,16 +116,16 @@ impl Client {
 }
 
 impl ServerSettings {
-    /// Whether no listener of the brokers has clients say who they are: none asks for a login, and
-    /// the first one has no TLS.
+    /// Returns whether clients are unauthenticated: no broker listener requires SASL, and the first
+    /// one does not use TLS.
     pub fn is_open(&self) -> bool {
         let further = self.listeners.iter().map(|listener| &listener.name);
         let asks = further.chain([&self.listener_name]).any(|name| are_needed(&self.config, name));
         !asks && !has_tls(&self.config, &self.listener_name)
     }
 
-    /// How each of [`ServerSettings::users`] connects to the brokers' first listener as it is.
-    /// Nobody where none has to log in there.
+    /// Returns the connection settings of each of [`ServerSettings::users`] for the brokers' first
+    /// listener. Empty if that listener does not require SASL.
     pub fn clients(&self) -> Vec<Client> {
         match protocol(&self.config, &self.listener_name).parse::<SecurityProtocol>() {
             Ok(protocol) if protocol.has_login() => {
@@ -136,15 +137,17 @@ impl ServerSettings {
         }
     }
 
-    /// Has the brokers' first listener speak `protocol`, and says how each of
-    /// [`ServerSettings::users`] connects there.
+    /// Sets the brokers' first listener to `protocol`, and returns the connection settings of each
+    /// of [`ServerSettings::users`].
     ///
-    /// For TLS the cluster gets certificates of an authority of its own, in place of any that are
-    /// set. `folder` keeps the authority; without one there is another each time. Where nobody is
-    /// named there is one user, `client`, and the brokers ask nobody for a certificate.
+    /// For TLS, certificates from a generated CA replace any configured ones. The CA is stored in
+    /// `dir`; without a directory, a new CA is generated each time. If there are no users, one
+    /// named `client` is added, and the brokers do not require client certificates.
     ///
     /// # Errors
-    /// When the folder cannot be used, or a host's name cannot be in a certificate.
+    ///
+    /// Returns an error if the directory cannot be used, or a host name is not valid in a
+    /// certificate.
     pub fn secure(
         &mut self,
         protocol: SecurityProtocol,
@@ -170,7 +173,7 @@ fn make_certificates(
     _: &[User],
 ) -> Result<std::iter::Empty<ClientCertificates>, StartError> {
     if protocol.has_tls() {
-        return Err(StartError::Settings(format!("{protocol} needs klamm's feature `tls`")));
+        return Err(StartError::Settings(format!("{protocol} requires klamm's `tls` feature")));
     }
     Ok(std::iter::empty())
 }

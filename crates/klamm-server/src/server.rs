@@ -1,4 +1,4 @@
-//! A running cluster with listeners.
+//! A running cluster with TCP listeners.
 
 mod nodes;
 
@@ -43,82 +43,86 @@ use crate::tls::Keyring;
 use crate::topics;
 use crate::trace::TraceStream;
 
-/// How long a dropped server waits for its tasks to end, in real time.
+/// Time that a dropped server waits for its tasks to finish, in real time.
 const TEARDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a node could not be commanded.
+/// An error from stopping or starting a node.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NodeError {
-    /// The cluster has no such node.
-    #[error("there is no node {0}")]
+    /// The cluster has no node with this id.
+    #[error("node {0} does not exist")]
     Unknown(i32),
-    /// The node did not come up again.
+    /// The node failed to restart.
     #[error("node {node} did not start: {message}")]
     Failed {
-        /// The node.
+        /// The node id.
         node: i32,
-        /// Why.
+        /// The node's error message.
         message: String,
     },
-    /// The cluster does nothing more.
-    #[error("the cluster is dead: {0}")]
+    /// The cluster has stopped or has had a fatal error.
+    #[error("the cluster is no longer running: {0}")]
     Dead(String),
 }
 
-/// A running cluster. Dropping it closes every listener and connection, and waits until ports and
-/// files are free.
+/// A running cluster. Dropping it closes every listener and connection, and waits until its ports
+/// and files are released.
 #[derive(Debug)]
 pub struct Server {
     core: Core,
-    /// Ends when the last task of this server has ended.
+    /// Closes when the server's last task has finished.
     all_ended: Mutex<mpsc::Receiver<()>>,
-    /// Has heard the trace from the beginning, until somebody asks for it.
+    /// A trace subscription from startup, kept until `trace` is first called.
     heard: Mutex<Option<TraceStream>>,
 }
 
-/// What a server's tasks and handles share.
+/// State shared by a server's tasks and handles.
 #[derive(Debug)]
 struct Core {
     driver: Arc<Driver>,
     endpoints: Vec<BrokerEndpoint>,
     listeners: Vec<Listener>,
-    /// What clients speak at the first listener.
+    /// The security protocol of the first listener.
     protocol: &'static str,
-    /// Who was to be let in at the first listener; `None` where clients need not log in.
+    /// The users of the first listener, or `None` if it does not require SASL.
     users: Option<Vec<User>>,
-    /// How clients log in there.
+    /// The SASL mechanism for the first listener.
     mechanism: &'static str,
-    /// With what the first user speaks TLS, where the brokers' certificates are of the cluster's
-    /// own authority.
+    /// The first user's certificates, if the brokers use a generated CA.
     certificates: Option<ClientCertificates>,
-    /// Whether each listener accepts, and whose it is.
+    /// For each listener, its node and whether it is accepting connections.
     is_listening: Mutex<Vec<(NodeId, watch::Receiver<bool>)>>,
-    /// For controllers to come.
+    /// Opens the listeners of controllers that are added later.
     room: Room,
-    /// Ends the timer.
+    /// Stops the background tasks.
     stop: watch::Sender<bool>,
     on_disk: bool,
-    /// Keeps other clusters out of the data directory.
+    /// The lock that keeps other clusters out of the data directory.
     _data_dir: Option<File>,
-    /// Keep the nodes' ports until this is dropped.
+    /// Reservations that hold the nodes' ports until the server is dropped.
     ports: Mutex<Vec<Arc<Socket>>>,
 }
 
 impl Server {
-    /// Starts a cluster, and returns when its listeners accept connections, every broker is
-    /// unfenced and the topics exist. Blocks for a few milliseconds; call it from any thread,
-    /// inside a runtime or not.
+    /// Starts a cluster. Returns once its listeners accept connections, every broker is unfenced
+    /// and the topics exist.
+    ///
+    /// Blocks for a few milliseconds. It can be called from any thread, inside or outside a
+    /// runtime.
     ///
     /// # Errors
-    /// When the settings are wrong, an address is taken, or the cluster does not come up.
+    ///
+    /// Returns an error if the settings are invalid, an address is in use, or the cluster does not
+    /// become ready.
     pub fn start(settings: ServerSettings) -> Result<Self, StartError> {
         block_on(Self::start_inner(settings))
     }
 
-    /// As [`Server::start`], for callers that await, on any runtime.
+    /// The async version of [`Server::start`]. It works on any runtime.
     ///
     /// # Errors
-    /// As [`Server::start`].
+    ///
+    /// See [`Server::start`].
     pub async fn start_async(settings: ServerSettings) -> Result<Self, StartError> {
         enter(Self::start_inner(settings)).await
     }
@@ -142,7 +146,8 @@ impl Server {
             && !dir.is_new()
         {
             let source = io::Error::other(
-                "the data directory is not empty, and a run that begins with old data cannot be replayed",
+                "the data directory is not empty, and a run that starts with existing data cannot be \
+                 replayed",
             );
             return Err(StartError::Record { path: path.clone(), source });
         }
@@ -154,7 +159,10 @@ impl Server {
         let names = || further.iter().map(|(listener, _)| &*listener.name).chain([&*settings.listener_name]);
         let with_tls: Vec<_> = names().filter(|name| logins::has_tls(&config, name)).collect();
         let brokers: Vec<_> = endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
-        #[cfg_attr(not(feature = "authority"), expect(unused_mut, reason = "nothing is added to it"))]
+        #[cfg_attr(
+            not(feature = "authority"),
+            expect(unused_mut, reason = "only the `authority` feature mutates it")
+        )]
         let mut keyring = Keyring::read(&config, &with_tls, &brokers)?;
         #[cfg(feature = "authority")]
         if let Some(authority) = &settings.authority {
@@ -209,7 +217,8 @@ impl Server {
             _ => Kept::begin(&world_settings),
         };
         let teller = settings.follow.map(|follow| Teller::begin(follow, &world_settings)).transpose();
-        let teller = teller.map_err(|error| StartError::Settings(format!("nobody follows: {error}")))?;
+        let teller =
+            teller.map_err(|error| StartError::Settings(format!("the mirror disconnected: {error}")))?;
         let (disks, lock) = data_dir.map(|dir| (dir.disks, dir.lock)).unzip();
         let mut world = World::new(world_settings, disks.unwrap_or_default());
         world.take_up(metadata_end);
@@ -278,7 +287,7 @@ impl Server {
             _data_dir: lock,
             ports: Mutex::new(ports),
         };
-        // From here on, dropping it on an error frees whatever has begun.
+        // From here on, an error drops `server`, which releases everything started so far.
         let mut server = Self { core, all_ended: Mutex::new(all_ended), heard: Mutex::new(heard) };
         let brokers: Vec<_> = server.core.endpoints.iter().map(|endpoint| NodeId(endpoint.id)).collect();
         boot(&driver, controllers.iter().chain(&brokers))?;
@@ -313,59 +322,58 @@ impl Server {
         Ok(server)
     }
 
-    /// Where the brokers listen, in order of their ids.
+    /// Returns the brokers' endpoints, sorted by id.
     pub fn brokers(&self) -> &[BrokerEndpoint] {
         &self.core.endpoints
     }
 
-    /// The brokers as a `bootstrap.servers` value.
+    /// Returns the brokers' endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
         joined(&self.core.endpoints)
     }
 
-    /// What clients speak at the brokers' first listener, as their `security.protocol` has it:
-    /// `SASL_PLAINTEXT`.
+    /// Returns the `security.protocol` of the brokers' first listener, such as `SASL_PLAINTEXT`.
     pub fn protocol(&self) -> &'static str {
         self.core.protocol
     }
 
-    /// The users that [`ServerSettings::users`] lets in at the brokers' first listener. `None`
-    /// where clients need not log in.
+    /// Returns the [`ServerSettings::users`] of the brokers' first listener, or `None` if it does
+    /// not require SASL.
     pub fn users(&self) -> Option<&[User]> {
         self.core.users.as_deref()
     }
 
-    /// What clients set as `sasl.mechanism`, by the brokers' first listener or by a further one,
-    /// where they have to log in: `PLAIN` if it is enabled.
+    /// Returns the `sasl.mechanism` for an additional listener, or for the first listener if
+    /// `listener` is `None`. Prefers `PLAIN` if it is enabled.
     pub fn mechanism(&self, listener: Option<&Listener>) -> &'static str {
         listener.map_or(self.core.mechanism, |listener| {
             self.look(|world| logins::mechanism(&world.settings().config, &listener.name))
         })
     }
 
-    /// With what the first of [`ServerSettings::users`] speaks TLS. `None` unless
-    /// [`ServerSettings::secure`] has made the brokers' certificates.
+    /// Returns the certificates of the first of [`ServerSettings::users`], if
+    /// [`ServerSettings::secure`] generated the brokers' certificates.
     pub fn certificates(&self) -> Option<&ClientCertificates> {
         self.core.certificates.as_ref()
     }
 
-    /// The controllers as a `bootstrap.controllers` value.
+    /// Returns the controllers' endpoints as a `bootstrap.controllers` value.
     pub fn bootstrap_controllers(&self) -> String {
         self.look(|world| world.settings().bootstrap_controllers())
     }
 
-    /// Where the brokers listen besides ([`ServerSettings::listeners`]).
+    /// Returns the additional listeners ([`ServerSettings::listeners`]).
     pub fn listeners(&self) -> &[Listener] {
         &self.core.listeners
     }
 
-    /// Looks at the world. Nothing happens to it meanwhile, so be quick.
+    /// Calls `f` with the world. The cluster is blocked meanwhile, so `f` should be quick.
     pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
         self.core.driver.look("look", |state| f(&state.world))
     }
 
-    /// Listens to the trace from now on, or for the first who asks from the beginning, where
-    /// [`ServerSettings::listen`] says so.
+    /// Subscribes to the trace from now on. If [`ServerSettings::trace_from_start`] is set, the
+    /// first subscriber receives all events since startup.
     pub fn trace(&self) -> TraceStream {
         if let Some(heard) = self.heard.lock().take() {
             return heard;
@@ -373,68 +381,75 @@ impl Server {
         TraceStream::new(self.core.driver.with("listen", State::listen))
     }
 
-    /// Watches the network from now on.
+    /// Starts capturing network messages.
     pub fn network(&self) -> Network {
         Network::watch(self.core.driver.clone())
     }
 
-    /// One partition, as the controller and each of its replicas have it.
+    /// Returns a partition's state according to the controller and to each replica.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
         self.look(|world| world.partition(topic, partition))
     }
 
-    /// Creates a topic, and returns when each of its partitions has a leader.
+    /// Creates a topic, and waits until each of its partitions has a leader.
     ///
     /// # Errors
-    /// [`StartError::Topic`]: when Kafka's rules refuse it, or it is not ready after `deadline` of
-    /// real time.
+    ///
+    /// Returns [`StartError::Topic`] if Kafka's rules reject the topic, or it is not ready within
+    /// `deadline` of real time.
     pub async fn create_topic(&self, topic: &TopicSpec, deadline: Duration) -> Result<(), StartError> {
         enter(topics::add(&self.core.driver, topic, deadline)).await
     }
 
-    /// Deletes a topic, and returns when no broker knows it any more.
+    /// Deletes a topic, and waits until it is gone from every broker's metadata.
     ///
     /// # Errors
-    /// [`StartError::Topic`]: when there is none such, or it is not gone after `deadline` of real
-    /// time.
+    ///
+    /// Returns [`StartError::Topic`] if the topic does not exist, or is not deleted within
+    /// `deadline` of real time.
     pub async fn delete_topic(&self, topic: &str, deadline: Duration) -> Result<(), StartError> {
         enter(topics::delete(&self.core.driver, topic, deadline)).await
     }
 
-    /// Gives a user a password for SCRAM, and returns when every broker knows it.
+    /// Sets a user's SCRAM credentials, and waits until every broker has them.
     ///
     /// # Errors
-    /// [`StartError::Settings`]: when the cluster refuses it, or does not answer.
+    ///
+    /// Returns [`StartError::Settings`] if the cluster rejects the change or times out.
     pub async fn alter_user(&self, user: &User) -> Result<(), StartError> {
         enter(rights::alter_user(&self.core.driver, user)).await
     }
 
-    /// Takes a user's passwords for SCRAM away. Who is logged in stays so until the session ends.
+    /// Deletes a user's SCRAM credentials. Authenticated connections stay valid until their session
+    /// ends.
     ///
     /// # Errors
-    /// As [`Server::alter_user`], and when there is no such user.
+    ///
+    /// Like [`Server::alter_user`]. Also fails if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), StartError> {
         enter(rights::delete_user(&self.core.driver, name)).await
     }
 
-    /// Creates an ACL, and returns when every broker goes by it.
+    /// Creates an ACL, and waits until every broker enforces it.
     ///
     /// # Errors
-    /// As [`Server::alter_user`], and in a cluster without an authorizer.
+    ///
+    /// Like [`Server::alter_user`]. Also fails if the cluster has no authorizer.
     pub async fn create_acl(&self, acl: &Acl) -> Result<(), StartError> {
         enter(rights::create_acl(&self.core.driver, acl)).await
     }
 
-    /// Deletes an ACL, and returns when no broker goes by it any more.
+    /// Deletes an ACL, and waits until no broker enforces it.
     ///
     /// # Errors
-    /// As [`Server::create_acl`], and when there is none such.
+    ///
+    /// Like [`Server::create_acl`]. Also fails if the ACL does not exist.
     pub async fn delete_acl(&self, acl: &Acl) -> Result<(), StartError> {
         enter(rights::delete_acl(&self.core.driver, acl)).await
     }
 
-    /// Waits until `condition` returns something: it is asked now, and again after everything that
-    /// happens. `None` when `deadline` of real time passes first.
+    /// Waits until `condition` returns `Some`. It is evaluated immediately and after every change.
+    /// Returns `None` if `deadline` of real time passes first.
     pub async fn wait_for<T>(
         &self,
         deadline: Duration,
@@ -446,108 +461,111 @@ impl Server {
         enter(result).await
     }
 
-    /// Stops a node in order: a broker hands its leaderships over first. Returns when it is down
-    /// and its port is closed.
+    /// Shuts a node down gracefully. A broker first hands over its leaderships (controlled
+    /// shutdown). Returns once the node is down and its port is closed.
     ///
     /// # Errors
-    /// When there is no such node.
+    ///
+    /// Returns an error if the node does not exist.
     pub async fn stop_node(&self, node: i32) -> Result<(), NodeError> {
         let id = self.known(node)?;
         enter(self.core.stop_node(id)).await
     }
 
-    /// Kills a node's process: nothing is handed over, what was written stays.
+    /// Kills a node's process. No leaderships are handed over, and written data survives.
     ///
     /// # Errors
-    /// When there is no such node.
+    ///
+    /// Returns an error if the node does not exist.
     pub async fn crash_node(&self, node: i32) -> Result<(), NodeError> {
         let id = self.known(node)?;
         enter(self.core.down(id, Command::Crash(id))).await
     }
 
-    /// Cuts a node's power: what was flushed stays.
+    /// Simulates a power loss on a node. Flushed data survives.
     ///
     /// # Errors
-    /// When there is no such node.
+    ///
+    /// Returns an error if the node does not exist.
     pub async fn power_loss(&self, node: i32) -> Result<(), NodeError> {
         let id = self.known(node)?;
         enter(self.core.down(id, Command::PowerLoss(id))).await
     }
 
-    /// Starts a node that is down, on its old disk and port. Returns when it accepts connections
-    /// again; it may still be fenced then.
+    /// Restarts a stopped node with its previous disk and port. Returns once it accepts
+    /// connections, at which point it may still be fenced.
     ///
     /// # Errors
-    /// When there is no such node, or it does not start.
+    ///
+    /// Returns an error if the node does not exist or fails to start.
     pub async fn start_node(&self, node: i32) -> Result<(), NodeError> {
         let id = self.known(node)?;
         enter(self.core.start_node(id)).await
     }
 
-    /// The cluster's time since it began.
+    /// Returns the cluster time since startup.
     pub fn elapsed(&self) -> Duration {
         self.core.driver.with("elapsed", |state| Duration::from_nanos(state.present().0))
     }
 
-    /// Stops the cluster's time. Requests are still served, at a time that does not pass.
+    /// Pauses the cluster clock. Requests are still served.
     pub fn pause_clock(&self) {
         self.core.driver.set_clock(Clock::pause);
     }
 
-    /// Lets the cluster's time pass again.
+    /// Resumes the cluster clock.
     pub fn resume_clock(&self) {
         self.core.driver.set_clock(Clock::resume);
     }
 
-    /// Whether the cluster's time stands still.
+    /// Returns whether the cluster clock is paused.
     pub fn is_clock_paused(&self) -> bool {
         self.core.driver.look("clock", |state| state.clock.is_paused())
     }
 
-    /// How many times as fast as real time the cluster's time passes, or would if it did not stand
-    /// still.
+    /// Returns the speed of the cluster clock relative to real time, ignoring any pause.
     pub fn clock_scale(&self) -> f64 {
         self.core.driver.look("clock", |state| state.clock.scale())
     }
 
-    /// Why the cluster does nothing more, if so.
+    /// Returns the reason that the cluster has stopped, if it has.
     pub fn death(&self) -> Option<String> {
         self.core.driver.look("death", |state| state.dead().map(str::to_owned))
     }
 
-    /// Lets the cluster's time pass `scale` times as fast as real time, or as fast as this machine
-    /// can live through it.
+    /// Runs the cluster clock at `scale` times real time, or as fast as this machine can simulate.
     pub fn scale_clock(&self, scale: f64) {
         self.core.driver.set_clock(|clock| clock.set_scale(scale));
     }
 
-    /// Lets `by` of the cluster's time pass at once; everything that is due in it happens, at its
-    /// own time.
+    /// Advances the cluster clock by `by` without waiting. Every timer in that interval fires at
+    /// its own time.
     pub fn advance_clock(&self, by: Duration) {
         self.core.driver.advance(by, || true);
     }
 
-    /// As [`Server::advance_clock`], as long as `go_on` says so: a long time may take long to live
-    /// through.
+    /// Like [`Server::advance_clock`], but stops early if `should_continue` returns `false`.
+    /// Simulating a long interval can be slow.
     pub fn advance_clock_while(&self, by: Duration, go_on: impl FnMut() -> bool) {
         self.core.driver.advance(by, go_on);
     }
 
-    /// Lets the cluster's time pass until `at`, and then `input` happen; whoever follows is told
-    /// when it has. A listener follows its broker a moment later.
+    /// Advances the cluster clock to `at`, applies `input`, and sends a checkpoint to the mirror. A
+    /// broker's listener opens or closes shortly afterwards.
     pub fn play(&self, at: Timestamp, input: Input) {
         self.core.driver.play(at, input);
     }
 
-    /// Changes the world by a command that needs no listener: a link, a skewed clock.
+    /// Applies a command that involves no listener, such as changing a link or skewing a clock.
     pub fn command(&self, command: Command) {
         self.core.driver.with("command", |state| state.command(command));
     }
 
-    /// Makes something go wrong.
+    /// Injects a fault.
     ///
     /// # Errors
-    /// When the fault cannot be; then nothing of it happened.
+    ///
+    /// Returns an error if the fault is invalid, in which case it has no effect.
     pub fn inject(&self, fault: Fault) -> Result<FaultId, FaultError> {
         if let Fault::Cluster(ClusterFault::AddController { node }) = fault {
             return self.core.add_controller(node, fault);
@@ -555,28 +573,30 @@ impl Server {
         self.core.driver.with("fault", |state| state.inject(fault))
     }
 
-    /// Ends a fault.
+    /// Heals a fault.
     ///
     /// # Errors
-    /// When there is no such fault, or it is over.
+    ///
+    /// Returns an error if the fault does not exist or has already ended.
     pub fn heal(&self, id: FaultId) -> Result<(), FaultError> {
         self.core.driver.with("fault", |state| state.heal(id))
     }
 
-    /// Stops every broker in order, then frees everything. Blocks until that is done.
+    /// Shuts every broker down gracefully, then releases all resources. Blocks until done.
     pub fn stop(self) {
         block_on(self.core.stop());
     }
 
-    /// Stops every broker in order, then the controllers. The world can still be looked at;
-    /// dropping the server frees the rest.
+    /// Shuts down the brokers and then the controllers, gracefully. The world can still be
+    /// inspected, and dropping the server releases the remaining resources.
     pub async fn stop_nodes(&self) {
         enter(self.core.stop()).await;
     }
 
-    /// Ends the cluster: every listener and connection is closed, and nothing happens any more. It
-    /// can still be looked at, and keeps its ports until it is dropped: another cluster of this
-    /// process can take them over from it. Blocks until all of that is done.
+    /// Stops the cluster and closes every listener and connection. Blocks until done.
+    ///
+    /// The world can still be inspected. The ports stay reserved until the server is dropped, so
+    /// that another cluster in this process can take them over.
     pub fn close(&self) {
         block_on(self.end());
     }
@@ -586,38 +606,41 @@ impl Server {
             return;
         }
         if self.core.on_disk {
-            // Files are left as an orderly stop leaves them.
+            // Leave the files as after a graceful shutdown.
             self.core.stop().await;
         }
         self.core.end_recording().await;
         self.core.tear_down();
         let all_ended = std::future::poll_fn(|context| self.all_ended.lock().poll_recv(context));
         if timeout(TEARDOWN_TIMEOUT, all_ended).await.is_err() {
-            tracing::error!("a task of a stopped cluster does not end");
+            tracing::error!("a task of a stopped cluster did not finish in time");
         }
     }
 
-    /// Ends the recording, if there is one. The cluster goes on.
+    /// Finishes the file recording, if there is one. The cluster keeps running.
     pub async fn end_recording(&self) {
         enter(self.core.end_recording()).await;
     }
 
-    /// The recording of its life until now, where [`ServerSettings::keep_recording`] says so: what
-    /// [`ServerSettings::record`] would have in a file. It goes on.
+    /// Returns the recording so far, in the format that [`ServerSettings::record`] writes.
+    /// Recording continues. Requires [`ServerSettings::keep_recording`].
     ///
     /// # Errors
-    /// When there is none.
+    ///
+    /// Returns an error if there is no in-memory recording.
     pub fn recording(&self) -> Result<Vec<u8>, NotKept> {
         self.core.driver.recording()
     }
 
-    /// The trace events that are known, oldest first: those that are kept, or where none are, the
-    /// newest of those that came since its recording grew too large. The latter are told once.
+    /// Returns the buffered trace events, oldest first.
+    ///
+    /// If the trace is not buffered, returns the latest events since the in-memory recording grew
+    /// too large. Those are returned only once.
     pub fn known_events(&self) -> Vec<TraceEvent> {
         self.core.driver.known_events()
     }
 
-    /// The node ids of the controllers.
+    /// Returns the controllers' node ids.
     pub fn controllers(&self) -> Vec<i32> {
         self.core.controllers().iter().map(|id| id.0).collect()
     }
@@ -636,7 +659,7 @@ impl Drop for Server {
     }
 }
 
-/// Starts a task that the server waits for at its end.
+/// Spawns a task that the server waits for during shutdown.
 fn spawn(alive: &mpsc::Sender<()>, task: impl Future<Output = ()> + Send + 'static) {
     spawn_on(runtime::handle(), alive, task);
 }
@@ -677,8 +700,8 @@ fn listen(
     let home = runtime::for_next_server();
     for (node, socket, limits) in sockets {
         let (listening, follow) = watch::channel(true);
-        // The kernel completes connections already; nobody need wait for the thread that takes them
-        // up.
+        // Start as `true`: the kernel already completes connections, so there is no need to wait
+        // for the accept task.
         let (accepting, follow_accepting) = watch::channel(true);
         driver.with("listen", |state| state.add_listener(node, listening));
         is_listening.push((node, follow_accepting));
@@ -688,12 +711,12 @@ fn listen(
     is_listening
 }
 
-/// A seed from the operating system: every `RandomState` has another key.
+/// Returns a random seed. Each `RandomState` has a different key, seeded by the operating system.
 fn random_seed() -> u64 {
     RandomState::new().hash_one("klamm")
 }
 
-/// The wall clock.
+/// Returns the current wall-clock time.
 fn wall_now() -> WallTime {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     WallTime(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))

@@ -1,4 +1,4 @@
-//! What a server is started with, and why it may not start.
+//! Server settings and startup errors.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -17,78 +17,83 @@ use crate::follow::Followed;
 use crate::logins::{PLAINTEXT, User};
 use crate::server::Server;
 
-/// How to start a [`Server`].
+/// The settings for starting a [`Server`].
 #[derive(Debug, Clone)]
 pub struct ServerSettings {
-    /// How many brokers.
+    /// The number of brokers.
     pub brokers: u16,
-    /// The first broker's node id, from 0 on; the others count on from there.
+    /// The first broker's node id, which must not be negative. Further brokers get consecutive ids.
     pub first_broker_id: i32,
-    /// How many controllers, 1 or 3; their node ids are 100, 101, 102, or the first after the
-    /// brokers' where a broker has one of these.
+    /// The number of controllers, 1 or 3. Their node ids start at 100, or after the brokers' ids if
+    /// the two would overlap.
     pub controllers: u16,
     /// The address that listeners bind to.
     pub host: String,
-    /// The host that clients are told to connect to; `host` when absent.
+    /// The host advertised to clients. Defaults to `host`.
     pub advertise: Option<String>,
-    /// The first broker's port, the others follow it; with 0 each takes any free port.
+    /// The first broker's port. Further brokers use consecutive ports. With 0, each uses a free
+    /// port.
     pub port: u16,
-    /// The brokers' ports, in order, where they must be these; brokers beyond its end go by `port`.
+    /// Explicit broker ports, in order. Brokers beyond the end of the list use `port`.
     pub ports: Vec<u16>,
-    /// The first controller's port, the others follow it; with 0 each takes any free port.
+    /// The first controller's port. Further controllers use consecutive ports. With 0, each uses a
+    /// free port.
     pub controller_port: u16,
-    /// The controllers' ports, in order, where they must be these; controllers beyond its end go by
+    /// Explicit controller ports, in order. Controllers beyond the end of the list use
     /// `controller_port`.
     pub controller_ports: Vec<u16>,
-    /// What the listener at `host` is called. Where `listener.security.protocol.map` has
-    /// `SASL_PLAINTEXT` for a listener's name, or that is its name, clients have to log in there.
+    /// The name of the listener at `host`. A listener requires SASL if it is named
+    /// `SASL_PLAINTEXT`, or `listener.security.protocol.map` maps it to that.
     pub listener_name: String,
-    /// Who can log in where clients have to. With users and no such listener, it is the one at
-    /// `host`.
+    /// The users of the SASL listeners. If there are users but no SASL listener, the listener at
+    /// `host` becomes one.
     pub users: Vec<User>,
-    /// The authority that has made the brokers' certificates, if [`ServerSettings::secure`] has.
+    /// The CA that issued the brokers' certificates, set by [`ServerSettings::secure`].
     #[cfg(feature = "authority")]
     pub authority: Option<std::sync::Arc<crate::certificates::OwnAuthority>>,
-    /// Further listeners of each broker, beside the one at `host`.
+    /// Listeners of each broker in addition to the one at `host`.
     pub listeners: Vec<ListenerSpec>,
-    /// Topics to create before the start is complete.
+    /// Topics to create during startup.
     pub topics: Vec<TopicSpec>,
     /// Server properties, the same for every node.
     pub config: SortedMap<String, String>,
-    /// The release of Kafka to be, such as `3.6`; the newest when absent.
+    /// The Kafka release to emulate, such as `3.6`. Defaults to the latest.
     pub kafka_version: Option<String>,
-    /// Single rules to have otherwise than that release: `NAME=on`, `NAME=off`, or `NAME` for the
-    /// old rule.
+    /// Overrides of that release's behavior: `NAME=on`, `NAME=off`, or `NAME` for the legacy
+    /// behavior.
     pub eras: Vec<String>,
-    /// The brokers' racks, in order; an empty one is none, and brokers beyond its end have none.
+    /// The brokers' racks, in order. An empty string means no rack, and brokers beyond the end of
+    /// the list have none.
     pub racks: Vec<String>,
-    /// Where logs are kept, one folder a node; in memory when absent. A directory that was written
-    /// with other settings is taken up: a warning is logged for each setting that does not change
-    /// it, and a start that cannot work is refused.
+    /// The directory for the logs, with one subdirectory per node. If `None`, logs are kept in
+    /// memory.
+    ///
+    /// A directory that was written with different settings is reused. A warning is logged for each
+    /// setting that has no effect on it, and an incompatible start is rejected.
     pub data_dir: Option<PathBuf>,
-    /// A file to record every input into.
+    /// A file to record every input to.
     pub record: Option<PathBuf>,
-    /// Whether the same is kept in memory as long as it is short, for [`Server::recording`]. Not of
-    /// a run that begins with old data.
+    /// Whether to keep a size-limited recording in memory, for [`Server::recording`]. Not available
+    /// if the run starts with existing data.
     pub keep_recording: bool,
-    /// The root of every random stream; drawn from the operating system when absent.
+    /// The seed of all random streams. Defaults to a random seed from the operating system.
     pub seed: Option<u64>,
-    /// The links between nodes.
+    /// The settings of the network links between nodes.
     pub link: LinkSettings,
-    /// How many trace events are kept; 0 keeps none.
+    /// The number of trace events to buffer. 0 disables the buffer.
     pub trace_capacity: usize,
-    /// Whether the first [`Server::trace`](crate::Server::trace) is to hear everything from the
-    /// beginning.
+    /// Whether the first call to [`Server::trace`](crate::Server::trace) receives all events since
+    /// startup.
     pub listen: bool,
-    /// What wall clocks show when the cluster's time begins; the real time when absent.
+    /// The wall-clock time at cluster time zero. Defaults to the real time.
     pub wall_epoch: Option<WallTime>,
-    /// Whether the cluster's time stands still unless it is advanced: the start lets only so much
-    /// pass as it takes, and the same settings give the same start.
+    /// Whether the cluster clock starts paused. Startup advances it only as far as needed, so the
+    /// same settings always produce the same start.
     pub paused: bool,
-    /// Who is told of every input as it happens; see [`Mirror`](crate::Mirror). Only for a cluster
-    /// in memory.
+    /// A channel that receives every input as it happens; see [`Mirror`](crate::Mirror). Only for
+    /// in-memory clusters.
     pub follow: Option<Sender<Followed>>,
-    /// How long a start may take until the cluster is ready.
+    /// Timeout for the cluster to become ready.
     pub start_timeout: Duration,
 }
 
@@ -130,7 +135,7 @@ impl Default for ServerSettings {
 }
 
 impl ServerSettings {
-    /// The same, at the ports that `server` has.
+    /// Returns these settings with the ports that `server` is using.
     #[must_use]
     pub fn at_ports_of(mut self, server: &Server) -> Self {
         let ports = |brokers: &[BrokerEndpoint]| brokers.iter().map(|endpoint| endpoint.port).collect();
@@ -140,7 +145,8 @@ impl ServerSettings {
             world.settings().controllers.iter().filter_map(of).collect()
         });
         for (spec, listener) in self.listeners.iter_mut().zip(server.listeners()) {
-            // Elsewhere clients are told the ports that there are, or others that are not these.
+            // In the other cases the ports are fixed already, or the advertised ports differ from
+            // the bound ones.
             if spec.port == 0 && spec.advertised_port.is_none() {
                 spec.ports = ports(&listener.brokers);
             }
@@ -149,33 +155,33 @@ impl ServerSettings {
     }
 }
 
-/// A further listener that each broker has: who connects there is told the brokers' addresses
-/// there.
+/// An additional listener on every broker. Clients that connect to it receive the brokers'
+/// addresses for that listener.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListenerSpec {
-    /// What it is called.
     pub name: String,
-    /// The address that it binds to.
+    /// The address to bind.
     pub host: String,
-    /// The first broker's port, the others follow it; with 0 each takes any free port.
+    /// The first broker's port. Further brokers use consecutive ports. With 0, each uses a free
+    /// port.
     pub port: u16,
-    /// The brokers' ports, in order, where they must be these; brokers beyond its end go by `port`.
+    /// Explicit broker ports, in order. Brokers beyond the end of the list use `port`.
     pub ports: Vec<u16>,
-    /// The host that clients are told; `host` when absent.
+    /// The host advertised to clients. Defaults to `host`.
     pub advertise: Option<String>,
-    /// The first broker's port as clients are told it, the others follow it; the port itself when
-    /// absent.
+    /// The first broker's advertised port. Further brokers use consecutive ports. Defaults to the
+    /// bound ports.
     pub advertised_port: Option<u16>,
 }
 
 impl FromStr for ListenerSpec {
     type Err = String;
 
-    /// Reads `NAME=HOST:PORT` or `NAME=HOST:PORT@ADVERTISED`, where `ADVERTISED` is `HOST` or
+    /// Parses `NAME=HOST:PORT` or `NAME=HOST:PORT@ADVERTISED`, where `ADVERTISED` is `HOST` or
     /// `HOST:PORT`.
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || {
-            "a listener is NAME=HOST:PORT, with @HOST or @HOST:PORT behind it where clients are told another \
+            "expected NAME=HOST:PORT, optionally followed by @HOST or @HOST:PORT to advertise another \
              address, such as outside=0.0.0.0:19092@localhost"
                 .to_owned()
         };
@@ -196,32 +202,32 @@ impl FromStr for ListenerSpec {
             },
         };
         if advertised_port == Some(0) {
-            return Err("clients cannot be told port 0".to_owned());
+            return Err("the advertised port must not be 0".to_owned());
         }
         Ok(Self { name: name.to_owned(), host, port, ports: Vec::new(), advertise, advertised_port })
     }
 }
 
-/// A topic to create, at the start or later.
+/// A topic to create, at startup or later.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicSpec {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// How many partitions; -1 for the broker's default.
+    /// The number of partitions, or -1 for the broker's default.
     pub partitions: i32,
-    /// How many replicas of each; -1 for the broker's default.
+    /// The replication factor, or -1 for the broker's default.
     pub replication: i16,
-    /// Its configs.
+    /// The topic configs.
     pub config: BTreeMap<String, String>,
 }
 
 impl TopicSpec {
-    /// A topic with the cluster's default configs.
+    /// Creates the spec of a topic with the cluster's default configs.
     pub fn new(name: impl Into<String>, partitions: i32, replication: i16) -> Self {
         Self { name: name.into(), partitions, replication, config: BTreeMap::new() }
     }
 
-    /// One of its configs, by Kafka's name: `retention.ms`.
+    /// Sets a topic config, such as `retention.ms`.
     #[must_use]
     pub fn config(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.config.insert(key.into(), value.into());
@@ -229,67 +235,66 @@ impl TopicSpec {
     }
 }
 
-/// Why a server did not start. Each is a mistake or an obstacle that a person can do something
-/// about.
+/// An error that prevented a cluster from starting. The user can fix each of them.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The settings contradict themselves or Kafka's rules.
+    /// The settings are inconsistent, or invalid by Kafka's rules.
     #[error("{0}")]
     Settings(String),
-    /// A listener's address does not resolve.
+    /// A listener's host name does not resolve.
     #[error("cannot listen on {host}: {source}")]
     Host {
-        /// The host as given.
+        /// The configured host.
         host: String,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A listener's address is taken or not ours.
+    /// A listener's address is in use, or does not belong to this machine.
     #[error("cannot listen on {address}: {source}")]
     Bind {
-        /// The address.
+        /// The address that could not be bound.
         address: SocketAddr,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
     /// The data directory cannot be used.
     #[error("cannot use the data directory {}: {source}", path.display())]
     DataDir {
-        /// The directory.
+        /// The data directory.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
     /// The recording cannot be written.
     #[error("cannot record to {}: {source}", path.display())]
     Record {
-        /// The file.
+        /// The recording file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A node did not start.
+    /// A node failed to start.
     #[error("node {node} did not start: {message}")]
     Node {
-        /// The node.
+        /// The node id.
         node: i32,
-        /// Why.
+        /// The node's error message.
         message: String,
     },
     /// A topic could not be created.
     #[error("cannot create topic {topic}: {message}")]
     Topic {
-        /// The topic.
+        /// The topic name.
         topic: String,
-        /// Kafka's error and message, and what would be right.
+        /// Kafka's error and message, and a hint on how to fix it.
         message: String,
     },
-    /// The cluster was not ready in time.
+    /// The cluster did not become ready in time.
     #[error("the cluster was not ready after {after:?}: {state}")]
     NotReady {
-        /// The time that was given.
+        /// The timeout that expired.
         after: Duration,
-        /// What it was waiting for.
+        /// The cluster's state at that time.
         state: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What one broker's server properties say of a cluster's shape.
+//! Derives a cluster's topology (ids, listeners, racks) from one broker's server properties.
 
 use klamm_sorted::SortedMap;
 
@@ -8,23 +8,23 @@ use crate::logins::{are_needed, can_log_in, has_tls, protocol};
 use crate::settings::{ListenerSpec, ServerSettings, StartError};
 use crate::tls::Keyring;
 
-/// What is said of a cluster's shape elsewhere than in server properties, and so wins over them.
+/// Topology settings given outside the server properties, which they override.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Shape {
-    /// As [`ServerSettings::host`].
+    /// Overrides [`ServerSettings::host`].
     pub host: Option<String>,
-    /// As [`ServerSettings::advertise`].
+    /// Overrides [`ServerSettings::advertise`].
     pub advertise: Option<String>,
-    /// As [`ServerSettings::port`].
+    /// Overrides [`ServerSettings::port`].
     pub port: Option<u16>,
-    /// As [`ServerSettings::first_broker_id`].
+    /// Overrides [`ServerSettings::first_broker_id`].
     pub first_broker_id: Option<i32>,
-    /// As [`ServerSettings::racks`]; empty where nothing is said.
+    /// Overrides [`ServerSettings::racks`], unless it is empty.
     pub racks: Vec<String>,
 }
 
-/// Gives `settings` their shape: what is `given`, or else what the properties say, or else what
-/// the settings have. `notes` get what a user would not expect.
+/// Sets the topology in `settings`. `given` takes precedence over the properties, and those over
+/// the existing settings. Adds anything that may surprise the user to `notes`.
 pub(crate) fn settle(
     settings: &mut ServerSettings,
     properties: &SortedMap<String, String>,
@@ -37,9 +37,9 @@ pub(crate) fn settle(
 
     let is_controller = are_controllers(properties);
     if is_controller {
-        notes.push("process.roles: the brokers are started as well".to_owned());
+        notes.push("process.roles: brokers are started too".to_owned());
     }
-    // A controller's id is not for a broker, and -1 is Kafka's for "choose one".
+    // Ignore a controller's id. In Kafka, -1 means that the id is generated.
     let id = ["node.id", "broker.id"].into_iter().filter(|_| !is_controller).find_map(|key| {
         let id: i32 = properties.get(key)?.trim().parse().ok()?;
         (id >= 0).then_some((key, id))
@@ -72,7 +72,9 @@ pub(crate) fn settle(
     settings.listeners.extend(further);
     if brokers > 1 && !first_brokers.is_empty() {
         let (keys, are) = (first_brokers.join(" and "), if first_brokers.len() == 1 { "is" } else { "are" });
-        notes.push(format!("{keys} {are} the first broker's, and the others count on from there"));
+        notes.push(format!(
+            "{keys} {are} applied to the first broker, and further brokers get consecutive values"
+        ));
     }
 
     match properties.get("broker.rack").map(|rack| rack.trim()) {
@@ -91,7 +93,7 @@ pub(crate) fn settle(
     Ok(())
 }
 
-/// Which brokers have no rack, where only some were given one.
+/// Returns a note that lists the brokers without a rack, if only some were given one.
 fn without_rack(settings: &ServerSettings) -> Option<String> {
     let (given, brokers) = (settings.racks.len(), usize::from(settings.brokers));
     let id = |place: usize| settings.first_broker_id.saturating_add(i32::try_from(place).unwrap_or(i32::MAX));
@@ -101,20 +103,20 @@ fn without_rack(settings: &ServerSettings) -> Option<String> {
         _ => format!("brokers {} to {} have", id(given), id(brokers - 1)),
     };
     let racks = if given == 1 { "1 rack".to_owned() } else { format!("{given} racks") };
-    Some(format!("broker.rack: {racks} for {brokers} brokers, so {who} none"))
+    Some(format!("broker.rack: {racks} for {brokers} brokers, so {who} no rack"))
 }
 
-/// Where the first broker is to be found.
+/// The first broker's listeners.
 #[derive(Debug, Default)]
 struct Addresses {
     host: Option<String>,
     advertise: Option<String>,
     port: Option<u16>,
-    /// What the listener is called, if clients have to log in there or speak TLS.
+    /// The listener's name, if it uses SASL or TLS.
     name: Option<String>,
-    /// Others, where clients have to log in or speak TLS.
+    /// Additional listeners that use SASL or TLS.
     further: Vec<ListenerSpec>,
-    /// The property that says so.
+    /// The property that the listeners come from.
     key: &'static str,
 }
 
@@ -148,21 +150,21 @@ impl Addresses {
             let are = if opened.len() == 1 { "is" } else { "are" };
             notes.push(format!("{key}: only {} {are} opened", opened.join(" and ")));
         }
-        // Without a port of its own, a listener where nobody could log in is refused later.
+        // Without an explicit port, a SASL listener that has no users is rejected later.
         let needs_login = are_needed(properties, chosen.name);
         let is_usable = (!needs_login || given.port.is_none() || has_users(chosen.name))
             && keys(properties, chosen.name).is_ok();
         let is_secure = is_usable && (needs_login || has_tls(properties, chosen.name));
         if !is_usable {
-            notes.push(format!("{key}: PLAINTEXT is spoken, not {}", protocol(properties, chosen.name)));
+            notes.push(format!("{key}: using PLAINTEXT instead of {}", protocol(properties, chosen.name)));
         }
         let name = is_secure.then(|| chosen.name.to_owned());
         let told = told.into_iter().find(|listener| listener.is(chosen.name));
         if let Some(told) = told.filter(|told| told.port != chosen.port && given.port.is_none()) {
             let (other, port) = (told.port, chosen.port);
-            notes.push(format!("advertised.listeners: clients are told port {port}, not {other}"));
+            notes.push(format!("advertised.listeners: advertising port {port} instead of {other}"));
         }
-        // Who listens at one address only is not found at another.
+        // A listener that is bound to one address cannot be reached at another.
         let one_address = given.host.as_deref().is_some_and(|host| place(host) != Place::Everywhere);
         let mut advertise = told.map(|told| told.host).filter(|host| !host.is_empty() && !one_address);
         let mut reach = Place::Loopback;
@@ -170,18 +172,19 @@ impl Addresses {
             reach = place(host);
             if reach == Place::Elsewhere {
                 notes.push(format!(
-                    "advertised.listeners: {host} is not this machine, so clients are not sent there"
+                    "advertised.listeners: {host} is not an address of this machine, so it is not \
+                     advertised"
                 ));
                 advertise = None;
             }
         }
         let host = match chosen.host {
             _ if given.host.is_some() || key != "listeners" => None,
-            // Kafka listens everywhere then; klamm only where clients are sent to this machine
-            // from outside.
+            // Kafka binds all interfaces for an empty host. klamm does so only if it advertises an
+            // external address of this machine.
             "" => (reach == Place::Here).then(|| "0.0.0.0".to_owned()),
             host if place(host) == Place::Elsewhere => {
-                notes.push(format!("listeners: {host} is not this machine"));
+                notes.push(format!("listeners: {host} is not an address of this machine"));
                 None
             }
             host => Some(host.to_owned()),
@@ -191,14 +194,14 @@ impl Addresses {
     }
 }
 
-/// Whether a listener has the keys that it needs, if it speaks TLS.
+/// Checks that a listener has the keys that it needs, if it uses TLS.
 fn keys(properties: &SortedMap<String, String>, listener: &str) -> Result<(), StartError> {
     let with_tls: &[&str] = if has_tls(properties, listener) { &[listener] } else { &[] };
     Keyring::read(properties, with_tls, &[]).map(drop)
 }
 
-/// The listener that clients use: one that is neither the controllers' nor, where there is
-/// another, the brokers' own; best one without TLS where they need not log in.
+/// Chooses the listener for clients. It is never a controller listener, and is the inter-broker
+/// listener only if there is no alternative. Listeners without TLS and SASL are preferred.
 fn choose<'a>(
     all: &[Listener<'a>],
     key: &str,
@@ -224,7 +227,7 @@ fn choose<'a>(
         (None, Some(first)) => {
             let why = keys(properties, first.name).map_or_else(|why| why.to_string(), |()| String::new());
             Err(StartError::Settings(format!(
-                "{key}={}: {why}; without TLS, say where to listen with the port option or with {key}=PLAINTEXT://:{}",
+                "{key}={}: {why}; to listen without TLS, set the port option or {key}=PLAINTEXT://:{}",
                 property(key),
                 first.port
             )))
@@ -232,8 +235,8 @@ fn choose<'a>(
     }
 }
 
-/// The listeners beside the `chosen` one where clients log in or speak TLS, but for those whose
-/// ports would be another's.
+/// Returns the SASL and TLS listeners other than `chosen`, except those whose port ranges would
+/// overlap another's.
 fn further(
     all: &[Listener<'_>],
     chosen: Listener<'_>,
@@ -269,8 +272,8 @@ mod tests {
     use super::*;
     use crate::properties::Properties;
 
-    /// What a cluster of three brokers on port 9000 makes of these properties: `first id, host,
-    /// told host, port`, racks, and the notes.
+    /// Applies the properties to a three-broker cluster on port 9000. Returns
+    /// `first id, host, advertised host, port`, the racks, and the notes.
     fn settled(properties: &[(&str, &str)], given: &Shape) -> Result<(String, Vec<String>, String), String> {
         let mut all = Properties::default();
         for (name, value) in properties {
@@ -284,7 +287,7 @@ mod tests {
         Ok((format!("{first_broker_id}, {host}, {told}, {port}"), racks, notes.unwrap_or_default()))
     }
 
-    const FOLLOW: &str = "the first broker's, and the others count on from there";
+    const FOLLOW: &str = "applied to the first broker, and further brokers get consecutive values";
 
     #[test]
     fn one_brokers_properties_shape_a_cluster() {
@@ -301,7 +304,7 @@ mod tests {
                     ("controller.listener.names", "C"),
                 ],
                 "1, 127.0.0.1, , 9000",
-                "process.roles: the brokers are started as well".to_owned(),
+                "process.roles: brokers are started too".to_owned(),
             ),
             (&[("listeners", "PLAINTEXT://:9092")], "1, 127.0.0.1, , 9092", format!("listeners is {FOLLOW}")),
             (
@@ -325,9 +328,10 @@ mod tests {
                 ],
                 "1, 127.0.0.1, , 9092",
                 format!(
-                    "advertised.listeners: clients are told port 9092, not 9094; \
-                     advertised.listeners: 203.0.113.2 is not this machine, so clients are not sent there; \
-                     listeners: 203.0.113.1 is not this machine; listeners is {FOLLOW}"
+                    "advertised.listeners: advertising port 9092 instead of 9094; \
+                     advertised.listeners: 203.0.113.2 is not an address of this machine, so it is not \
+                     advertised; listeners: 203.0.113.1 is not an address of this machine; listeners \
+                     is {FOLLOW}"
                 ),
             ),
             (
@@ -366,7 +370,7 @@ mod tests {
             first_broker_id: Some(0),
             racks: vec!["a".to_owned()],
         };
-        let notes = "broker.rack: 1 rack for 3 brokers, so brokers 1 to 2 have none".to_owned();
+        let notes = "broker.rack: 1 rack for 3 brokers, so brokers 1 to 2 have no rack".to_owned();
         let expected = ("0, 127.0.0.1, localhost, 0".to_owned(), vec!["a".to_owned()], notes);
         assert_eq!(settled(&properties, &given).unwrap(), expected);
     }
@@ -375,14 +379,14 @@ mod tests {
     fn a_listener_that_clients_cannot_use_is_refused() {
         let only = [("listeners", "SASL_SSL://:9093")];
         let error = settled(&only, &Shape::default()).unwrap_err();
-        // Why depends on whether TLS was built in.
-        assert!(error.starts_with("listeners=SASL_SSL://:9093: the listener SASL_SSL speaks TLS"), "{error}");
-        assert!(error.ends_with("with the port option or with listeners=PLAINTEXT://:9093"), "{error}");
+        // The rest of the reason depends on the `tls` feature.
+        assert!(error.starts_with("listeners=SASL_SSL://:9093: listener SASL_SSL uses TLS"), "{error}");
+        assert!(error.ends_with("set the port option or listeners=PLAINTEXT://:9093"), "{error}");
         let given = Shape { port: Some(1), ..Shape::default() };
         let (settled, _, notes) = settled(&only, &given).unwrap();
         assert_eq!(
             (settled.as_str(), notes.as_str()),
-            ("1, 127.0.0.1, , 1", "listeners: PLAINTEXT is spoken, not SASL_SSL")
+            ("1, 127.0.0.1, , 1", "listeners: using PLAINTEXT instead of SASL_SSL")
         );
     }
 
@@ -395,7 +399,8 @@ mod tests {
         );
         assert_eq!(
             error("num.partitions", "${env:PARTITIONS}"),
-            "num.partitions=${env:PARTITIONS}: klamm has no config.providers to look this up; set num.partitions to the value itself"
+            "num.partitions=${env:PARTITIONS}: klamm does not support config.providers; set \
+             num.partitions to the actual value"
         );
         assert!(error("listeners", "PLAINTEXT://:99999").contains("NAME://HOST:PORT"));
         assert_eq!(

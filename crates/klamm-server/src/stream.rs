@@ -1,4 +1,4 @@
-//! What a connection's bytes come and go by: a socket, or TLS on one.
+//! A connection's byte stream: TCP, with or without TLS.
 
 use std::io::{self, IoSlice};
 use std::pin::pin;
@@ -10,14 +10,13 @@ use tokio::net::TcpStream;
 
 use crate::tls::TlsStream;
 
-/// A client's end of the line.
+/// The server side of a client connection.
 pub(crate) enum Stream {
     Plain(TcpStream),
     Tls(Box<TlsStream>),
 }
 
 impl Stream {
-    /// The socket below.
     pub(crate) fn socket(&self) -> &TcpStream {
         match self {
             Self::Plain(socket) => socket,
@@ -25,12 +24,12 @@ impl Stream {
         }
     }
 
-    /// Where the client is, for a person.
+    /// Returns the client's address for log messages.
     pub(crate) fn client(&self) -> String {
         self.socket().peer_addr().map_or_else(|_| "?".to_owned(), |address| address.to_string())
     }
 
-    /// Goes on in the runtime that this is called in.
+    /// Re-registers the socket with the current runtime.
     pub(crate) fn settle_here(self) -> io::Result<Self> {
         let here = |socket: TcpStream| TcpStream::from_std(socket.into_std()?);
         Ok(match self {
@@ -39,7 +38,7 @@ impl Stream {
         })
     }
 
-    /// Reads into the room that `received` has; 0 says that no more will come.
+    /// Reads into the spare capacity of `received`. Returns 0 at the end of the stream.
     pub(crate) fn poll_read(
         &mut self,
         context: &mut Context<'_>,
@@ -51,12 +50,12 @@ impl Stream {
         }
     }
 
-    /// Whether the socket takes bytes again.
+    /// Polls whether the socket is writable.
     pub(crate) fn poll_write_ready(&self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.socket().poll_write_ready(context)
     }
 
-    /// Writes what the socket takes now.
+    /// Writes as much as the socket accepts without blocking.
     pub(crate) fn try_write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         match self {
             Self::Plain(socket) => socket.try_write_vectored(slices),
@@ -64,7 +63,7 @@ impl Stream {
         }
     }
 
-    /// Whether bytes that were written have not left yet: encrypted ones.
+    /// Returns whether there is buffered TLS output that has not been sent.
     pub(crate) fn holds_back(&self) -> bool {
         match self {
             Self::Plain(_) => false,
@@ -72,7 +71,7 @@ impl Stream {
         }
     }
 
-    /// Lets go what was held back, as far as the socket takes it; whether it took anything.
+    /// Flushes buffered TLS output without blocking. Returns `true` if any bytes were written.
     pub(crate) fn push(&mut self) -> io::Result<bool> {
         match self {
             Self::Plain(_) => Ok(false),

@@ -1,4 +1,4 @@
-//! Creating topics: those that a cluster is to start with, and more while it runs.
+//! Creates and deletes topics, at startup and while the cluster runs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,14 +18,14 @@ use crate::call::call;
 use crate::driver::Driver;
 use crate::settings::{StartError, TopicSpec};
 
-/// The version of CreateTopics that is spoken: the first that answers with what was created.
+/// The CreateTopics version to use: the first whose response describes the created topics.
 const VERSION: i16 = 7;
 
-/// The version of DeleteTopics that is spoken.
+/// The DeleteTopics version to use.
 const DELETE_VERSION: i16 = 6;
 
-/// Creates topics as a client would, and waits until every broker knows them and each partition has
-/// a leader. A topic that exists already (in a data directory) is left as it is.
+/// Creates topics through the admin API, and waits until every broker has them and each partition
+/// has a leader. A topic that already exists in the data directory is left unchanged.
 pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result<(), StartError> {
     if topics.is_empty() {
         return Ok(());
@@ -44,7 +44,7 @@ pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result
     Ok(())
 }
 
-/// Creates one more topic as a client would, and waits until each partition has a leader.
+/// Creates a topic through the admin API, and waits until each partition has a leader.
 pub(crate) async fn add(
     driver: &Arc<Driver>,
     topic: &TopicSpec,
@@ -63,12 +63,12 @@ pub(crate) async fn add(
         let mut status = driver.look("topics", |state| state.world.status());
         status.partitions.retain(|partition, _| *partition.topic == *topic.name);
         status.groups.clear();
-        let message = format!("it was not ready after {deadline:?}; the cluster is\n{status}");
+        let message = format!("not ready after {deadline:?}; cluster state:\n{status}");
         Err(StartError::Topic { topic: topic.name.clone(), message })
     })
 }
 
-/// Deletes a topic as a client would, and waits until the metadata no longer has it.
+/// Deletes a topic through the admin API, and waits until it is gone from the metadata.
 pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration) -> Result<(), StartError> {
     let failed = |message: String| StartError::Topic { topic: topic.to_owned(), message };
     let gone = async {
@@ -82,7 +82,7 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
             return Err(failed("the broker went down".to_owned()));
         };
         let ResponseKind::DeleteTopics(response) = *response else {
-            return Err(failed("the broker answered something else".to_owned()));
+            return Err(failed("unexpected response from the broker".to_owned()));
         };
         for result in response.responses {
             let error = ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError);
@@ -94,11 +94,11 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
         driver.wait_for("topics", |state| is_gone(&state.world).then_some(())).await;
         Ok(())
     };
-    let late = |_| Err(failed(format!("it is still there after {deadline:?}")));
+    let late = |_| Err(failed(format!("the topic still exists after {deadline:?}")));
     timeout(deadline, while_it_lives(driver, topic, gone)).await.unwrap_or_else(late)
 }
 
-/// What comes of a request about a topic, unless the cluster ends first.
+/// Awaits `request`, or fails if the cluster stops first.
 async fn while_it_lives(
     driver: &Arc<Driver>,
     topic: &str,
@@ -109,20 +109,20 @@ async fn while_it_lives(
         biased;
         result = request => result,
         why = died => {
-            let message = format!("the cluster is dead: {why}");
+            let message = format!("the cluster is no longer running: {why}");
             Err(StartError::Topic { topic: topic.to_owned(), message })
         }
     }
 }
 
-/// A broker that serves.
+/// Returns any broker that is up.
 pub(crate) fn broker_that_is_up(world: &World) -> Option<NodeId> {
     let mut nodes = world.nodes().into_iter();
     let up = nodes.find(|node| node.role == NodeRole::Broker && node.state == NodeState::Up);
     up.map(|node| node.node)
 }
 
-/// What a broker answers of each topic.
+/// Sends CreateTopics to a broker and returns the result for each topic.
 async fn ask(
     driver: &Arc<Driver>,
     broker: NodeId,
@@ -139,11 +139,11 @@ async fn ask(
     let Some(Response::Other(response)) = response else { return failed("the broker went down") };
     match *response {
         ResponseKind::CreateTopics(response) => Ok(response.topics),
-        _ => failed("the broker answered something else"),
+        _ => failed("unexpected response from the broker"),
     }
 }
 
-/// Whether one of these topics was created; if not, Kafka's message and what would be right.
+/// Converts one topic's result to an error with Kafka's message and a hint, unless it was created.
 fn created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), StartError> {
     let error = ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError);
     if error == ErrorCode::None {
@@ -161,14 +161,14 @@ fn created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), St
     Err(StartError::Topic { topic: name, message })
 }
 
-/// What to do about an error, where Kafka's message does not say it.
+/// Returns a hint for errors whose Kafka message does not include the fix.
 fn hint(topic: &TopicSpec, error: ErrorCode) -> Option<String> {
     match error {
-        ErrorCode::TopicAlreadyExists => Some("use it as it is, or take another name".to_owned()),
+        ErrorCode::TopicAlreadyExists => Some("use the existing topic, or choose another name".to_owned()),
         ErrorCode::InvalidReplicationFactor => {
-            Some("ask for no more replicas than there are brokers".to_owned())
+            Some("the replication factor must not exceed the number of brokers".to_owned())
         }
-        ErrorCode::InvalidPartitions => Some("ask for at least one partition".to_owned()),
+        ErrorCode::InvalidPartitions => Some("request at least one partition".to_owned()),
         ErrorCode::InvalidConfig => {
             let unknown = topic.config.keys().find(|key| topic_key(key).is_none())?;
             Some(format!("did you mean {}?", nearest_topic_key(unknown)?))
@@ -177,8 +177,8 @@ fn hint(topic: &TopicSpec, error: ErrorCode) -> Option<String> {
     }
 }
 
-/// The topic's key that a misspelt one most likely means. Most have a broker key with `log.` before
-/// the same name.
+/// Returns the topic config closest to a misspelled one. Searches the broker configs, because most
+/// topic configs have one of the same name with the prefix `log.`.
 fn nearest_topic_key(name: &str) -> Option<&'static str> {
     let of_topics = name.strip_prefix("log.").unwrap_or(name);
     let broker_key = nearest(&format!("log.{of_topics}")).or_else(|| nearest(name))?;
@@ -186,8 +186,8 @@ fn nearest_topic_key(name: &str) -> Option<&'static str> {
     topic_key(of_topics).map(|key| key.name)
 }
 
-/// Whether a topic is ready. Partitions do not count whose possible leaders are all missing: the
-/// data directory may come from more brokers.
+/// Returns whether a topic is ready. Partitions without any live eligible leader are ignored,
+/// because the data directory may come from a larger cluster.
 fn is_ready(world: &World, topic: &str) -> bool {
     let is_ready = |partition: &PartitionRegistration| {
         let mut can_lead = partition.isr.iter().chain(&partition.elr).chain(&partition.last_known_elr);

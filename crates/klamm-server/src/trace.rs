@@ -1,4 +1,4 @@
-//! Listening to a live cluster's trace.
+//! Subscribes to a live cluster's trace.
 
 use std::sync::Arc;
 
@@ -7,8 +7,8 @@ use tokio::sync::broadcast::{self, error};
 
 use crate::runtime::block_on;
 
-/// The trace events of a cluster, from the moment on at which it was asked for. Dropping it ends
-/// the listening.
+/// A stream of a cluster's trace events, starting when it was created. Dropping it ends the
+/// subscription.
 #[derive(Debug)]
 pub struct TraceStream {
     events: broadcast::Receiver<Arc<TraceEvent>>,
@@ -20,7 +20,7 @@ impl TraceStream {
         Self { events, missed: 0 }
     }
 
-    /// The next event; `None` when the cluster is gone.
+    /// Waits for the next event. Returns `None` once the cluster has stopped.
     pub async fn recv(&mut self) -> Option<Arc<TraceEvent>> {
         loop {
             match self.events.recv().await {
@@ -31,7 +31,7 @@ impl TraceStream {
         }
     }
 
-    /// The next event if it is there already.
+    /// Returns the next event if one is available, without waiting.
     pub fn try_next(&mut self) -> Option<Arc<TraceEvent>> {
         loop {
             match self.events.try_recv() {
@@ -42,13 +42,14 @@ impl TraceStream {
         }
     }
 
-    /// How many events were missed because they were not taken in time: the newest 65,536 wait.
+    /// Returns the number of events that were dropped because they were not read in time. The
+    /// stream buffers the latest 65,536.
     pub const fn missed(&self) -> u64 {
         self.missed
     }
 }
 
-/// Blocks for each event, and ends with the cluster.
+/// Blocks until each event arrives, and ends when the cluster stops.
 impl Iterator for TraceStream {
     type Item = Arc<TraceEvent>;
 

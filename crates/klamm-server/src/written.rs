@@ -1,7 +1,7 @@
-//! What is written behind the world, and the answers that wait for it.
+//! Holds responses back until write-behind I/O has reached the files.
 //!
-//! A world on files goes on before they have what it wrote. Its clients must not see that: whoever
-//! is told that a record is stored, or is shown one, finds it again after klamm was killed.
+//! With `--data-dir` the world does not wait for writes. A record that was acknowledged or fetched
+//! must survive a kill of the process, so such responses wait for the pending writes.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,31 +12,30 @@ use parking_lot::Mutex;
 
 use crate::outbox::{Answer, End, Outbox};
 
-/// How many bytes of records may be on their way to the files before no more are taken from
-/// clients.
+/// Maximum bytes of records waiting to be written. Beyond that, Produce requests are not accepted.
 const MOST_UNWRITTEN: u64 = 64 << 20;
 
-/// The writes on their way, and who waits for them.
+/// The pending writes, and the connections that wait for them.
 #[derive(Debug, Default)]
 pub(crate) struct Written {
-    /// How many bytes of records are on their way.
+    /// The bytes of records waiting to be written.
     unwritten: AtomicU64,
     waiting: Mutex<Waiting>,
 }
 
 #[derive(Debug, Default)]
 struct Waiting {
-    /// Writes that were handed out, and how many of them are done. They are done in order.
+    /// The number of submitted and of completed writes. Writes complete in order.
     begun: u64,
     done: u64,
-    /// Connections with answers that wait, each with the write that it waits for.
+    /// Connections with held responses, each with the number of the write that it waits for.
     answers: VecDeque<(u64, Arc<Outbox>)>,
-    /// Connections with records that nobody has taken.
+    /// Connections whose Produce requests are blocked by backpressure.
     producers: Vec<Arc<Outbox>>,
 }
 
-/// Whether an answer promises or shows what brokers keep in their logs. The others speak of the
-/// cluster's metadata, which is durable before anybody is told, or of nothing that is stored.
+/// Returns whether a response acknowledges or exposes data in the brokers' logs. The other APIs
+/// concern cluster metadata, which is durable before it is visible, or nothing persistent.
 const fn tells_of_logs(api_key: ApiKey) -> bool {
     !matches!(
         api_key,
@@ -67,13 +66,13 @@ const fn tells_of_logs(api_key: ApiKey) -> bool {
 }
 
 impl Written {
-    /// A write is handed out, with so many bytes of records.
+    /// Records that a write with `bytes` bytes of records was submitted.
     pub(crate) fn begin(&self, bytes: u64) {
         self.unwritten.fetch_add(bytes, Ordering::Relaxed);
         self.waiting.lock().begun += 1;
     }
 
-    /// The next write is done: who waited for it goes on.
+    /// Records that the oldest write has completed, and releases what was waiting for it.
     pub(crate) fn finish(&self, bytes: u64) {
         let mut waiting = self.waiting.lock();
         waiting.done += 1;
@@ -94,7 +93,8 @@ impl Written {
         producers.iter().for_each(|outbox| outbox.wake());
     }
 
-    /// Gives an answer to a connection, or has it wait for everything that was written until now.
+    /// Queues a reply for a connection, or holds it until all writes submitted so far have
+    /// completed.
     pub(crate) fn answer(&self, outbox: &Arc<Outbox>, answer: Answer) {
         let waits = match &answer {
             Answer::Response { api_key, .. } | Answer::Damaged { api_key, .. } => tells_of_logs(*api_key),
@@ -110,16 +110,16 @@ impl Written {
         }
     }
 
-    /// Something could not be written: nobody knows which answers would have been lies, so that
-    /// none is given. The connections to wake.
+    /// Handles a failed write by closing every connection that has held responses, because any of
+    /// them may refer to lost data. Returns the connections to wake.
     pub(crate) fn fail(&self) -> Vec<Arc<Outbox>> {
         let answers = std::mem::take(&mut self.waiting.lock().answers);
         let cut = answers.into_iter().map(|(_, outbox)| outbox);
-        cut.inspect(|outbox| outbox.cut(End::Dropped("what it was to be told could not be written")))
+        cut.inspect(|outbox| outbox.cut(End::Dropped("a write that its response depended on failed")))
             .collect()
     }
 
-    /// Whether more records may be handed over. If not, the connection is woken when they may.
+    /// Returns whether more records are accepted. If not, the connection is woken once they are.
     pub(crate) fn takes_records(&self, outbox: &Arc<Outbox>) -> bool {
         let has_room = || self.unwritten.load(Ordering::Relaxed) <= MOST_UNWRITTEN;
         if has_room() {
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     fn answer(correlation_id: i32, api_key: ApiKey) -> Answer {
-        // What it says is not looked at.
+        // The response body is irrelevant.
         let response = ResponseKind::ApiVersions(ApiVersionsResponse::default()).into();
         Answer::Response { correlation_id, api_key, api_version: 0, response }
     }
@@ -161,7 +161,7 @@ mod tests {
         let written = Written::default();
         let (producer, other) = (Outbox::new(), Outbox::new());
         written.answer(&producer, answer(1, ApiKey::Produce));
-        assert_eq!(taken(&producer), [1], "nothing is on its way");
+        assert_eq!(taken(&producer), [1], "no write is pending");
 
         written.begin(10);
         written.answer(&producer, answer(2, ApiKey::Produce));
@@ -169,9 +169,12 @@ mod tests {
         written.answer(&producer, answer(3, ApiKey::ApiVersions));
         written.answer(&producer, answer(4, ApiKey::Produce));
         written.answer(&other, answer(5, ApiKey::ApiVersions));
-        producer.close(End::Closed("the broker closed it"));
+        producer.close(End::Closed("closed by the broker"));
         assert_eq!((taken(&producer), taken(&other)), (vec![], vec![5]));
-        assert!(producer.take(&mut Vec::new()).is_none(), "it is open until it was answered");
+        assert!(
+            producer.take(&mut Vec::new()).is_none(),
+            "the connection stays open until its responses are sent"
+        );
 
         written.finish(10);
         assert_eq!(taken(&producer), [2, 3]);
@@ -200,6 +203,6 @@ mod tests {
         assert!(!written.takes_records(&outbox));
         written.finish(MOST_UNWRITTEN);
         assert!(written.takes_records(&outbox));
-        assert!(written.waiting.lock().producers.is_empty(), "it was woken");
+        assert!(written.waiting.lock().producers.is_empty(), "the producer was woken");
     }
 }

@@ -1,4 +1,4 @@
-//! Where an authority has its keys.
+//! Parses the JWKS endpoint URL.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
@@ -7,11 +7,12 @@ use hyper::Uri;
 
 use super::http;
 
-/// Where an authority has its keys.
+/// The location of a JWKS.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Address {
     File(PathBuf),
-    /// On this machine: nobody else is asked, whatever a configuration says.
+    /// A loopback HTTP endpoint. klamm never contacts another host, regardless of the
+    /// configuration.
     Http {
         uri: Uri,
         sockets: Vec<SocketAddr>,
@@ -19,33 +20,35 @@ pub(super) enum Address {
 }
 
 impl Address {
-    /// Reads `file:///keys.json` or `http://127.0.0.1:8080/keys`.
+    /// Parses `file:///keys.json` or `http://127.0.0.1:8080/keys`.
     ///
     /// # Errors
-    /// When it is another kind of URL, or names another machine.
+    ///
+    /// Returns an error for any other scheme, or for a host that is not loopback.
     pub(super) fn parse(url: &str) -> Result<Self, String> {
         let wrong = |why: &str| {
             format!(
-                "sasl.oauthbearer.jwks.endpoint.url={url}: {why}; it is a file (file:///keys.json) or an address of this \
-                 machine (http://127.0.0.1:8080/keys)"
+                "sasl.oauthbearer.jwks.endpoint.url={url}: {why}; expected a file (file:///keys.json) \
+                 or a loopback HTTP URL (http://127.0.0.1:8080/keys)"
             )
         };
         let scheme = url.split(':').next().unwrap_or_default().to_ascii_lowercase();
         if scheme == "file" {
             let rest = &url["file:".len()..];
-            // Another machine's name has no meaning.
+            // The host of a file URL is ignored.
             let path =
                 rest.strip_prefix("//").map_or(Some(rest), |rest| rest.find('/').map(|at| &rest[at..]));
-            let path = path.filter(|path| path.starts_with('/')).ok_or_else(|| wrong("it has no path"))?;
+            let path = path.filter(|path| path.starts_with('/')).ok_or_else(|| wrong("no absolute path"))?;
             return Ok(Self::File(path.into()));
         }
         if scheme != "http" {
-            return Err(wrong("klamm does not read that"));
+            return Err(wrong("unsupported URL scheme"));
         }
-        let uri: Uri = url.parse().map_err(|_| wrong("it is no URL"))?;
+        let uri: Uri = url.parse().map_err(|_| wrong("invalid URL"))?;
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
         if uri.authority().is_some_and(|authority| authority.as_str().contains('@')) {
-            return Err("sasl.oauthbearer.jwks.endpoint.url has a password in it, which klamm does not use"
+            return Err("sasl.oauthbearer.jwks.endpoint.url contains a user name or password, which klamm \
+                 does not support"
                 .to_owned());
         }
         let addresses = match host.parse::<IpAddr>() {
@@ -53,17 +56,17 @@ impl Address {
             Err(_) if host.eq_ignore_ascii_case("localhost") => {
                 vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]
             }
-            _ => return Err(wrong(&format!("{host} is not this machine"))),
+            _ => return Err(wrong(&format!("{host} is not a loopback address"))),
         };
         let port = uri.port_u16().unwrap_or(80);
         let sockets = addresses.into_iter().map(|address| SocketAddr::new(address, port)).collect();
         Ok(Self::Http { uri, sockets })
     }
 
-    /// What is there, if that is an address.
+    /// Fetches the JWKS from an HTTP location.
     pub(super) async fn ask(&self, largest: usize) -> Result<String, String> {
         match self {
-            Self::File(_) => Err("it is a file".to_owned()),
+            Self::File(_) => Err("not an HTTP URL".to_owned()),
             Self::Http { uri, sockets } => http::get(uri, sockets, largest).await,
         }
     }
@@ -87,16 +90,16 @@ mod tests {
             assert_eq!(sockets[0], socket.parse().unwrap());
         }
         for (url, why) in [
-            ("", "does not read that"),
-            ("keys.json", "does not read that"),
-            ("https://localhost/keys", "does not read that"),
-            ("file:keys.json", "no path"),
-            ("file://keys.json", "no path"),
-            ("http://", "no URL"),
-            ("http://192.0.2.1/keys", "not this machine"),
-            ("http://localhost.example.com/keys", "not this machine"),
-            ("http://0.0.0.0/keys", "not this machine"),
-            ("http://127.0.0.1@192.0.2.1/", "a password"),
+            ("", "unsupported URL scheme"),
+            ("keys.json", "unsupported URL scheme"),
+            ("https://localhost/keys", "unsupported URL scheme"),
+            ("file:keys.json", "no absolute path"),
+            ("file://keys.json", "no absolute path"),
+            ("http://", "invalid URL"),
+            ("http://192.0.2.1/keys", "not a loopback address"),
+            ("http://localhost.example.com/keys", "not a loopback address"),
+            ("http://0.0.0.0/keys", "not a loopback address"),
+            ("http://127.0.0.1@192.0.2.1/", "a user name or password"),
         ] {
             let said = Address::parse(url).unwrap_err();
             assert!(said.contains(why), "{url}: {said}");

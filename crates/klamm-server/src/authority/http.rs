@@ -1,4 +1,4 @@
-//! One question over HTTP.
+//! A minimal HTTP GET client.
 
 use std::net::SocketAddr;
 
@@ -10,7 +10,7 @@ use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
-/// What is at `uri`. Another address that it names is not followed.
+/// Returns the body at `uri`. Redirects are not followed.
 pub(super) async fn get(uri: &Uri, sockets: &[SocketAddr], largest: usize) -> Result<String, String> {
     let stream = TcpStream::connect(sockets).await.map_err(|error| error.to_string())?;
     let (mut sender, connection) =
@@ -22,12 +22,13 @@ pub(super) async fn get(uri: &Uri, sockets: &[SocketAddr], largest: usize) -> Re
     let answer = async move {
         let response = sender.send_request(request).await.map_err(|error| error.to_string())?;
         if response.status() != StatusCode::OK {
-            return Err(format!("it answers {}", response.status()));
+            return Err(format!("HTTP status {}", response.status()));
         }
         let body = Limited::new(response.into_body(), largest).collect().await;
         let body = body.map_err(|error| error.to_string())?.to_bytes();
-        String::from_utf8(body.into()).map_err(|_| "it answers with no text".to_owned())
+        String::from_utf8(body.into()).map_err(|_| "the response body is not valid UTF-8".to_owned())
     };
-    // The connection ends when nobody asks over it any more. How is told by the answer.
+    // The connection future completes once the sender is dropped. Its errors also surface through
+    // the request.
     tokio::join!(answer, connection).0
 }

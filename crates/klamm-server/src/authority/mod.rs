@@ -1,8 +1,8 @@
-//! The keys that authorities sign tokens with (`sasl.oauthbearer.jwks.endpoint.url`): read here,
-//! and handed to the world.
+//! Loads the JWKS of OAuth issuers (`sasl.oauthbearer.jwks.endpoint.url`) and passes them to the
+//! world.
 //!
-//! A file is looked at whenever somebody begins to log in, as Kafka does. An address is asked every
-//! so often, and when a token names a key that nobody knows (`RefreshingHttpsJwks`).
+//! A file is checked whenever a client starts to authenticate, as in Kafka. An HTTP endpoint is
+//! refreshed periodically, and when a JWT has an unknown key id (`RefreshingHttpsJwks`).
 
 mod address;
 mod http;
@@ -24,42 +24,43 @@ use tokio::time::timeout;
 use self::address::Address;
 use crate::driver::Driver;
 
-/// No key set is larger.
+/// Maximum size of a JWKS, in bytes.
 const LARGEST: usize = 1 << 20;
-/// How long an authority may take to answer.
+/// Timeout for fetching a JWKS.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// How long a start waits for an authority. Then the cluster begins without its keys.
+/// Time that startup waits for the first fetch. After that, the cluster starts without the keys.
 const PATIENCE_AT_START: Duration = Duration::from_secs(2);
-/// For how long nobody asks again for a key that an authority does not know.
+/// Time during which an unknown key id does not trigger another refresh.
 const MISSING: Duration = Duration::from_secs(60);
-/// How many such keys are remembered, and how long their names are at most.
+/// The maximum number of unknown key ids that are remembered, and their maximum length.
 const MOST_MISSING: (usize, usize) = (16, 1000);
 
-/// Everybody whose tokens are good at some listener.
+/// The JWKS sources of all listeners.
 #[derive(Debug, Default)]
 pub(crate) struct Authorities(Vec<Authority>);
 
 #[derive(Debug)]
 struct Authority {
-    /// As it is configured.
+    /// The URL as configured.
     url: StrBytes,
     at: Address,
     refresh: Duration,
-    /// How long it takes at first until it is asked again in vain, and at most.
+    /// The initial and maximum retry backoff.
     backoff: (Duration, Duration),
-    /// The file as it was last read.
+    /// The file's metadata when it was last read.
     seen: Mutex<Option<Metadata>>,
-    /// It is to be asked now.
+    /// Requests an immediate refresh.
     wanted: Notify,
-    /// The keys that it did not know, and when it may be asked for them again.
+    /// Unknown key ids, and when each may trigger a refresh again.
     missing: Mutex<SortedMap<StrBytes, Timestamp>>,
 }
 
 impl Authorities {
-    /// Adds whoever signs by these rules.
+    /// Adds the JWKS source of these validation rules.
     ///
     /// # Errors
-    /// When its keys are nowhere where they can be read.
+    ///
+    /// Returns an error if the URL is invalid or unsupported.
     pub(crate) fn add(&mut self, rules: &SignedTokens) -> Result<(), String> {
         if self.0.iter().any(|known| *known.url == *rules.keys) {
             return Ok(());
@@ -70,7 +71,7 @@ impl Authorities {
             url: StrBytes::from(rules.keys.clone()),
             at: Address::parse(&rules.keys)?,
             refresh: millis(rules.refresh_ms),
-            // Not without any rest.
+            // Use at least 10 ms, to avoid a busy loop.
             backoff: (millis(first.max(10)), millis(most.max(10))),
             seen: Mutex::default(),
             wanted: Notify::new(),
@@ -79,7 +80,7 @@ impl Authorities {
         Ok(())
     }
 
-    /// A token is signed with a key that nobody knows.
+    /// Requests a refresh because a JWT has an unknown key id.
     pub(crate) fn miss(&self, (url, key): (StrBytes, StrBytes), now: Timestamp) {
         let Some(authority) = self.0.iter().find(|authority| authority.url == url) else { return };
         let (most, longest) = MOST_MISSING;
@@ -94,10 +95,11 @@ impl Authorities {
     }
 }
 
-/// Reads the keys that are in files, where they have changed.
+/// Reloads the JWKS files that have changed.
 ///
 /// # Errors
-/// When a file cannot be read, or has no keys. The keys that were known stay.
+///
+/// Returns an error if a file is unreadable or contains no keys. The previous keys remain in use.
 pub(crate) fn read_files(driver: &Driver) -> Result<(), String> {
     let authorities = driver.look("authorities", |state| state.authorities.clone());
     let mut result = Ok(());
@@ -112,8 +114,8 @@ pub(crate) fn read_files(driver: &Driver) -> Result<(), String> {
     result
 }
 
-/// Asks each authority that has an address, and goes on to do so until the driver is dropped.
-/// Returns when each has answered once, or has had the time to.
+/// Starts a refresher for each HTTP source, which runs until the driver is dropped. Returns once
+/// each first fetch has completed or timed out.
 pub(crate) async fn ask(driver: &Arc<Driver>, spawn: impl Fn(KeepAsking)) {
     let authorities = driver.look("authorities", |state| state.authorities.clone());
     for (at, authority) in authorities.0.iter().enumerate() {
@@ -127,18 +129,18 @@ pub(crate) async fn ask(driver: &Arc<Driver>, spawn: impl Fn(KeepAsking)) {
             at,
             asked: asked.clone(),
         });
-        // Whoever is slow answers later.
+        // A slow fetch continues in the background.
         let _ = timeout(PATIENCE_AT_START, asked.notified()).await;
     }
 }
 
-/// Keeps the keys of one authority as they are there.
+/// The task that keeps one JWKS up to date.
 pub(crate) struct KeepAsking {
     driver: Arc<Driver>,
     authorities: Arc<Authorities>,
-    /// Which one.
+    /// The index of the source.
     at: usize,
-    /// It has answered, or failed to.
+    /// Notified after each attempt, successful or not.
     asked: Arc<Notify>,
 }
 
@@ -152,7 +154,7 @@ impl KeepAsking {
         loop {
             let answer = match timeout(PATIENCE, authority.at.ask(LARGEST)).await {
                 Ok(answer) => answer.and_then(key_set),
-                Err(_) => Err(format!("no answer within {} seconds", PATIENCE.as_secs())),
+                Err(_) => Err(format!("timed out after {} seconds", PATIENCE.as_secs())),
             };
             match answer {
                 Ok(keys) => {
@@ -170,12 +172,12 @@ impl KeepAsking {
                         tracing::warn!(
                             url = &*authority.url,
                             why,
-                            "cannot read the keys of tokens; it is tried again, and whoever logs in with a token that \
-                             needs newer ones is refused"
+                            "cannot fetch the JWKS, retrying; tokens signed with keys that have not \
+                             been fetched yet are rejected"
                         );
                     }
                     asked.notify_one();
-                    // In real time, in which the authority lives.
+                    // Sleep in real time, because the issuer does not follow the cluster's clock.
                     tokio::time::sleep(rest).await;
                     rest = (rest * 2).min(most.max(first));
                 }
@@ -185,7 +187,7 @@ impl KeepAsking {
 }
 
 impl Authority {
-    /// The keys in a file that has changed.
+    /// Returns the JWKS if the file has changed since it was last read.
     fn read_file(&self, path: &PathBuf) -> Result<Option<String>, String> {
         let mut seen = self.seen.lock();
         let fail = |why: String| format!("{}: {why}", self.url);
@@ -196,34 +198,34 @@ impl Authority {
             return Ok(None);
         }
         if !now.is_file() {
-            return Err(fail("it is no file".to_owned()));
+            return Err(fail("not a regular file".to_owned()));
         }
         if now.len() > LARGEST as u64 {
-            return Err(fail(format!("it is larger than {LARGEST} bytes")));
+            return Err(fail(format!("larger than {LARGEST} bytes")));
         }
-        // Whatever is wrong with it is told once.
+        // Record the metadata first, so that an invalid file is reported only once.
         *seen = Some(now);
         let text = fs::read_to_string(path).map_err(|error| fail(error.to_string()))?;
         key_set(text).map(Some).map_err(fail)
     }
 
-    /// Hands the keys to the world.
+    /// Passes the keys to the world.
     fn tell(&self, driver: &Driver, keys: String) {
         let (url, keys) = (self.url.clone(), StrBytes::from(keys));
         driver.with("keys", |state| {
-            // In one go: whoever logs in between would have the authority asked again, for a key
-            // that has just come.
+            // Do both under the lock. Otherwise a client that authenticates in between would
+            // trigger a refresh for a key that has just arrived.
             self.missing.lock().clear();
             state.command(Command::SetKeys { url, keys });
         });
     }
 }
 
-/// A text that holds keys.
+/// Checks that `text` is a JWKS with at least one signing key.
 fn key_set(text: String) -> Result<String, String> {
     match signing_keys(&text) {
         Some(1..) => Ok(text),
-        Some(0) => Err("no key there is one to sign tokens with".to_owned()),
-        None => Err("that is no JSON Web Key Set".to_owned()),
+        Some(0) => Err("the JWKS contains no signing key".to_owned()),
+        None => Err("not a valid JSON Web Key Set".to_owned()),
     }
 }

@@ -1,4 +1,4 @@
-//! What the world's disks ask for, outside the lock.
+//! Runs the world's disk I/O outside the lock.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -11,17 +11,16 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::{Driver, State};
 
-/// What disks ask for, on its way to where it is done.
+/// The queues that carry disk jobs to their workers.
 pub(super) struct Disks {
-    /// What was appended, to a thread that does nothing but write.
+    /// Writes, which go to a dedicated writer thread.
     writes: threads::Sender<(NodeId, FlushJob)>,
-    /// Fsyncs, each of which may wait for all that was written.
+    /// Fsyncs, each of which may wait for all earlier writes.
     flushes: mpsc::UnboundedSender<(NodeId, FlushJob)>,
 }
 
 impl Driver {
-    /// Does the work that the world's disks ask for, outside the lock, until the driver is torn
-    /// down.
+    /// Runs the world's disk jobs outside the lock, until the driver is torn down.
     pub(crate) fn flush_disks(self: &Arc<Self>) -> impl Future<Output = ()> + Send + use<> {
         let (flushes, mut jobs) = mpsc::unbounded_channel::<(NodeId, FlushJob)>();
         let (writes, to_write) = threads::channel();
@@ -36,7 +35,7 @@ impl Driver {
                 }
                 drop((writer, alive));
             })
-            .expect("the operating system lets a process start a thread");
+            .expect("the disk writer thread can be spawned");
         self.with("flushes", |state| state.disks = Some(Disks { writes, flushes }));
         let driver = self.clone();
         async move {
@@ -44,12 +43,12 @@ impl Driver {
                 let Ok(outcome) = tokio::task::spawn_blocking(move || job.run()).await else { continue };
                 driver.with("flushed", |state| state.input(Input::Flushed { node, outcome }));
             }
-            // An error says that it is gone.
+            // Completes with an error once the writer thread has exited.
             let _ = ended.await;
         }
     }
 
-    /// Writes what was appended, in order.
+    /// Runs write jobs in order.
     fn write_files(&self, jobs: &threads::Receiver<(NodeId, FlushJob)>) {
         while let Ok((node, job)) = jobs.recv() {
             let bytes = job.writes.unwrap_or(0);
@@ -64,27 +63,27 @@ impl Driver {
         }
     }
 
-    /// Waits until the files have everything that was written until now.
+    /// Waits until all writes submitted so far have reached the files.
     pub(crate) async fn settle_disks(&self) {
         let (done, is_done) = oneshot::channel();
         self.with("settle", |state| {
             let tell = move || {
-                // Nobody waits any more: nothing is lost.
+                // An error only means that the caller stopped waiting.
                 let _ = done.send(());
                 Ok(())
             };
             state.hand_out(NodeId(-1), FlushJob::writing(0, tell));
         });
-        // An error says that nothing is written to files.
+        // An error means that there are no file-backed disks.
         let _ = is_done.await;
     }
 }
 
 impl State {
-    /// Has a disk's work done. Where there is nobody to do it, the disk does it at its end.
+    /// Submits a disk job. If there are no workers, the disk performs the work when it is dropped.
     pub(super) fn hand_out(&self, node: NodeId, job: FlushJob) {
         let Some(disks) = &self.disks else { return };
-        // Sending fails only when the server is going away.
+        // Sending fails only while the server is shutting down.
         match job.writes {
             Some(bytes) => {
                 self.written.begin(bytes);

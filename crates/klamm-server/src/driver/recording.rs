@@ -1,4 +1,4 @@
-//! Writing down what happens, in a file and in memory.
+//! Records the world's inputs, to a file and in memory.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::recorder::NotKept;
 use crate::trace::TraceStream;
 
 impl State {
-    /// Writes down what is about to happen.
+    /// Records an input before the world handles it.
     pub(super) fn write_down(&mut self, now: Timestamp, input: &Input) {
         if let Some(recorder) = &mut self.recorder {
             recorder.input(now, input);
@@ -20,7 +20,7 @@ impl State {
         }
     }
 
-    /// Writes down what has come of it.
+    /// Updates the recorders after the world has handled an input.
     pub(super) fn wrote_down(&mut self) {
         if let Some(recorder) = &mut self.recorder {
             recorder.handled(&self.world);
@@ -29,7 +29,8 @@ impl State {
             && let Err(why) = kept.handled(&self.world)
         {
             self.kept = Err(why);
-            // The next best thing is what is decided from now on, unless that is kept anyway.
+            // Fall back to collecting trace events from now on, unless the world already buffers
+            // them.
             if self.world.settings().trace_capacity == 0 {
                 self.since = Some(TraceStream::new(self.listen()));
             }
@@ -38,7 +39,7 @@ impl State {
 }
 
 impl Driver {
-    /// Ends the recording in a file, if there is one, with the state as it is now.
+    /// Finishes the file recording, if there is one, with the current state.
     pub(crate) fn end_recording(&self) {
         let finish = self.with("recording", |state| {
             state.input(Input::Tick);
@@ -49,8 +50,8 @@ impl Driver {
         }
     }
 
-    /// The recording in memory until the last thing that happened. Nothing happens for it, so a
-    /// cluster that is dead has one, too.
+    /// Returns the in-memory recording up to the latest input. It applies no input, so it also
+    /// works for a dead cluster.
     pub(crate) fn recording(&self) -> Result<Vec<u8>, NotKept> {
         self.look("recording", |state| match &mut state.kept {
             Ok(kept) => kept.until_now(&state.world),
@@ -58,8 +59,8 @@ impl Driver {
         })
     }
 
-    /// The trace events that are known: those that are kept, or else the newest since the recording
-    /// in memory was given up.
+    /// Returns the available trace events: the latest since the in-memory recording was abandoned,
+    /// or else the world's buffer.
     pub(crate) fn known_events(&self) -> Vec<TraceEvent> {
         self.look("events", |state| match &mut state.since {
             Some(since) => std::iter::from_fn(|| since.try_next()).map(Arc::unwrap_or_clone).collect(),

@@ -1,4 +1,4 @@
-//! A recording in a file. A thread of its own writes it.
+//! Records to a file, which a dedicated thread writes.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -11,12 +11,12 @@ use klamm_world::{World, WorldSettings};
 
 use super::Recorder;
 
-/// How much is collected before it is handed to the thread, in bytes.
+/// Number of bytes buffered before they are passed to the writer thread.
 const CHUNK: usize = 64 << 10;
-/// How many chunks may wait for the disk; beyond, the cluster waits.
+/// Maximum number of queued chunks. Beyond that, the cluster blocks.
 const WAITING: usize = 256;
 
-/// Records every input into a file.
+/// A recorder that writes to a file.
 #[derive(Debug)]
 pub(crate) struct FileRecorder {
     recorder: Recorder<Spool>,
@@ -24,7 +24,7 @@ pub(crate) struct FileRecorder {
 }
 
 impl FileRecorder {
-    /// As [`Recorder::begin`], in a new file.
+    /// Creates the file and starts a recording, like [`Recorder::new`].
     pub(crate) fn create(path: &Path, settings: &WorldSettings) -> io::Result<Self> {
         let file = File::create(path)?;
         let (sender, receiver) = sync_channel(WAITING);
@@ -35,14 +35,14 @@ impl FileRecorder {
         Ok(Self { recorder: Recorder::begin(spool, settings)?, thread })
     }
 
-    /// Ends the recording; what returns waits for the file to be complete, and must not be called
-    /// under the lock.
+    /// Finishes the recording. The returned closure waits until the file is complete, and must not
+    /// be called under the lock.
     pub(crate) fn end(mut self, world: &World) -> impl FnOnce() -> io::Result<()> + use<> {
         self.recorder.reached(world);
         let Self { recorder, thread } = self;
-        // The thread ends when nobody can send it anything.
+        // The thread exits once its sender is dropped.
         drop(recorder);
-        move || thread.join().unwrap_or_else(|_| Err(io::Error::other("the thread that writes it panicked")))
+        move || thread.join().unwrap_or_else(|_| Err(io::Error::other("the writer thread panicked")))
     }
 }
 
@@ -60,7 +60,7 @@ impl DerefMut for FileRecorder {
     }
 }
 
-/// Collects chunks for the thread.
+/// A writer that sends chunks to the writer thread.
 #[derive(Debug)]
 pub(crate) struct Spool {
     chunk: Vec<u8>,
@@ -81,7 +81,7 @@ impl Write for Spool {
             return Ok(());
         }
         let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK));
-        self.sender.send(chunk).map_err(|_| io::Error::other("the file cannot be written"))
+        self.sender.send(chunk).map_err(|_| io::Error::other("cannot write the file"))
     }
 }
 

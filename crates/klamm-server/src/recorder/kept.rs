@@ -1,4 +1,4 @@
-//! A recording in memory, for whoever asks how it came to this.
+//! Records to memory, so that a failure report can replay the run.
 
 use std::io::{self, Write};
 
@@ -7,45 +7,45 @@ use klamm_world::{Input, World, WorldSettings};
 
 use super::Recorder;
 
-/// The longest recording that is kept, in bytes.
+/// Maximum size of an in-memory recording, in bytes.
 const MOST: usize = 32 << 20;
 
-/// Why a cluster has no recording of its life in memory.
+/// The reason that a cluster has no in-memory recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotKept {
-    /// Nobody asked for it.
-    #[error("the cluster keeps no recording of its life")]
+    /// Recording is not enabled.
+    #[error("the cluster has no in-memory recording")]
     Off,
-    /// It began with logs of an earlier life.
-    #[error("the data directory was not empty, and a run that begins with old data cannot be replayed")]
+    /// The cluster started with logs from an earlier run.
+    #[error("the data directory was not empty, and a run that starts with existing data cannot be replayed")]
     OldData,
-    /// It grew too long.
-    #[error("the recording of the cluster's life grew over {} MiB and was given up", MOST >> 20)]
+    /// The recording exceeded the size limit.
+    #[error("the recording exceeded {} MiB and was discarded", MOST >> 20)]
     TooLarge,
 }
 
-/// Keeps every input, until there are too many.
+/// A recorder that writes to memory, up to a size limit.
 #[derive(Debug)]
 pub(crate) struct Kept(Recorder<Memory>);
 
 impl Kept {
-    /// As [`Recorder::begin`].
+    /// See [`Recorder::new`].
     pub(crate) fn begin(settings: &WorldSettings) -> Result<Self, NotKept> {
         Recorder::begin(Memory(Vec::new()), settings).map(Self).map_err(|_| NotKept::TooLarge)
     }
 
-    /// As [`Recorder::input`].
+    /// See [`Recorder::input`].
     pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
         self.0.input(now, input);
     }
 
-    /// As [`Recorder::handled`]. The error says that the recording was given up.
+    /// Like [`Recorder::handled`]. Returns an error if the recording has been abandoned.
     pub(crate) fn handled(&mut self, world: &World) -> Result<(), NotKept> {
         self.0.handled(world);
         self.0.out().map(drop).ok_or(NotKept::TooLarge)
     }
 
-    /// The recording until now. It goes on.
+    /// Returns a copy of the recording so far. Recording continues.
     pub(crate) fn until_now(&mut self, world: &World) -> Result<Vec<u8>, NotKept> {
         self.0.reached(world);
         self.0.out().map(|memory| memory.0.clone()).ok_or(NotKept::TooLarge)
@@ -58,7 +58,7 @@ struct Memory(Vec<u8>);
 impl Write for Memory {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.0.len() + bytes.len() > MOST {
-            return Err(io::Error::other(format!("no more than {} MiB are kept in memory", MOST >> 20)));
+            return Err(io::Error::other(format!("in-memory recordings are limited to {} MiB", MOST >> 20)));
         }
         self.0.extend_from_slice(bytes);
         Ok(bytes.len())

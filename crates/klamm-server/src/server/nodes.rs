@@ -1,4 +1,4 @@
-//! What is done to a server's nodes, one by one and all together.
+//! Stops and starts a server's nodes, individually or all together.
 
 use std::time::Duration;
 
@@ -11,24 +11,23 @@ use crate::driver::State;
 use crate::newcomer::Place;
 use crate::runtime;
 
-/// How long a broker may take to hand its leaderships over before it is stopped regardless, in real
-/// time.
+/// Timeout for a broker's controlled shutdown, in real time. After that it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often the time of a cluster that ends is moved ahead, in real time.
+/// Real-time interval at which the clock is advanced during shutdown.
 const HURRY_EVERY: Duration = Duration::from_millis(100);
-/// How far it is moved then.
+/// The amount by which the clock is advanced each time.
 const HURRY_BY: Duration = Duration::from_secs(1);
 
 impl Core {
-    /// The controllers, with those that came later.
+    /// Returns the controllers, including those added after startup.
     pub(super) fn controllers(&self) -> Vec<NodeId> {
-        self.driver.look("its controllers", |state| state.world.settings().controllers.clone())
+        self.driver.look("controllers", |state| state.world.settings().controllers.clone())
     }
 
     pub(super) async fn stop(&self) {
         self.end_recording().await;
-        // All of them at once: one by one, each would wait for the others to learn the new
-        // leaders. Broker 1 comes last and so stays in the ISR: the next start may have fewer
+        // Stop all brokers together. One at a time, each would wait for the others to learn the new
+        // leaders. Broker 1 goes last and so stays in the ISR, in case the next start has fewer
         // brokers.
         self.driver.with("command", |state| {
             for endpoint in self.endpoints.iter().rev() {
@@ -37,7 +36,7 @@ impl Core {
         });
         let all = async {
             for endpoint in &self.endpoints {
-                // Errors say that the cluster is dead already.
+                // An error means that the cluster has already stopped.
                 let _ = self.stop_node(NodeId(endpoint.id)).await;
             }
             for controller in self.controllers() {
@@ -50,8 +49,8 @@ impl Core {
         }
     }
 
-    /// Lets the time of a cluster that ends pass faster than real time. Until the session of a
-    /// broker that was killed is over, the others wait for it before they stop.
+    /// Speeds up the cluster clock during shutdown. Otherwise the brokers would wait for the
+    /// session of a killed broker to expire before they stop.
     async fn hurry(&self) {
         loop {
             tokio::time::sleep(HURRY_EVERY).await;
@@ -59,17 +58,17 @@ impl Core {
         }
     }
 
-    /// The recording is of the run, not of its end.
+    /// Finishes the recording, which covers the run but not the shutdown.
     pub(super) async fn end_recording(&self) {
         if !self.driver.look("recording", |state| state.recorder.is_some()) {
             return;
         }
         let driver = self.driver.clone();
-        // It waits for a file.
+        // This blocks on file I/O.
         let _ = runtime::handle().spawn_blocking(move || driver.end_recording()).await;
     }
 
-    /// Closes every listener and connection, and ends every task.
+    /// Closes every listener and connection, and stops every task.
     pub(super) fn tear_down(&self) {
         self.driver.with("tear down", State::close_all);
         self.stop.send_replace(true);
@@ -77,7 +76,7 @@ impl Core {
 
     pub(super) async fn stop_node(&self, id: NodeId) -> Result<(), NodeError> {
         if timeout(SHUTDOWN_TIMEOUT, self.down(id, Command::Stop(id))).await.is_err() {
-            tracing::warn!(node = id.0, "did not stop in order, killing it");
+            tracing::warn!(node = id.0, "graceful shutdown timed out, killing the node");
             self.down(id, Command::Crash(id)).await?;
         }
         self.driver.settle_disks().await;
@@ -119,12 +118,12 @@ impl Core {
     async fn until_listening(&self, id: NodeId, listening: bool) {
         let all = self.is_listening.lock().clone();
         for (_, mut is_listening) in all.into_iter().filter(|(node, _)| *node == id) {
-            // An error says that the listener's task has ended, and its socket with it.
+            // An error means that the listener task has exited and closed its socket.
             let _ = is_listening.wait_for(|now| *now == listening).await;
         }
     }
 
-    /// Has `fault` start a controller that was not there, with a listener of its own.
+    /// Opens a listener for a new controller, and injects the `fault` that starts it.
     pub(super) fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
         let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
         let Place { address, socket, reservation } = self.room.open().map_err(failed)?;

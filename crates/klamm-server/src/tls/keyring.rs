@@ -1,4 +1,4 @@
-//! The keys of all listeners that speak TLS.
+//! The keys of all TLS listeners.
 
 use std::sync::Arc;
 
@@ -17,19 +17,20 @@ use crate::connection::Limits;
 use crate::driver::Driver;
 use crate::settings::StartError;
 
-/// What a resource of a broker is called in a request (`ConfigResource.Type`).
+/// The `ConfigResource.Type` id of a broker.
 pub(super) const BROKER: i8 = 4;
 const DELETE: i8 = 1;
 
-/// The keys of all listeners that speak TLS.
+/// The keys of all TLS listeners.
 #[derive(Debug, Default)]
 pub(crate) struct Keyring(Vec<Keys>);
 
 impl Keyring {
-    /// Reads the keys of some listeners of these brokers.
+    /// Loads the keys of the given listeners for these brokers.
     ///
     /// # Errors
-    /// When they do not work.
+    ///
+    /// Returns an error if the keys are missing or invalid.
     pub(crate) fn read(
         config: &SortedMap<String, String>,
         listeners: &[&str],
@@ -37,12 +38,12 @@ impl Keyring {
     ) -> Result<Self, StartError> {
         let read = |listener: &&str| {
             Keys::read(config, listener, brokers)
-                .map_err(|error| StartError::Settings(format!("the listener {listener} speaks TLS: {error}")))
+                .map_err(|error| StartError::Settings(format!("listener {listener} uses TLS: {error}")))
         };
         listeners.iter().map(read).collect::<Result<_, _>>().map(Self)
     }
 
-    /// Has the certificates that `authority` has made grow old on the cluster's clock.
+    /// Makes the certificates issued by `ca` expire according to the cluster's clock.
     #[cfg(feature = "authority")]
     pub(crate) fn age(&mut self, authority: &Arc<crate::certificates::OwnAuthority>, brokers: &[NodeId]) {
         for keys in &mut self.0 {
@@ -50,11 +51,12 @@ impl Keyring {
         }
     }
 
-    /// Lets a client in that comes by a listener with TLS, and tells the distinguished name of its
-    /// certificate, if it has shown one.
+    /// Performs the TLS handshake with a client. Also returns the distinguished name of the
+    /// client's certificate, if it presented one.
     ///
     /// # Errors
-    /// What is wrong with the client, for a person.
+    ///
+    /// Returns a human-readable reason if the handshake fails.
     pub(crate) async fn welcome(
         &self,
         driver: &Arc<Driver>,
@@ -70,23 +72,24 @@ impl Keyring {
         Ok((stream, subject.map(|subject| subject.name.into())))
     }
 
-    /// A broker starts again, and reads its keys again.
+    /// Reloads a broker's keys when it restarts.
     pub(crate) fn start_again(&self, broker: NodeId) {
         for keys in &self.0 {
             keys.start_again(broker);
         }
     }
 
-    /// Whether a request may renew keys, and has to be [checked](Self::check).
+    /// Returns whether a request may change keystores, so that it must go through
+    /// [`Self::validate_configs`].
     pub(crate) fn may_be_renewed(&self, request: &ClientRequest) -> bool {
         let alters =
             matches!(request.request, Request::IncrementalAlterConfigs(_) | Request::AlterConfigs(_));
         alters && !self.0.is_empty()
     }
 
-    /// Tries the keys that a request sets for a broker, as the broker of Kafka does before it
-    /// passes the request on. What does not work is taken out, and refused in the answer. It reads
-    /// files.
+    /// Validates the keystores that a request sets for a broker, as a Kafka broker does before
+    /// forwarding it. Invalid changes are removed from the request and returned as errors for the
+    /// response. Reads files.
     pub(crate) fn check(&self, driver: &Driver, broker: NodeId, request: &mut ClientRequest) -> Vec<Refused> {
         let (correlation_id, name) = (request.correlation_id, StrBytes::from(broker.0.to_string()));
         let is_its = |kind: i8, resource: &StrBytes| kind == BROKER && *resource == name;
@@ -129,8 +132,8 @@ impl Keyring {
         refused
     }
 
-    /// Tries what a request sets for a broker. `replaces` says that nothing else is set from then
-    /// on.
+    /// Validates a broker's new configs. `replaces` means that they replace all of its dynamic
+    /// configs.
     fn try_out(
         &self,
         driver: &Driver,
@@ -142,7 +145,7 @@ impl Keyring {
     }
 }
 
-/// Tries what a request sets for one listener.
+/// Validates the new configs for one listener.
 fn try_out(
     keys: &Keys,
     driver: &Driver,

@@ -1,4 +1,4 @@
-//! With which keys a listener speaks TLS, and how they are renewed while it runs (`SslFactory`).
+//! A listener's TLS keys, and their reloading at run time (`SslFactory`).
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,33 +19,33 @@ const CLIENT_AUTH: &str = "ssl.client.auth";
 
 type Properties = SortedMap<String, String>;
 
-/// With which keys each broker speaks TLS on one listener.
+/// The TLS keys of one listener, for each broker.
 pub(super) struct Keys {
     pub(super) listener: String,
-    /// What was set at the start.
+    /// The listener's static properties.
     properties: Properties,
     by_broker: SortedMap<NodeId, Mutex<Current>>,
-    /// Whose certificates grow old on the cluster's clock.
+    /// The generated certificates, which expire according to the cluster's clock.
     #[cfg(feature = "authority")]
     pub(super) own: Option<super::own::Own>,
 }
 
-/// What a broker has at the moment.
+/// A broker's current keys.
 struct Current {
     key: Arc<Key>,
-    /// How often the broker's configuration had changed; `None` for a broker that has started
-    /// again.
+    /// The broker's config change count at the last check. `None` after a restart, which forces a
+    /// reload.
     changes: Option<u64>,
 }
 
-/// A key and what belongs to it.
+/// A loaded keystore and truststore.
 pub(super) struct Key {
     pub(super) config: Arc<ServerConfig>,
-    /// What it was made of.
+    /// The properties that it was loaded from.
     pub(super) properties: Properties,
-    /// When the files changed last that it was read from.
+    /// The modification times of the keystore and truststore files when they were read.
     files: [Option<SystemTime>; 2],
-    /// Whose the certificate is.
+    /// The certificate's subject.
     subject: Subject,
 }
 
@@ -55,7 +55,7 @@ impl fmt::Debug for Keys {
     }
 }
 
-/// Whether a key of the configuration can be set while a listener is open
+/// Returns whether a property can be changed while a listener is open
 /// (`SslConfigs.RECONFIGURABLE_CONFIGS`).
 pub(super) fn is_renewable(key: &str) -> bool {
     ["ssl.key.", "ssl.keystore.", "ssl.truststore."].iter().any(|family| key.starts_with(family))
@@ -64,7 +64,7 @@ pub(super) fn is_renewable(key: &str) -> bool {
 impl Keys {
     pub(super) fn read(config: &Properties, listener: &str, brokers: &[NodeId]) -> Result<Self, Error> {
         let mut properties = of_listener(config, listener);
-        // Who logs in shows a certificate only where that is asked for at this very listener
+        // On a SASL listener, `ssl.client.auth` applies only with the listener's prefix
         // (`ChannelBuilders`).
         let own = format!("listener.name.{}.{CLIENT_AUTH}", listener.to_lowercase());
         if are_needed(config, listener) && !config.contains_key(&own) {
@@ -72,8 +72,10 @@ impl Keys {
         }
         let reference = properties.iter().find(|(key, value)| is_about_tls(key) && is_reference(value));
         if let Some((key, value)) = reference {
-            let reason =
-                format!("klamm has no config.providers to look up {value}; set {key} to the value itself");
+            let reason = format!(
+                "cannot resolve {value}, because klamm does not support config.providers; set \
+                     {key} to the actual value"
+            );
             return Err(Error { key: key.clone(), reason });
         }
         let key = Arc::new(Key::read(properties.clone())?);
@@ -98,7 +100,7 @@ impl Keys {
         }
     }
 
-    /// What a client of a broker is shown.
+    /// Returns the TLS configuration for a new connection to `broker`.
     pub(super) fn shown(&self, driver: &Arc<Driver>, broker: NodeId) -> Option<Arc<ServerConfig>> {
         let key = self.now(driver, broker)?;
         #[cfg(feature = "authority")]
@@ -108,8 +110,8 @@ impl Keys {
         Some(key.config.clone())
     }
 
-    /// The key of a broker, with what was set since somebody last asked. Where that does not work,
-    /// the key stays as it is.
+    /// Returns a broker's keys after applying any config changes since the last call. If the new
+    /// keys are invalid, the old ones are kept.
     pub(super) fn now(&self, driver: &Driver, broker: NodeId) -> Option<Arc<Key>> {
         let (changes, set) =
             driver.look("keys", |state| state.world.listener_config(broker, &self.listener))?;
@@ -126,16 +128,21 @@ impl Keys {
             match renewed {
                 Ok(None) => {}
                 Ok(Some(key)) => {
-                    tracing::info!(broker, listener, "the listener has read its keys again");
+                    tracing::info!(broker, listener, "reloaded the listener's TLS keys");
                     current.key = Arc::new(key);
                 }
-                Err(why) => tracing::error!(broker, listener, why, "the listener keeps its old keys"),
+                Err(why) => tracing::error!(
+                    broker,
+                    listener,
+                    why,
+                    "cannot reload the listener's TLS keys; keeping the previous ones"
+                ),
             }
         }
         Some(current.key.clone())
     }
 
-    /// What was set at the start, with what was `set` later over it.
+    /// Returns the static properties, overridden by the reconfigurable ones in `dynamic`.
     pub(super) fn with(&self, set: &Properties) -> Properties {
         let mut properties = self.properties.clone();
         let set = set.iter().filter(|(key, _)| is_renewable(key));
@@ -146,23 +153,24 @@ impl Keys {
 
 impl Key {
     fn read(properties: Properties) -> Result<Self, Error> {
-        // Who writes a file meanwhile has it read once more.
+        // Take the modification times first, so that a concurrent write causes another reload.
         let files = files(&properties);
         let stores = Stores::read(&properties)?;
         let config = Arc::new(server_config(&properties, &stores)?);
         let shown = stores.identity.as_ref().and_then(|identity| identity.chain.first());
-        let subject = shown.map_or_else(|| Err("there is no certificate".to_owned()), Subject::of);
+        let subject =
+            shown.map_or_else(|| Err("the keystore contains no certificate".to_owned()), Subject::of);
         let subject = subject.map_err(|reason| Error { key: "ssl.keystore.location".to_owned(), reason })?;
         Ok(Self { config, properties, files, subject })
     }
 
-    /// Whether it would be the same if it were read again.
+    /// Returns whether reloading from `properties` would give the same keys.
     fn is_made_of(&self, properties: &Properties) -> bool {
         self.properties == *properties && self.files == files(properties)
     }
 
-    /// The key that takes this one's place while clients come and go: it must be for the same, as
-    /// clients know it.
+    /// Loads replacement keys for a running listener. The new certificate must keep the identity
+    /// that clients know: its distinguished name and subject alternative names.
     pub(super) fn renewed(&self, properties: Properties) -> Result<Self, String> {
         let is_allowed =
             |key: &str| properties.get(key).is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -200,7 +208,7 @@ impl Key {
     }
 }
 
-/// When the stores of these properties changed last, as far as they are files.
+/// Returns the modification times of the keystore and truststore, if they are files.
 fn files(properties: &Properties) -> [Option<SystemTime>; 2] {
     ["ssl.keystore.location", "ssl.truststore.location"]
         .map(|key| std::fs::metadata(properties.get(key)?).ok()?.modified().ok())

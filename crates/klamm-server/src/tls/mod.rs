@@ -1,4 +1,4 @@
-//! TLS at the listeners. The world hears of a connection when its handshake is done.
+//! TLS on the listeners. The world learns of a connection only after its handshake.
 
 mod keyring;
 mod keys;

@@ -1,8 +1,8 @@
-//! Certificates of the cluster's own authority, which grow old on the cluster's clock.
+//! Certificates from the cluster's generated CA, which expire according to the cluster's clock.
 //!
-//! Clients look at the time of their own machines. So a broker whose clock was advanced shows a
-//! certificate whose dates are as much earlier. One that starts again has a new certificate. What
-//! clients show is judged by the cluster's time itself.
+//! Clients validate certificates against their own clock. A broker whose clock was advanced
+//! therefore presents a certificate that is backdated by the same amount. A restarted broker gets a
+//! new certificate. Client certificates are validated against the cluster's time.
 
 use std::fmt;
 use std::sync::Arc;
@@ -22,27 +22,26 @@ use super::wrong::Made;
 use crate::certificates::{CHAIN, KEY, OwnAuthority, TRUSTED};
 use crate::driver::Driver;
 
-/// Dates that are as near as this to the right ones are right.
+/// Certificate dates within this tolerance need no adjustment.
 const NEAR: Duration = Duration::from_secs(60 * 60);
 
-/// The certificates that the brokers show on one listener.
+/// The generated certificates that the brokers present on one listener.
 pub(super) struct Own {
     authority: Arc<OwnAuthority>,
     by_broker: Mutex<SortedMap<NodeId, Shown>>,
     wrong: Made,
 }
 
-/// What a broker shows.
+/// The certificate that one broker presents.
 #[derive(Default)]
 struct Shown {
-    /// When the broker got its certificate, on the cluster's clock; `None` for one that has started
-    /// again.
+    /// The cluster time at which the broker got its certificate. `None` after a restart.
     since: Option<Timestamp>,
-    /// The certificate with other dates than at first, and when it ends on clients' clocks.
+    /// The redated certificate, with its expiry on the clients' clock.
     dated: Option<(SystemTime, Arc<ServerConfig>)>,
 }
 
-/// What a broker takes for the time.
+/// A fixed time for validating client certificates.
 #[derive(Debug)]
 struct Now(UnixTime);
 
@@ -64,12 +63,13 @@ impl Own {
         Self { authority, by_broker: Mutex::new(brokers.map(first).collect()), wrong: Made::default() }
     }
 
-    /// A broker has a new certificate.
+    /// Gives a restarted broker a new certificate.
     pub(super) fn start_again(&self, broker: NodeId) {
         self.by_broker.lock().insert(broker, Shown::default());
     }
 
-    /// With what a broker receives a client that connects now, where its key is `key`.
+    /// Returns the TLS configuration for a client that connects now to a broker with the keys
+    /// `key`.
     pub(super) fn shown(&self, key: &Key, driver: &Arc<Driver>, broker: NodeId) -> Arc<ServerConfig> {
         let (now, wrong) =
             driver.with("certificate", |state| (state.present(), state.world.wrong_certificate(broker)));
@@ -80,15 +80,19 @@ impl Own {
                 None => self.dated(key, now, broker),
             };
             instead = made.unwrap_or_else(|why| {
-                tracing::error!(broker = broker.0, why, "the broker shows its first certificate");
+                tracing::error!(
+                    broker = broker.0,
+                    why,
+                    "cannot issue a certificate; presenting the broker's initial one"
+                );
                 None
             });
         }
         self.at(now, key, instead.unwrap_or_else(|| key.config.clone()))
     }
 
-    /// The broker's certificate with the dates that it has now. `None` where its first ones are
-    /// right.
+    /// Returns the broker's certificate with its dates adjusted to the cluster's clock, or `None`
+    /// if the initial dates are still correct.
     fn dated(&self, key: &Key, now: Timestamp, broker: NodeId) -> Result<Option<Arc<ServerConfig>>, String> {
         let mut all = self.by_broker.lock();
         let Some(shown) = all.get_mut(&broker) else { return Ok(None) };
@@ -113,7 +117,8 @@ impl Own {
         Ok(Some(config))
     }
 
-    /// Has clients' certificates end on the cluster's clock, too, if the authority has signed them.
+    /// Validates client certificates against the cluster's clock, if the generated CA is the
+    /// trusted one.
     fn at(&self, now: Timestamp, key: &Key, config: Arc<ServerConfig>) -> Arc<ServerConfig> {
         let now = self.authority.begun + now.since(Timestamp::ZERO);
         let is_ahead = now.duration_since(SystemTime::now()).is_ok_and(|ahead| ahead > NEAR);
@@ -129,7 +134,7 @@ impl Own {
     }
 }
 
-/// What a listener speaks TLS with whose certificate is another than that of `key`.
+/// Builds a TLS configuration like that of `key`, but with a different certificate.
 pub(super) fn with(key: &Key, Issued { certificate, key: secret }: Issued) -> Result<ServerConfig, String> {
     let mut properties = key.properties.clone();
     properties.insert(CHAIN.to_owned(), certificate);

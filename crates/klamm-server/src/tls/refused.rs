@@ -1,4 +1,4 @@
-//! New keys that do not work.
+//! The error for a dynamic keystore update that failed validation.
 
 use klamm_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{ResponseKind, alter_configs_response};
@@ -6,26 +6,26 @@ use klamm_wire::{ErrorCode, Response, StrBytes};
 
 use super::keyring::BROKER;
 
-/// Keys that a request was to set for a broker, and that do not work.
+/// A failed keystore update, to be reported in the response to its request.
 #[derive(Debug)]
 pub(crate) struct Refused {
     pub(super) correlation_id: i32,
     pub(super) broker: StrBytes,
-    /// Which of the request's resources it was.
+    /// The index of the resource in the request.
     pub(super) at: usize,
     pub(super) why: String,
 }
 
 impl Refused {
-    /// Puts this into the answer, if it is that of the request. What the cluster itself refuses
-    /// keeps its own reason.
+    /// Adds this error to `response` if that belongs to the request, and returns whether it does.
+    /// An error reported by the cluster itself takes precedence.
     pub(crate) fn put_into(&self, correlation_id: i32, response: &mut Response) -> bool {
         let Response::Other(kind) = response else { return false };
         if correlation_id != self.correlation_id {
             return false;
         }
         let code = ErrorCode::InvalidRequest.code();
-        // Kafka's words, which take an error for a value.
+        // Kafka's message, which has the exception in place of the value.
         let message = Some(StrBytes::from(format!(
             "Invalid value org.apache.kafka.common.config.ConfigException: Validation of dynamic config update of \
              SSLFactory failed: {} for configuration Invalid dynamic configuration",
@@ -43,8 +43,8 @@ impl Refused {
                     resource.error_message.clone_from(&message);
                 }
             }
-            // The cluster has not heard of it: without its keys, the broker would have lost those
-            // that it has.
+            // The resource was removed from the request, because an empty one would have cleared
+            // the broker's current keys.
             ResponseKind::AlterConfigs(answer) => {
                 let refused = alter_configs_response::AlterConfigsResourceResponse::default()
                     .with_resource_type(BROKER)

@@ -1,4 +1,4 @@
-//! TLS on a client's socket.
+//! The server side of a TLS connection.
 
 use std::io::{self, BufRead as _, IoSlice, Read, Write};
 use std::sync::Arc;
@@ -11,14 +11,14 @@ use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// A client's socket on which TLS is spoken.
+/// A client socket with a TLS session.
 pub(crate) struct TlsStream {
-    /// Missing only for a moment.
+    /// `None` only inside `with_socket`.
     socket: Option<TcpStream>,
     session: ServerConnection,
 }
 
-/// What a socket gives and takes without waiting.
+/// Non-blocking `Read` and `Write` for a tokio socket.
 struct AtOnce<'a>(&'a TcpStream);
 
 impl Read for AtOnce<'_> {
@@ -42,10 +42,11 @@ impl Write for AtOnce<'_> {
 }
 
 impl TlsStream {
-    /// Lets a client begin. It has `max_idle` for each of its steps.
+    /// Performs the TLS handshake. `max_idle` is the timeout for each step.
     ///
     /// # Errors
-    /// What is wrong with the client, for a person.
+    ///
+    /// Returns a human-readable reason if the handshake fails.
     pub(super) async fn accept(
         socket: TcpStream,
         config: Arc<ServerConfig>,
@@ -62,22 +63,22 @@ impl TlsStream {
                     None => Some(stream.socket().ready(wants).await),
                 }
             };
-            let ready = waited.await.ok_or("it was idle for connections.max.idle.ms")?;
+            let ready = waited.await.ok_or("the client was idle for connections.max.idle.ms")?;
             ready.map_err(|error| error.to_string())?;
             if wants.is_writable() {
                 stream.push().map_err(|error| error.to_string())?;
                 continue;
             }
             if std::mem::take(&mut is_new) && stream.is_plain().await {
-                // It hears an alert, and what it sent is read: a reset could overtake the alert
-                // otherwise.
+                // Read the input and send an alert. Closing with unread input would send a reset
+                // that could overtake the alert.
                 let _ = stream.receive();
                 return Err(
-                    "it does not speak TLS: set security.protocol to SSL or SASL_SSL there".to_owned()
+                    "the client does not use TLS: set its security.protocol to SSL or SASL_SSL".to_owned()
                 );
             }
             match stream.receive() {
-                Ok(0) => return Err("it went away during the handshake".to_owned()),
+                Ok(0) => return Err("the client disconnected during the handshake".to_owned()),
                 Ok(_) => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 Err(error) => return Err(error.to_string()),
@@ -86,23 +87,23 @@ impl TlsStream {
         Ok(stream)
     }
 
-    /// Whether the client has begun with a request, whose length begins with a zero: none is that
-    /// long.
+    /// Returns whether the client sent a plaintext request. The first byte of its size prefix is
+    /// zero, because no first request is that large.
     async fn is_plain(&self) -> bool {
         let mut first = [1];
         self.socket().peek(&mut first).await.is_ok_and(|count| count > 0) && first == [0]
     }
 
-    /// What was agreed on with the client.
+    /// Returns the TLS session.
     pub(super) fn session(&self) -> &ServerConnection {
         &self.session
     }
 
     pub(crate) fn socket(&self) -> &TcpStream {
-        self.socket.as_ref().expect("it is only missing while it is changed")
+        self.socket.as_ref().expect("the socket is only absent inside with_socket")
     }
 
-    /// The same on another socket, which `change` makes of this one's.
+    /// Replaces the socket with the result of `change`.
     pub(crate) fn with_socket(
         mut self,
         change: impl FnOnce(TcpStream) -> io::Result<TcpStream>,
@@ -111,16 +112,16 @@ impl TlsStream {
         Ok(self)
     }
 
-    /// Takes what the socket has; 0 says that no more will come.
+    /// Reads and processes TLS records from the socket. Returns 0 at the end of the stream.
     fn receive(&mut self) -> io::Result<usize> {
-        let socket = self.socket.as_ref().expect("it is only missing while it is changed");
+        let socket = self.socket.as_ref().expect("the socket is only absent inside with_socket");
         let count = self.session.read_tls(&mut AtOnce(socket))?;
         let processed = self.session.process_new_packets();
-        // Also an alert that says what was wrong.
+        // Flush even after an error, to send the alert.
         let pushed = self.push();
         processed.map_err(|error| match error {
             rustls::Error::PeerIncompatible(_) => io::Error::other(format!(
-                "it speaks no version of TLS, or no cipher suite, that this listener has: {error}"
+                "the client supports none of this listener's TLS versions or cipher suites: {error}"
             )),
             error => io::Error::new(io::ErrorKind::InvalidData, error),
         })?;
@@ -139,10 +140,10 @@ impl TlsStream {
             if is_done {
                 return Poll::Ready(Ok(count));
             }
-            // A record of TLS is small: whoever sends a lot has more there.
+            // TLS records are small, so keep reading: a busy client has sent more.
             match self.receive() {
                 Ok(_) => {}
-                // The next read finds the error again.
+                // Return the data first. The next read hits the error again.
                 Err(_) if count > 0 => return Poll::Ready(Ok(count)),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     ready!(self.socket().poll_read_ready(context))?;
@@ -152,8 +153,8 @@ impl TlsStream {
         }
     }
 
-    /// Moves what was decrypted into the room that `received` has; whether that is full, or no more
-    /// will come.
+    /// Moves decrypted data into the spare capacity of `received`. Returns `true` if that is full
+    /// or the stream has ended.
     fn take(&mut self, received: &mut BytesMut, count: &mut usize) -> io::Result<bool> {
         let mut reader = self.session.reader();
         loop {
@@ -170,7 +171,7 @@ impl TlsStream {
                     *count += taken;
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(false),
-                // Many clients go without saying so.
+                // Many clients close without `close_notify`.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(true),
                 Err(error) => return Err(error),
             }
@@ -180,7 +181,7 @@ impl TlsStream {
     pub(crate) fn try_write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         let written = self.session.writer().write_vectored(slices)?;
         self.push()?;
-        // It holds a few records for a client that does not read, and then takes no more.
+        // The session buffers a few records for a client that is not reading, then accepts no more.
         if written == 0 { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(written) }
     }
 
@@ -203,7 +204,7 @@ impl TlsStream {
     }
 }
 
-/// Says that nothing more comes, as far as the socket takes it.
+/// Sends `close_notify` if the socket accepts it without blocking.
 impl Drop for TlsStream {
     fn drop(&mut self) {
         self.session.send_close_notify();

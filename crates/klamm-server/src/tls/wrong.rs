@@ -1,4 +1,4 @@
-//! Wrong certificates, which a fault has a broker show.
+//! Invalid certificates, which a broker presents because of a fault.
 
 use std::sync::{Arc, Once};
 use std::time::SystemTime;
@@ -16,16 +16,16 @@ use super::own::with;
 use crate::certificates::OwnAuthority;
 use crate::driver::Driver;
 
-/// A host that nobody has (RFC 6761, 6.4).
+/// A host name that is guaranteed not to exist (RFC 6761, section 6.4).
 const OTHER_HOST: &str = "other-host.invalid";
 
-/// The wrong certificates that were made so far, one of a kind.
+/// A cache of invalid certificates, one per kind.
 #[derive(Default)]
 pub(super) struct Made(Mutex<Vec<(WrongCertificate, Issued)>>);
 
 impl Made {
-    /// What one client is shown in place of `key`. The configuration is this client's alone: one
-    /// that came back with a session of before would be shown no certificate.
+    /// Returns the TLS configuration for one client, in place of that of `key`. It is not shared,
+    /// because a client that resumed a session would not be sent a certificate.
     pub(super) fn instead_of(
         &self,
         key: &Key,
@@ -61,13 +61,14 @@ fn issue(own: &OwnAuthority, wrong: WrongCertificate) -> Result<Issued, Authorit
     }
 }
 
-/// Tells the world when the client gets the certificate: one that only knocks never does.
+/// Reports to the world when a client is sent the certificate. A client that only opens a TCP
+/// connection does not count.
 #[derive(Debug)]
 struct Told {
     certificate: Arc<dyn ResolvesServerCert>,
     fault: FaultId,
     driver: Arc<Driver>,
-    /// A handshake may ask twice.
+    /// A handshake may resolve the certificate twice.
     once: Once,
 }
 

@@ -1,4 +1,4 @@
-//! A cluster of one broker with TLS, and a client that asks it one thing after another.
+//! Test helpers: a single-broker TLS cluster and a blocking client.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -16,10 +16,10 @@ use klamm_wire::{ApiKey, Request};
 
 use crate::authority::{Authority, Signed, settings};
 
-/// How long something may take that has to happen.
+/// Timeout for anything that is expected to happen.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Starts a broker whose first listener speaks TLS.
+/// Starts a broker whose first listener uses TLS.
 pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> Server {
     let mut config = keys;
     config.extend(settings(more));
@@ -34,7 +34,7 @@ pub(crate) fn start(keys: SortedMap<String, String>, more: &[(&str, &str)]) -> S
     Server::start(settings).unwrap()
 }
 
-/// What a client speaks TLS with that trusts an authority, and may have a certificate.
+/// Returns a client TLS configuration that trusts `ca`, optionally with a client certificate.
 pub(crate) fn trusting(authority: &Authority, who: Option<&Signed>) -> Arc<ClientConfig> {
     let anybody =
         settings(&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", &authority.pem)]);
@@ -42,7 +42,7 @@ pub(crate) fn trusting(authority: &Authority, who: Option<&Signed>) -> Arc<Clien
     Arc::new(client_config(&properties, &Stores::read(&properties).unwrap()).unwrap())
 }
 
-/// A client.
+/// A blocking Kafka client.
 pub(crate) struct Client<S>(pub(crate) S);
 
 impl Client<StreamOwned<ClientConnection, TcpStream>> {
@@ -82,7 +82,7 @@ impl<S: Read + Write> Client<S> {
     }
 }
 
-/// Waits until something holds.
+/// Waits until `condition` is true.
 pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let began = Instant::now();
     while !holds() {

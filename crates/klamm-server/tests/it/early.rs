@@ -1,4 +1,4 @@
-//! Clients that come before the cluster is up.
+//! Tests of clients that connect before the cluster is ready.
 
 use std::net::TcpStream;
 use std::time::Duration;
@@ -14,14 +14,14 @@ use crate::client::{Client, PATIENCE, until};
 fn whoever_comes_early_waits_and_is_served() {
     let link = LinkSettings { latency: Duration::from_millis(20), ..LinkSettings::default() };
     let slow = ServerSettings { brokers: 1, link, ..ServerSettings::default() };
-    // It keeps its port for the next one.
+    // A closed server keeps its port reserved for the next one.
     let before = Server::start(slow.clone()).unwrap();
     before.close();
     let port = before.brokers()[0].port;
     std::thread::scope(|scope| {
         let early = scope.spawn(|| {
             let mut socket = None;
-            until("nobody listens", || {
+            until("the port is listening", || {
                 socket = TcpStream::connect(("127.0.0.1", port)).ok();
                 socket.is_some()
             });

@@ -1,5 +1,5 @@
-//! Listeners, most of them with TLS, and real sockets.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Integration tests of the listeners over real sockets, mostly with TLS.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 #[path = "../../../klamm-tls/tests/it/authority.rs"]
 mod authority;

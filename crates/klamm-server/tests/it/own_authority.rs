@@ -1,4 +1,4 @@
-//! A cluster whose certificates klamm makes.
+//! Tests of a cluster with generated certificates.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::client::{Client, socket};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// A cluster with TLS, and the certificates of its first user.
+/// Starts a TLS cluster and returns its first user's certificates.
 fn secured(users: &[&str]) -> (Server, ClientCertificates) {
     let users = users.iter().map(|user| user.parse().unwrap()).collect();
     let mut cluster = ServerSettings { brokers: 1, users, ..ServerSettings::default() };
@@ -25,7 +25,7 @@ fn secured(users: &[&str]) -> (Server, ClientCertificates) {
     (Server::start(cluster).unwrap(), clients[0].certificates.clone().unwrap())
 }
 
-/// What a client speaks TLS with that has these certificates.
+/// Returns a client TLS configuration with these certificates.
 fn having(ClientCertificates { authority, certificate, key }: &ClientCertificates) -> Arc<ClientConfig> {
     let properties = settings(&[
         ("ssl.truststore.type", "PEM"),
@@ -37,7 +37,7 @@ fn having(ClientCertificates { authority, certificate, key }: &ClientCertificate
     Arc::new(client_config(&properties, &Stores::read(&properties).unwrap()).unwrap())
 }
 
-/// Connects, and asks something.
+/// Connects and sends a Metadata request.
 fn ask(server: &Server, config: &Arc<ClientConfig>) -> Result<(), String> {
     let asked = Client::connect(server.brokers()[0].port, config)
         .and_then(|mut client| client.ask(ApiKey::Metadata, 12, MetadataRequest::default()));
@@ -55,7 +55,7 @@ fn a_certificate_ends_on_the_clusters_clock() {
     let error = ask(&server, &client).unwrap_err();
     assert!(error.to_lowercase().contains("expired"), "{error}");
 
-    // Whoever starts a broker again has given it a new one.
+    // A restarted broker gets a new certificate.
     restart(&server);
     ask(&server, &client).unwrap();
 }
@@ -81,7 +81,7 @@ fn a_users_certificate_ends_on_the_clusters_clock() {
 fn a_wrong_certificate_is_shown_until_healed() {
     let (server, client) = secured(&[]);
     let client = having(&client);
-    // Whoever has connected before could go on without a certificate.
+    // Connect once first: resuming this session must not bypass the certificate.
     ask(&server, &client).unwrap();
     let fired = |id: FaultId| server.look(|world| world.fault(id).unwrap().fired);
     for (wrong, why) in [
@@ -95,7 +95,7 @@ fn a_wrong_certificate_is_shown_until_healed() {
             assert!(error.contains(why), "{error}");
             assert_eq!(fired(fault), times);
         }
-        // Who only knocks is shown nothing.
+        // A bare TCP connection does not count as firing the fault.
         drop(socket(server.brokers()[0].port));
         server.heal(fault).unwrap();
         ask(&server, &client).unwrap();

@@ -1,4 +1,4 @@
-//! Keys are renewed while clients come and go, as `kafka-configs` does it.
+//! Tests of replacing a running listener's keystore, as `kafka-configs` does.
 
 use std::fs;
 
@@ -15,13 +15,13 @@ use crate::client::{Client, start, trusting, until};
 
 const KEY: &str = "listener.name.ssl.ssl.keystore.location";
 
-/// Which certificate a new client is shown.
+/// Returns the certificate presented to a new client.
 fn shown(server: &Server, authority: &Authority) -> CertificateDer<'static> {
     let client = Client::connect(server.brokers()[0].port, &trusting(authority, None)).unwrap();
     client.0.conn.peer_certificates().unwrap()[0].clone().into_owned()
 }
 
-/// Sets where the key is; what the broker says against it.
+/// Sets the keystore location with IncrementalAlterConfigs. The error is the broker's message.
 fn alter(server: &Server, authority: &Authority, location: &str) -> Result<(), String> {
     let config = AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
@@ -35,8 +35,7 @@ fn alter(server: &Server, authority: &Authority, location: &str) -> Result<(), S
     outcome(answer.error_code, answer.error_message.as_ref())
 }
 
-/// The same, as clients did it before there was IncrementalAlterConfigs: whatever else was set is
-/// gone.
+/// Like `alter`, with the legacy AlterConfigs API, which replaces all dynamic configs.
 fn replace(server: &Server, authority: &Authority, location: &str) -> Result<(), String> {
     let config = alter_configs_request::AlterableConfig::default()
         .with_name(StrBytes::from_static_str(KEY))
@@ -90,14 +89,14 @@ fn new_clients_are_shown_the_new_certificate() {
 
     let second = file("second.pem", &sign("broker", &["localhost", "example.org"]));
     alter(&server, &authority, &second).unwrap();
-    until("the second certificate is shown", || shown(&server, &authority) != before);
+    until("the second certificate is presented", || shown(&server, &authority) != before);
     let before = shown(&server, &authority);
 
-    // The same place with something else in it.
+    // Replace the file's contents but keep its path.
     file("second.pem", &sign("broker", &["localhost", "example.org"]));
-    assert_eq!(shown(&server, &authority), before, "nobody has asked for it yet");
+    assert_eq!(shown(&server, &authority), before, "no reload has been requested yet");
     alter(&server, &authority, &second).unwrap();
-    until("the third certificate is shown", || shown(&server, &authority) != before);
+    until("the third certificate is presented", || shown(&server, &authority) != before);
     let before = shown(&server, &authority);
 
     let other = file("other.pem", &sign("another", &["localhost", "example.org"]));
@@ -116,5 +115,5 @@ fn new_clients_are_shown_the_new_certificate() {
 
     file("second.pem", &sign("broker", &["localhost", "example.org"]));
     replace(&server, &authority, &second).unwrap();
-    until("the fourth certificate is shown", || shown(&server, &authority) != before);
+    until("the fourth certificate is presented", || shown(&server, &authority) != before);
 }

@@ -1,4 +1,4 @@
-//! Clients who speak TLS are served as others are, and are who their certificates say.
+//! Tests that TLS clients are served normally and authenticated by their certificates.
 
 use klamm_server::{Server, ServerSettings};
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -31,17 +31,17 @@ fn a_client_is_who_its_certificate_says() {
         || server.look(|world| world.trace().events().map(|event| format!("{event}\n")).collect::<String>());
     assert!(trace().contains("client logged in as User:alice@test with a certificate"), "{}", trace());
 
-    // Nobody has to show one here.
+    // A client certificate is optional here.
     let mut nobody = Client::connect(port, &trusting(&authority, None)).unwrap();
     nobody.ask(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap();
-    // Whom no rule names is not served.
+    // A client whose name matches no mapping rule is rejected.
     let other = authority.sign("Alice", &[]);
     let mut other = Client::connect(port, &trusting(&authority, Some(&other))).unwrap();
     other.ask(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap_err();
     assert!(trace().contains("refused: No rules apply to CN=Alice, rules"), "{}", trace());
 }
 
-/// Also where a connection goes on in another thread, as those do that carry a lot.
+/// This also covers a connection that moves to a bulk runtime.
 #[test]
 fn megabytes_come_and_go() {
     let authority = Authority::new();
@@ -53,7 +53,7 @@ fn megabytes_come_and_go() {
     for _ in 0..3 {
         let ResponseKind::Metadata(answer) = client.ask(ApiKey::Metadata, 12, request.clone()).unwrap()
         else {
-            panic!("another answer")
+            panic!("unexpected response type")
         };
         let names = answer.topics.iter().map(|topic| topic.name.clone().unwrap().0);
         assert!(names.eq((0..10_000).map(name)));
@@ -64,8 +64,7 @@ fn megabytes_come_and_go() {
 fn a_listener_can_ask_for_a_login_too() {
     let authority = Authority::new();
     let mut config = authority.sign("broker", &["localhost"]).settings(&authority.pem);
-    // Certificates are not asked for where clients log in, unless it is said of the listener
-    // itself.
+    // A SASL listener requests client certificates only if that is set with its own prefix.
     config.extend(settings(&[
         ("listener.security.protocol.map", "OUT:SASL_SSL"),
         ("ssl.client.auth", "required"),
@@ -88,24 +87,24 @@ fn a_listener_can_ask_for_a_login_too() {
     let token = SaslAuthenticateRequest::default().with_auth_bytes("\0alice\0secret".into());
     let ResponseKind::SaslAuthenticate(answer) = client.ask(ApiKey::SaslAuthenticate, 2, token).unwrap()
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.error_code, 0, "{answer:?}");
     let ResponseKind::Metadata(answer) =
         client.ask(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap()
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     assert_eq!(answer.brokers[0].port, i32::from(out.brokers[0].port));
 
-    // The configuration shows both listeners, and no key.
+    // DescribeConfigs shows both listeners, but not the private key.
     let broker = DescribeConfigsResource::default().with_resource_type(4).with_resource_name("1".into());
     let request =
         DescribeConfigsRequest::default().with_resources(vec![broker.with_configuration_keys(None)]);
     let mut plain = Client(socket(server.brokers()[0].port));
     let ResponseKind::DescribeConfigs(answer) = plain.ask(ApiKey::DescribeConfigs, 4, request).unwrap()
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     let configs = &answer.results[0].configs;
     let value = |name: &str| configs.iter().find(|config| &*config.name == name).unwrap().value.clone();

@@ -1,4 +1,4 @@
-//! Clients who cannot speak TLS, or not as they should.
+//! Tests of clients that use no TLS, or use it incorrectly.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
@@ -10,11 +10,11 @@ use klamm_wire::messages::MetadataRequest;
 use crate::authority::{Authority, settings};
 use crate::client::{Client, socket, start, trusting, until};
 
-/// A ClientHello of TLS 1.0 and nothing newer.
+/// A ClientHello that offers only TLS 1.0.
 const TLS_1_0: &[u8] = b"\x16\x03\x01\x00\x2d\x01\x00\x00\x29\x03\x01\
     0123456789abcdef0123456789abcdef\x00\x00\x02\x00\x2f\x01\x00";
 
-/// What is said before a connection ends.
+/// Reads everything until the connection closes.
 fn last_words(mut socket: TcpStream) -> Vec<u8> {
     let mut heard = Vec::new();
     if let Err(error) = socket.read_to_end(&mut heard) {
@@ -31,7 +31,7 @@ fn whoever_speaks_something_else_is_sent_away() {
     let port = server.brokers()[0].port;
     let connections = || server.look(|world| world.connections());
 
-    // Somebody who begins and does nothing more keeps nobody else waiting.
+    // A stalled handshake does not block other clients.
     let mut idle = socket(port);
     idle.write_all(&TLS_1_0[..9]).unwrap();
     let alice = authority.sign("alice", &[]);
@@ -40,7 +40,7 @@ fn whoever_speaks_something_else_is_sent_away() {
     client.ask(ApiKey::Metadata, 12, MetadataRequest::default()).unwrap();
     drop(client);
 
-    // An alert is all that a client hears: its first bytes are 21, 3 and 3.
+    // The client receives only an alert, which starts with the bytes 21, 3, 3.
     for sent in [
         &b"\x00\x00\x00\x10\x00\x03\x00\x00\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x00"[..],
         TLS_1_0,
@@ -50,16 +50,16 @@ fn whoever_speaks_something_else_is_sent_away() {
         socket.write_all(sent).unwrap();
         assert_eq!(last_words(socket).first(), Some(&21), "{sent:?}");
     }
-    // Without a certificate, and with somebody else's.
+    // Try without a certificate, and with one from another CA.
     let stranger = Authority::new().sign("alice", &[]);
     for who in [None, Some(&stranger)] {
         let asked = Client::connect(port, &trusting(&authority, who))
             .and_then(|mut client| client.ask(ApiKey::Metadata, 12, MetadataRequest::default()));
         asked.unwrap_err();
     }
-    // Whoever was idle is gone.
+    // The stalled client has been disconnected.
     last_words(idle);
-    until("the cluster has forgotten everybody", || connections() == 0);
+    until("all connections are closed", || connections() == 0);
     Client::connect(port, &config).unwrap();
 }
 
@@ -68,7 +68,7 @@ fn tls_is_not_understood_where_it_is_not_spoken() {
     let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
     let authority = Authority::new();
     let error = Client::connect(server.brokers()[0].port, &trusting(&authority, None)).err().unwrap();
-    // The broker says so by hanging up, and does not wait for the rest of a very long request.
+    // The broker closes the connection instead of waiting for what looks like a very large request.
     assert!(matches!(error.kind(), ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset), "{error}");
 }
 
@@ -78,7 +78,7 @@ fn a_handshake_ends_with_its_broker() {
     let server = start(authority.sign("broker", &["localhost"]).settings(&authority.pem), &[]);
     let mut half = socket(server.brokers()[0].port);
     half.write_all(&TLS_1_0[..9]).unwrap();
-    // The next client has been accepted, and so was this one.
+    // Once the next client has been accepted, so has this one.
     Client::connect(server.brokers()[0].port, &trusting(&authority, None)).unwrap();
     klamm_server::block_on(server.crash_node(1)).unwrap();
     last_words(half);
@@ -93,7 +93,8 @@ fn a_listener_without_keys_is_refused() {
             other => panic!("{other:?}"),
         }
     };
-    let why = "the listener SSL speaks TLS: ssl.keystore.location: TLS needs a key and a certificate, and none is set";
+    let why = "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key and a certificate, \
+         but none is configured";
     assert_eq!(start(&[]), why);
     let missing =
         [("listener.name.ssl.ssl.keystore.location", "/missing.p12"), ("ssl.keystore.password", "x")];

@@ -1,7 +1,8 @@
-//! Looks at any Kafka cluster over the wire, and says what is wrong with it and how to mend it.
+//! Inspects any Kafka cluster over the Kafka protocol, diagnoses problems and suggests fixes.
 //!
-//! [`look()`] asks the brokers, and changes nothing. [`findings()`] makes of what was seen what is
-//! wrong, and [`score()`] one number of that. Neither asks anybody.
+//! [`collect()`] queries the brokers with read-only requests. [`findings()`] derives problems from
+//! the observed state, and [`score()`] reduces them to one number. Neither of those two does any
+//! I/O.
 
 pub mod client;
 pub mod findings;

@@ -1,40 +1,38 @@
-//! What a look at a cluster saw.
+//! The observed state of a cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
 use std::time::Duration;
 
-/// A cluster, as its brokers describe it.
+/// A cluster's state, as reported by its brokers.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Observed {
-    /// The address that was asked first, for the commands of Kafka's tools.
+    /// The first bootstrap address, used in the suggested commands.
     pub bootstrap: String,
-    /// What the cluster calls itself.
     pub cluster_id: Option<String>,
-    /// Every broker that the cluster names, in the order of their ids.
+    /// The brokers in the cluster metadata, sorted by id.
     pub brokers: Vec<Broker>,
-    /// Brokers that hold replicas, or are registered, but are not in the cluster now.
+    /// Brokers that have replicas or are registered, but are not live.
     pub absent: BTreeSet<i32>,
-    /// Every topic, in the order of their names; Kafka's own are last.
+    /// All topics, sorted by name, with internal topics last.
     pub topics: Vec<Topic>,
-    /// What was seen of groups, one look after another. The last one is the present.
+    /// The group samples, oldest first.
     pub groups: Vec<GroupsLook>,
-    /// Transactions that are open for long, or that nobody will end.
+    /// Long-running and hanging transactions.
     pub transactions: Vec<Transaction>,
-    /// The controllers.
     pub quorum: Quorum,
-    /// What could not be looked at, and why.
+    /// The parts that could not be inspected.
     pub gaps: Vec<Gap>,
 }
 
 impl Observed {
-    /// The groups as they are now.
+    /// Returns the groups of the latest sample.
     pub fn groups_now(&self) -> &[Group] {
         self.groups.last().map_or(&[], |look| &look.groups)
     }
 
-    /// How many records more a group is behind every second, in all or in one partition; `None`
-    /// when it was looked at only once.
+    /// Returns a group's lag growth in records per second, in total or for one partition. Returns
+    /// `None` if the group was sampled only once.
     pub fn growth(&self, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
         let last = self.groups.last()?;
         let (first, then) = self
@@ -50,36 +48,32 @@ impl Observed {
         Some((lag(group)? - lag(then)?) as f64 / seconds)
     }
 
-    /// Every partition with its topic.
+    /// Returns every partition with its topic.
     pub fn partitions(&self) -> impl Iterator<Item = (&Topic, &Partition)> {
         self.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)))
     }
 }
 
-/// Something that could not be looked at.
+/// A part of the cluster that could not be inspected.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Gap {
-    /// What it is.
     pub what: String,
-    /// Why not.
     pub why: String,
 }
 
-/// A broker.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Broker {
-    /// Its id.
     pub id: i32,
-    /// The address that it tells clients, `host:port`.
+    /// The advertised address, as `host:port`.
     pub address: String,
-    /// Why it cannot be reached there; `None` when it can.
+    /// The connection error, or `None` if the broker is reachable.
     pub unreachable: Option<String>,
-    /// Its log directories, as far as it tells.
+    /// Empty if the broker did not report its log directories.
     pub directories: Vec<Directory>,
 }
 
 impl Broker {
-    /// How many bytes its logs have.
+    /// Returns the total size of the broker's logs, in bytes.
     pub fn size(&self) -> i64 {
         self.directories.iter().map(|directory| directory.size).sum()
     }
@@ -88,62 +82,51 @@ impl Broker {
 /// A log directory of a broker.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Directory {
-    /// Where it is.
     pub path: String,
-    /// What is wrong with it.
+    /// The error that the broker reports for the directory.
     pub error: Option<String>,
-    /// How many bytes the logs in it have.
+    /// The total size of its logs, in bytes.
     pub size: i64,
-    /// How many replicas it has.
+    /// The number of replicas in the directory.
     pub replicas: usize,
-    /// How large its disk is, where that is told, in bytes.
+    /// The disk's capacity in bytes, if reported.
     pub total: Option<i64>,
-    /// How much of it is free, where that is told, in bytes.
+    /// The disk's free space in bytes, if reported.
     pub usable: Option<i64>,
 }
 
-/// A topic.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Topic {
-    /// Its name.
     pub name: String,
-    /// Whether it is one of Kafka's own.
     pub is_internal: bool,
-    /// Its `min.insync.replicas`, where that is told.
+    /// `min.insync.replicas`, if reported.
     pub min_isr: Option<usize>,
-    /// Its partitions, in order.
+    /// Sorted by index.
     pub partitions: Vec<Partition>,
 }
 
-/// A partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Partition {
-    /// Its number.
     pub index: i32,
-    /// Who leads it.
     pub leader: Option<i32>,
-    /// Its replicas, the preferred leader first. Those that a reassignment adds are left out.
+    /// The replicas, preferred leader first. Excludes those that a reassignment is adding.
     pub replicas: Vec<i32>,
-    /// Those of them that are in sync.
     pub isr: Vec<i32>,
-    /// Where nobody leads: those that have every acknowledged record, as far as that is told.
+    /// For a leaderless partition, the replicas known to have every acknowledged record.
     pub eligible: Vec<i32>,
 }
 
 impl Partition {
-    /// How many replicas must be in sync for a record with acks=all. Kafka asks for no more than
-    /// there are.
+    /// Returns the ISR size that `acks=all` requires. Kafka caps it at the number of replicas.
     pub fn needed(&self, topic: &Topic) -> usize {
         topic.min_isr.unwrap_or(1).min(self.replicas.len())
     }
 }
 
-/// A partition's name: its topic and its number.
+/// A topic name and partition index.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionId {
-    /// The topic.
     pub topic: String,
-    /// The number.
     pub index: i32,
 }
 
@@ -153,42 +136,40 @@ impl Display for PartitionId {
     }
 }
 
-/// Every group at one moment.
+/// A sample of all groups.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct GroupsLook {
-    /// How long after the first look.
+    /// The time since the first sample.
     pub after: Duration,
-    /// The groups, in the order of their names.
+    /// Sorted by name.
     pub groups: Vec<Group>,
 }
 
-/// A group at one moment.
+/// A group's state in one sample.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Group {
-    /// Its name.
     pub name: String,
-    /// Its type: `classic`, `consumer`, `share` or `streams`.
+    /// The group type: `classic`, `consumer`, `share` or `streams`.
     pub kind: String,
-    /// Kafka's name for its state.
+    /// Kafka's name for the group state.
     pub state: String,
-    /// The broker that coordinates it.
+    /// The coordinator's broker id.
     pub coordinator: i32,
-    /// Its members' ids, and who they are. Those of streams groups are not told.
+    /// Maps each member id to its client id and host. Empty for streams groups.
     pub members: BTreeMap<String, String>,
-    /// Changes whenever the group has come to new assignments.
+    /// A value that changes with every completed rebalance.
     pub generation: u64,
-    /// Where it is in each partition that it reads, or has read.
+    /// The group's position in each partition that is assigned or has a committed offset.
     pub positions: BTreeMap<PartitionId, Place>,
 }
 
 impl Group {
-    /// How many records it has not read; `None` when that is not known of any partition.
+    /// Returns the total lag, or `None` if no partition's lag is known.
     pub fn lag(&self) -> Option<i64> {
         let known = self.positions.values().filter_map(|position| position.lag);
         known.fold(None, |sum, lag| Some(sum.unwrap_or(0) + lag))
     }
 
-    /// Whether it is changing hands at this moment.
     pub fn is_rebalancing(&self) -> bool {
         matches!(
             self.state.as_str(),
@@ -197,73 +178,69 @@ impl Group {
     }
 }
 
-/// Where a group is in a partition.
+/// A group's position in a partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Place {
-    /// What it has committed: the next offset that it will read.
+    /// The committed offset, which is the next offset to consume.
     pub committed: Option<i64>,
-    /// The partition's end.
+    /// The partition's end offset.
     pub end: Option<i64>,
-    /// How many records lie between.
+    /// The number of records between the two.
     pub lag: Option<i64>,
-    /// The member that reads it.
+    /// The assigned member.
     pub member: Option<String>,
 }
 
-/// A transaction that is open, and should no longer be.
+/// A transaction that should have completed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Transaction {
-    /// Its coordinator knows it, and it has been open for longer than is allowed.
+    /// A transaction known to its coordinator that has been open for longer than the threshold.
     Long {
-        /// Its transactional id.
+        /// The transactional id.
         id: String,
-        /// Kafka's name for its state.
+        /// Kafka's name for the transaction state.
         state: String,
-        /// When it began, in milliseconds since 1970.
+        /// The start time in milliseconds since the Unix epoch.
         since: Option<i64>,
-        /// The partitions that wait for its end.
+        /// The partitions that it blocks.
         partitions: Vec<PartitionId>,
     },
-    /// Its coordinator does not know that it reached this partition, and so will never end it
-    /// there.
+    /// A transaction whose coordinator does not know that it wrote to this partition, and so will
+    /// never write its marker there.
     Hanging {
-        /// The partition.
         partition: PartitionId,
-        /// Its producer's id.
+        /// The producer id.
         producer: i64,
-        /// Where it begins.
         start_offset: i64,
-        /// When its last record was written, in milliseconds since 1970.
+        /// The timestamp of its last record, in milliseconds since the Unix epoch.
         since: Option<i64>,
     },
 }
 
-/// The controllers.
+/// The state of the controller quorum.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Quorum {
-    /// Nobody tells of them.
+    /// The quorum could not be inspected.
     #[default]
     Unknown,
-    /// The broker that was asked hears none, and why.
+    /// The broker could not reach a controller. Contains the error.
     Silent(String),
-    /// They answer.
+    /// The quorum responded.
     Seen {
-        /// Who leads.
         leader: i32,
-        /// Those that vote, in the order of their ids.
+        /// Sorted by id.
         voters: Vec<Voter>,
     },
 }
 
-/// A controller that votes.
+/// A voter in the controller quorum.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Voter {
-    /// Its id.
     pub id: i32,
-    /// How many records of the metadata it lacks.
+    /// The lag in metadata records.
     pub behind: i64,
-    /// When it last had all of them, in milliseconds since 1970.
+    /// The last caught-up timestamp, in milliseconds since the Unix epoch.
     pub caught_up: Option<i64>,
-    /// How long before the leader's last word that was, in milliseconds.
+    /// The time from `caught_up` to the leader's own timestamp, in milliseconds.
     pub late: Option<i64>,
 }

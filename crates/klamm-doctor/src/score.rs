@@ -1,18 +1,19 @@
-//! How healthy a cluster is, in one number and one word.
+//! The health score and level of a cluster.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 use crate::findings::{Area, Finding, Severity};
 
-/// How a cluster is, in a word.
+/// The overall health of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// There is nothing to do.
+    /// No action is needed.
     Healthy,
-    /// It works, and the next failure will hurt, or somebody is left behind.
+    /// The cluster works, but the next failure will cause harm, or a replica or consumer is falling
+    /// behind.
     AtRisk,
-    /// Clients are refused, or records are at stake.
+    /// Requests are failing, or data is at risk.
     Failing,
 }
 
@@ -26,18 +27,16 @@ impl Display for Level {
     }
 }
 
-/// How healthy a cluster is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Score {
-    /// From 0 to 100, where nothing is wrong.
+    /// From 0 to 100, where 100 means no findings.
     pub points: u32,
-    /// In a word.
     pub level: Level,
-    /// What each area has cost.
+    /// The points deducted for each area.
     pub lost: BTreeMap<Area, u32>,
 }
 
-/// What a finding costs.
+/// Returns the points deducted for a finding.
 const fn cost(severity: Severity) -> u32 {
     match severity {
         Severity::Critical => 40,
@@ -46,7 +45,7 @@ const fn cost(severity: Severity) -> u32 {
     }
 }
 
-/// Adds up what is wrong.
+/// Computes the score from the findings.
 pub fn score(findings: &[Finding]) -> Score {
     let mut lost: BTreeMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
     for finding in findings {

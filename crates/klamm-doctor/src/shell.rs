@@ -1,44 +1,44 @@
-//! Commands that can be pasted into a shell, whatever topics and groups are called.
+//! Builds shell commands that are safe to paste, whatever characters the topic and group names
+//! contain.
 
 use std::fmt::{Display, Write as _};
 
-/// A command of one of Kafka's tools, word by word.
+/// A builder for the command line of one of Kafka's tools.
 #[derive(Debug, Clone)]
 pub(crate) struct Tool {
     text: String,
 }
 
 impl Tool {
-    /// Begins the command of a tool, such as `kafka-topics`, for a cluster.
+    /// Starts the command for a tool such as `kafka-topics`.
     pub(crate) fn new(name: &str, bootstrap: &str) -> Self {
         Self { text: format!("{name}.sh") }.with("--bootstrap-server", bootstrap)
     }
 
-    /// Begins the command of a tool whose first word says what to do.
+    /// Starts the command for a tool that takes a subcommand before its options.
     pub(crate) fn verb(name: &str, verb: &str, bootstrap: &str) -> Self {
         Self { text: format!("{name}.sh {verb}") }.with("--bootstrap-server", bootstrap)
     }
 
-    /// Adds words that are none of somebody else's choice.
+    /// Appends arguments without quoting them. They must not contain untrusted input.
     pub(crate) fn words(mut self, words: &str) -> Self {
         let _ = write!(self.text, " {words}");
         self
     }
 
-    /// Adds an option and its value.
+    /// Appends an option and its quoted value.
     pub(crate) fn with(mut self, option: &str, value: impl Display) -> Self {
         let _ = write!(self.text, " {option} {}", quote(&value.to_string()));
         self
     }
 
-    /// The command.
     pub(crate) fn text(self) -> String {
         self.text
     }
 }
 
-/// A word as a shell reads it back. Control characters, which a terminal might obey, are written as
-/// bash and zsh know them.
+/// Quotes a shell argument. Control characters, which a terminal might interpret, are escaped with
+/// the `$'…'` syntax of bash and zsh.
 pub(crate) fn quote(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {

@@ -1,13 +1,14 @@
-//! From where on something is wrong: a small file in KDL.
+//! Warning thresholds, and the KDL file that overrides them.
 
 use kdl::KdlDocument;
 
-/// A text longer than this, in bytes, has no thresholds.
+/// Maximum size of a thresholds file, in bytes.
 const MAX_LEN: usize = 1 << 16;
 
 macro_rules! thresholds {
     ($($(#[doc = $doc:literal])* $field:ident $name:literal $default:literal;)*) => {
-        /// From where on something is wrong. [`parse`](Self::parse) reads them from a file.
+        /// The limits above which a finding is reported. [`parse`](Self::parse) reads them from a
+        /// file.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub struct Thresholds {
             $($(#[doc = $doc])* pub $field: u64,)*
@@ -19,7 +20,7 @@ macro_rules! thresholds {
             }
         }
 
-        /// The words of a file.
+        /// The threshold names that a file may contain.
         const NAMES: &[&str] = &[$($name),*];
 
         impl Thresholds {
@@ -31,50 +32,51 @@ macro_rules! thresholds {
 }
 
 thresholds! {
-    /// A group may be so many records behind.
+    /// Maximum lag of a group, in records.
     lag_records "lag-records" 10_000;
-    /// A group may rebalance in fewer looks than this.
+    /// Number of samples with a rebalance at which a group is reported.
     rebalances "rebalances" 2;
-    /// A transaction may be open for so many seconds.
+    /// Maximum age of an open transaction, in seconds.
     transaction_seconds "transaction-seconds" 900;
-    /// A controller may be so many seconds late.
+    /// Maximum lag of a controller, in seconds.
     controller_seconds "controller-seconds" 10;
-    /// So much of a disk may be used.
+    /// Maximum disk usage, in percent.
     disk_percent "disk-percent" 90;
-    /// A broker that leads so much more than the mean is too busy, if
+    /// Maximum percentage by which a broker's leader count may exceed the mean.
     leader_skew_percent "leader-skew-percent" 50;
-    /// that is more than so many partitions.
+    /// Leader skew of up to this many partitions is ignored.
     leader_skew_partitions "leader-skew-partitions" 10;
-    /// A broker or a log directory that has so much more data than the mean is too full, if
+    /// Maximum percentage by which the size of a broker or log directory may exceed the mean.
     size_skew_percent "size-skew-percent" 100;
-    /// that is more than so many MiB.
+    /// Size skew of up to this many MiB is ignored.
     size_skew_mib "size-skew-mib" 1_024;
 }
 
 impl Thresholds {
-    /// Reads a file: a name and a number a line, such as `lag-records 5000`. What it does not name
-    /// stays as it is.
+    /// Parses a file with one name and number per line, such as `lag-records 5000`. Other
+    /// thresholds keep their defaults.
     ///
     /// # Errors
-    /// What is wrong first, and its line.
+    ///
+    /// Returns the first error, with its line number.
     pub fn parse(text: &str) -> Result<Self, String> {
         if text.len() > MAX_LEN {
-            return Err(format!("is longer than {MAX_LEN} bytes, and has no thresholds"));
+            return Err(format!("not a thresholds file: larger than {MAX_LEN} bytes"));
         }
         let line =
             |offset: usize| text.as_bytes().iter().take(offset).filter(|byte| **byte == b'\n').count() + 1;
-        // Blocks have no place here, and the parser recurses into them.
+        // Reject blocks before parsing: they are not valid here, and the parser recurses into them.
         if let Some(offset) = text.find('{') {
             return Err(format!(
-                "line {}: a threshold is a name and a number, without a block",
+                "line {}: blocks are not allowed; a threshold is a name and a number",
                 line(offset)
             ));
         }
         let document = KdlDocument::parse_v2(text).map_err(|error| {
             let Some(first) = error.diagnostics.into_iter().min_by_key(|one| one.span.offset()) else {
-                return "is not KDL".to_owned();
+                return "invalid KDL".to_owned();
             };
-            let what = first.message.unwrap_or_else(|| "this is not KDL".to_owned());
+            let what = first.message.unwrap_or_else(|| "invalid KDL".to_owned());
             format!("line {}: {what}", line(first.span.offset()))
         })?;
         let mut thresholds = Self::default();
@@ -82,26 +84,26 @@ impl Thresholds {
             let name = node.name().value();
             let wrong = |what: String| Err(format!("line {}: {what}", line(node.name().span().offset())));
             let Some(field) = thresholds.field(name) else {
-                return wrong(format!("there is no threshold {name:?}, only {}", NAMES.join(", ")));
+                return wrong(format!("unknown threshold {name:?}; expected one of {}", NAMES.join(", ")));
             };
             let value = match node.entries() {
                 [entry] if entry.name().is_none() => entry.value().as_integer(),
                 _ => None,
             };
             let Some(value) = value.and_then(|value| u64::try_from(value).ok()) else {
-                return wrong(format!("{name} needs one whole number from 0 on, such as {name} {field}"));
+                return wrong(format!("{name} requires one non-negative integer, such as {name} {field}"));
             };
             *field = value;
         }
         Ok(thresholds)
     }
 
-    /// Whether one of some brokers leads far more than the mean.
+    /// Returns whether any broker's leader count is far above the mean.
     pub(crate) fn is_leader_skewed(&self, led: impl Iterator<Item = i64>) -> bool {
         is_skewed(led, self.leader_skew_percent, self.leader_skew_partitions as f64)
     }
 
-    /// Whether one of some sizes, in bytes, is far above the mean.
+    /// Returns whether any of the sizes, in bytes, is far above the mean.
     pub(crate) fn is_size_skewed(&self, sizes: impl Iterator<Item = i64>) -> bool {
         is_skewed(sizes, self.size_skew_percent, self.size_skew_mib as f64 * 1_048_576.0)
     }
@@ -129,15 +131,19 @@ mod tests {
     fn what_is_wrong_is_told_with_its_line() {
         let wrong = |text: &str| Thresholds::parse(text).unwrap_err();
         assert!(
-            wrong("lag-records 5\nlag 7").starts_with("line 2: there is no threshold \"lag\", only lag-rec")
+            wrong("lag-records 5\nlag 7")
+                .starts_with("line 2: unknown threshold \"lag\"; expected one of lag-rec")
         );
         for value in ["", "-1", "many", "1 2", "at=1", "1.5", "99999999999999999999999"] {
             let said = wrong(&format!("\n\nlag-records {value}"));
-            assert!(said.starts_with("line 3: lag-records needs one whole number"), "{value}: {said}");
+            assert!(
+                said.starts_with("line 3: lag-records requires one non-negative integer"),
+                "{value}: {said}"
+            );
         }
         assert!(wrong("lag-records 5\n)").starts_with("line 2: "), "{}", wrong("lag-records 5\n)"));
-        assert!(wrong(&"a {".repeat(10_000)).starts_with("line 1: a threshold is"));
-        assert!(wrong(&"a\n".repeat(1 << 16)).starts_with("is longer than"));
+        assert!(wrong(&"a {".repeat(10_000)).starts_with("line 1: blocks are not allowed"));
+        assert!(wrong(&"a\n".repeat(1 << 16)).starts_with("not a thresholds file: larger than"));
     }
 
     #[test]

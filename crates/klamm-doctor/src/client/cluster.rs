@@ -1,4 +1,4 @@
-//! A cluster: its brokers, who leads what, and a connection to each broker that was needed.
+//! A cluster client: broker addresses, partition leaders, and lazily opened broker connections.
 
 use std::collections::BTreeMap;
 
@@ -12,29 +12,28 @@ use klamm_wire::messages::{
 
 use super::{Access, Connection, Patience, check};
 
-/// A topic's partitions in order, as Metadata describes them.
+/// A topic's partitions from a Metadata response, sorted by index.
 #[derive(Debug, Clone)]
 pub struct Topic {
-    /// The partitions.
     pub partitions: Vec<Partition>,
 }
 
-/// One partition, as Metadata describes it.
+/// A partition from a Metadata response.
 #[derive(Debug, Clone)]
 pub struct Partition {
-    /// Its number.
     pub index: i32,
-    /// The broker that leads it, -1 where none does.
+    /// The leader's broker id, or -1 if there is no leader.
     pub leader: i32,
 }
 
 impl Partition {
-    /// The broker that leads it.
+    /// Returns the leader's broker id.
     ///
     /// # Errors
-    /// Nobody does.
+    ///
+    /// Returns an error if the partition has no leader.
     pub fn led_by(&self, topic: &str) -> anyhow::Result<i32> {
-        ensure!(self.leader >= 0, "{topic}-{} has no leader; klamm doctor says more", self.index);
+        ensure!(self.leader >= 0, "{topic}-{} has no leader; run `klamm doctor` for details", self.index);
         Ok(self.leader)
     }
 }
@@ -43,13 +42,13 @@ impl Partition {
 #[derive(Debug, Clone, Copy)]
 #[repr(i64)]
 pub enum Position {
-    /// The end.
+    /// The end of the log.
     Latest = -1,
-    /// The first offset that is still there.
+    /// The log start offset.
     Earliest = -2,
 }
 
-/// A cluster, reached through any of its brokers.
+/// A client for a cluster, bootstrapped from any of its brokers.
 #[derive(Debug)]
 pub struct Cluster {
     access: Access,
@@ -59,42 +58,46 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Connects to the first broker of a comma-separated list that answers, where nobody has to log
-    /// in.
+    /// Connects over `PLAINTEXT` to the first reachable broker of a comma-separated list.
     ///
     /// # Errors
-    /// As [`Connection::open`], about the first of them.
+    ///
+    /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
     pub fn connect(bootstrap: &str) -> anyhow::Result<Self> {
         Self::enter(bootstrap, Access::default())
     }
 
-    /// Connects to the first broker of a comma-separated list that answers, and gets in there and
-    /// everywhere as `access` says.
+    /// Connects to the first reachable broker of a comma-separated list. `security` applies to this
+    /// and all later connections.
     ///
     /// # Errors
-    /// As [`Connection::open`], about the first of them.
+    ///
+    /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
     pub fn enter(bootstrap: &str, access: Access) -> anyhow::Result<Self> {
         let seed = Connection::open_any(bootstrap, &access, Patience::default())?;
         Ok(Self { access, seed, brokers: BTreeMap::new(), connections: BTreeMap::new() })
     }
 
-    /// Asks any broker.
+    /// Sends a request to the bootstrap broker.
     ///
     /// # Errors
-    /// As [`Connection::ask`].
+    ///
+    /// See [`Connection::send`].
     pub fn ask<R: Request>(&mut self, newest: i16, request: &R) -> anyhow::Result<R::Response> {
         self.seed.ask(newest, request)
     }
 
-    /// A connection to one broker.
+    /// Returns the connection to a broker, opening it if needed.
     ///
     /// # Errors
-    /// There is no such broker, or it cannot be reached.
+    ///
+    /// Returns an error if the broker is unknown or unreachable.
     pub fn broker(&mut self, id: i32) -> anyhow::Result<&mut Connection> {
         if !self.brokers.contains_key(&id) {
             self.metadata(Some(Vec::new()), false)?;
         }
-        let address = self.brokers.get(&id).with_context(|| format!("there is no broker {id}"))?;
+        let address =
+            self.brokers.get(&id).with_context(|| format!("broker {id} is not in the cluster metadata"))?;
         match self.connections.entry(id) {
             std::collections::btree_map::Entry::Occupied(entry) => Ok(entry.into_mut()),
             std::collections::btree_map::Entry::Vacant(entry) => {
@@ -103,24 +106,27 @@ impl Cluster {
         }
     }
 
-    /// The ids of the brokers that are up.
+    /// Returns the ids of the live brokers.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    ///
+    /// See [`send`](Self::send).
     pub fn broker_ids(&mut self) -> anyhow::Result<Vec<i32>> {
         self.metadata(Some(Vec::new()), false)?;
         Ok(self.brokers.keys().copied().collect())
     }
 
-    /// Forgets connections, so that the next use opens new ones: after an error on one.
+    /// Drops the broker connections, so that they are reopened on next use. Call this after a
+    /// connection error.
     pub fn reconnect(&mut self) {
         self.connections.clear();
     }
 
-    /// Metadata of some topics, or of all with `None`.
+    /// Fetches the metadata of the given topics, or of all topics for `None`.
     ///
     /// # Errors
-    /// As [`ask`](Self::ask).
+    ///
+    /// See [`send`](Self::send).
     pub fn metadata(
         &mut self,
         topics: Option<Vec<String>>,
@@ -142,17 +148,18 @@ impl Cluster {
         Ok(response)
     }
 
-    /// A topic's partitions; with `create`, a topic that does not exist is created where the
-    /// cluster allows that.
+    /// Returns a topic's partitions. With `create`, a missing topic is auto-created if the cluster
+    /// allows it.
     ///
     /// # Errors
-    /// There is no such topic.
+    ///
+    /// Returns an error if the topic does not exist.
     pub fn topic(&mut self, name: &str, create: bool) -> anyhow::Result<Topic> {
-        // A topic that was just created by being asked for has its leaders a moment later.
+        // Retry, because an auto-created topic has no leaders at first.
         for attempt in 0.. {
             let response = self.metadata(Some(vec![name.to_owned()]), create)?;
             let Some(topic) = response.topics.into_iter().next() else {
-                bail!("the broker says nothing of topic {name}");
+                bail!("the Metadata response does not contain topic {name}");
             };
             let mut partitions: Vec<_> = topic
                 .partitions
@@ -177,13 +184,15 @@ impl Cluster {
             }
             std::thread::sleep(std::time::Duration::from_millis(20));
         }
-        unreachable!("the loop ends by returning")
+        unreachable!("the loop always returns")
     }
 
-    /// The offset at one end of some partitions of a topic.
+    /// Returns the earliest or latest offsets of the given partitions.
     ///
     /// # Errors
-    /// There is no leader, or it cannot be reached, or refuses.
+    ///
+    /// Returns an error if a partition has no leader, or its leader is unreachable or responds with
+    /// an error.
     pub fn offsets(
         &mut self,
         name: &str,
@@ -206,32 +215,34 @@ impl Cluster {
                 ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
             let response = self.broker(leader)?.ask(7, &request)?;
             for partition in response.topics.into_iter().flat_map(|topic| topic.partitions) {
-                check(partition.error_code, None)
-                    .with_context(|| format!("offset of {name}-{}", partition.partition_index))?;
+                check(partition.error_code, None).with_context(|| {
+                    format!("cannot list the offset of {name}-{}", partition.partition_index)
+                })?;
                 offsets.insert(partition.partition_index, partition.offset);
             }
         }
         Ok(offsets)
     }
 
-    /// The broker that coordinates a group.
+    /// Returns the broker id of a group's coordinator.
     ///
     /// # Errors
-    /// There is no coordinator.
+    ///
+    /// Returns an error if no coordinator is available.
     pub fn coordinator(&mut self, group: &str) -> anyhow::Result<i32> {
-        // A cluster that never had a group creates `__consumer_offsets` now, and answers once it
-        // exists.
+        // Retry, because a cluster that has never had a group must first create
+        // `__consumer_offsets`.
         for attempt in 0.. {
             let key = StrBytes::from_string(group.to_owned());
             let response = self.seed.ask(3, &FindCoordinatorRequest::default().with_key(key))?;
             // COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE
             if !matches!(response.error_code, 14 | 15) || attempt == 50 {
                 check(response.error_code, response.error_message.as_deref())
-                    .with_context(|| format!("coordinator of group {group}"))?;
+                    .with_context(|| format!("cannot find the coordinator of group {group}"))?;
                 return Ok(response.node_id.0);
             }
             std::thread::sleep(std::time::Duration::from_millis(20));
         }
-        unreachable!("the loop ends by returning")
+        unreachable!("the loop always returns")
     }
 }

@@ -1,4 +1,4 @@
-//! One connection to one broker.
+//! A connection to one broker.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, Str
 use klamm_access::{Access, Channel, Failure, Patience};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
 
-/// A connection, and the versions that its broker serves.
+/// A broker connection, with the API versions that the broker supports.
 #[derive(Debug)]
 pub struct Connection {
     address: String,
@@ -17,15 +17,18 @@ pub struct Connection {
     patience: Patience,
     versions: BTreeMap<i16, (i16, i16)>,
     correlation_id: i32,
-    /// Whether it can no longer be used: what comes next may answer an earlier request.
+    /// Whether the connection is unusable, because the next frame may be the response to an earlier
+    /// request.
     is_broken: bool,
 }
 
 impl Connection {
-    /// Connects to `host:port`, gets in as `access` says, and asks what the broker serves.
+    /// Connects to `host:port` using `security`, and fetches the broker's API versions.
     ///
     /// # Errors
-    /// Nobody answers there in time, or not as a Kafka broker does that lets this client in.
+    ///
+    /// Returns an error if the connection or authentication fails or times out, or if the peer is
+    /// not a Kafka broker.
     pub fn open(address: &str, access: &Access, patience: Patience) -> anyhow::Result<Self> {
         let mut connection = Self {
             address: address.to_owned(),
@@ -38,17 +41,18 @@ impl Connection {
         };
         let served = connection
             .round_trip(0, &ApiVersionsRequest::default())
-            .with_context(|| format!("{address} does not answer like a Kafka broker"))?;
+            .with_context(|| format!("{address} did not respond like a Kafka broker"))?;
         super::check(served.error_code, None)?;
         connection.versions =
             served.api_keys.iter().map(|api| (api.api_key, (api.min_version, api.max_version))).collect();
         Ok(connection)
     }
 
-    /// Connects to the first broker of a comma-separated list that answers.
+    /// Connects to the first reachable broker of a comma-separated list.
     ///
     /// # Errors
-    /// As [`open`](Self::open), about the first of them.
+    ///
+    /// If no broker is reachable, returns the error of [`open`](Self::open) for the first one.
     pub fn open_any(addresses: &str, access: &Access, patience: Patience) -> anyhow::Result<Self> {
         let mut failure = None;
         for address in addresses.split(',').map(str::trim).filter(|address| !address.is_empty()) {
@@ -60,10 +64,11 @@ impl Connection {
         Err(failure.unwrap_or_else(|| anyhow::anyhow!("no bootstrap address was given")))
     }
 
-    /// Connects anew, if an earlier request was not answered.
+    /// Reconnects if an earlier request got no response.
     ///
     /// # Errors
-    /// As [`open`](Self::open).
+    ///
+    /// See [`open`](Self::open).
     pub fn mend(&mut self) -> anyhow::Result<()> {
         if self.is_broken {
             *self = Self::open(&self.address, &self.access, self.patience)?;
@@ -71,37 +76,40 @@ impl Connection {
         Ok(())
     }
 
-    /// Asks, in the newest version up to `newest` that the broker serves.
+    /// Sends a request, using the highest version up to `max_version` that the broker supports.
     ///
     /// # Errors
-    /// The broker does not serve such a version, does not answer in time, or the answer cannot be
-    /// read.
+    ///
+    /// Returns an error if there is no such version, the request times out, or the response cannot
+    /// be decoded.
     pub fn ask<R: Request>(&mut self, newest: i16, request: &R) -> anyhow::Result<R::Response> {
         let version = self.version::<R>(newest)?;
         self.round_trip(version, request)
     }
 
-    /// The version that [`ask`](Self::ask) would speak.
+    /// Returns the version that [`send`](Self::send) would use.
     ///
     /// # Errors
-    /// The broker serves none that this program speaks.
+    ///
+    /// Returns an error if the broker and this client have no version in common.
     pub fn version<R: Request>(&self, newest: i16) -> anyhow::Result<i16> {
         let name = ApiKey::try_from(R::KEY).map_or_else(|()| R::KEY.to_string(), |key| format!("{key:?}"));
         let Some(&(min, max)) = self.versions.get(&R::KEY) else {
-            bail!("this broker does not serve {name}");
+            bail!("the broker does not support {name}");
         };
         let ours = R::VERSIONS;
         let version = max.min(newest).min(ours.max);
         ensure!(
             version >= min && version >= ours.min,
-            "this broker serves {name} in versions {min} to {max}, and this program speaks {} to {newest}",
+            "the broker supports {name} versions {min} to {max}, but this client supports {} to \
+             {newest}",
             ours.min
         );
         Ok(version)
     }
 
     fn round_trip<R: Request>(&mut self, version: i16, request: &R) -> anyhow::Result<R::Response> {
-        ensure!(!self.is_broken, "the connection broke at an earlier request");
+        ensure!(!self.is_broken, "the connection failed during an earlier request");
         self.correlation_id += 1;
         let header = RequestHeader::default()
             .with_request_api_key(R::KEY)
@@ -117,21 +125,25 @@ impl Connection {
         self.is_broken = true;
         let mut response = self.channel.exchange(&frame).map_err(|failure| self.explain(failure))?;
         let header = ResponseHeader::decode(&mut response, R::Response::header_version(version))?;
-        ensure!(header.correlation_id == self.correlation_id, "the broker answered another request");
+        ensure!(
+            header.correlation_id == self.correlation_id,
+            "the response has an unexpected correlation id"
+        );
         self.is_broken = false;
         R::Response::decode(&mut response, version)
     }
 
-    /// What it may mean that the broker closed the connection instead of an answer.
+    /// Adds the likely cause if the broker closed the connection instead of responding.
     fn explain(&self, failure: Failure) -> anyhow::Error {
         match (failure, self.correlation_id) {
             (Failure::Closed, 1) if self.access.credentials().is_none() => {
-                anyhow!("it closed the connection: it asks for TLS, or is older than Kafka 0.10")
+                anyhow!("the broker closed the connection: it requires TLS, or is older than Kafka 0.10")
             }
             (Failure::Closed, 2) if self.access.credentials().is_none() => {
                 match Channel::why_closed(&self.address, &self.access, self.patience) {
                     Failure::Closed => anyhow!(
-                        "the broker closed the connection at the first request: it may ask for a login (SASL)"
+                        "the broker closed the connection on the first request: it may require SASL \
+                         authentication"
                     ),
                     failure => failure.into(),
                 }

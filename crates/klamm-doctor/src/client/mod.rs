@@ -1,5 +1,5 @@
-//! A small client for any Kafka cluster: blocking, one request at a time, the newest versions that
-//! both sides know.
+//! A small blocking client for any Kafka cluster. It sends one request at a time, using the highest
+//! API version that both sides support.
 
 mod cluster;
 mod connection;
@@ -10,10 +10,12 @@ pub use klamm_access::{Access, AccessError, Patience};
 
 use klamm_wire::ErrorCode;
 
-/// Tells an answer from a refusal.
+/// Converts a response's error code to a `Result`.
 ///
 /// # Errors
-/// Kafka's name for the code, and its message where it sent one, unless the code is NONE.
+///
+/// Unless the code is `NONE`, returns Kafka's name for it, with the broker's message if there is
+/// one.
 pub fn check(code: i16, message: Option<&str>) -> anyhow::Result<()> {
     match (ErrorCode::from_code(code), message.filter(|message| !message.is_empty())) {
         (Some(ErrorCode::None), _) => Ok(()),

@@ -1,13 +1,11 @@
-//! Brokers that have to do more than others.
+//! Findings about uneven load across brokers.
 
 use std::collections::BTreeMap;
 
 use super::placement::place_anew;
 use super::{Area, Case, Finding, Severity, Subject, bytes, count};
 
-/// What to do about it.
-const ADVICE: &str =
-    "Have partitions placed anew: the first command proposes a plan, and the second carries it out.";
+const ADVICE: &str = "Reassign partitions: the first command generates a plan, and the second executes it.";
 
 fn place_all_anew(case: Case<'_>) -> Vec<String> {
     place_anew(case, case.seen.topics.iter().filter(|topic| !topic.is_internal)).into()
@@ -34,18 +32,20 @@ pub(super) fn leaders(case: Case<'_>) -> Option<Finding> {
         kind: "leaders-uneven",
         severity: Severity::Notice,
         area: Area::Balance,
-        title: "Some brokers lead far more partitions than others".to_owned(),
-        meaning: "Clients read from and write to leaders: these brokers are busy while others rest.",
+        title: "Partition leadership is unevenly distributed across brokers".to_owned(),
+        meaning: "Clients produce to and fetch from leaders, so some brokers are busy while others are idle.",
         since: None,
         subjects: subjects.into_iter().map(subject).collect(),
-        advice: format!("{ADVICE} Once the replicas are there, the third has the preferred ones lead."),
+        advice: format!(
+            "{ADVICE} Once the reassignment has finished, the third runs a preferred leader election."
+        ),
         commands,
         otherwise: None,
     })
 }
 
 pub(super) fn sizes(case: Case<'_>) -> Option<Finding> {
-    // One that does not tell its size has not the size 0.
+    // Skip brokers that did not report their size, instead of counting them as empty.
     let told = || case.seen.brokers.iter().filter(|broker| !broker.directories.is_empty());
     if !case.limits.is_size_skewed(told().map(|broker| broker.size())) {
         return None;
@@ -56,8 +56,8 @@ pub(super) fn sizes(case: Case<'_>) -> Option<Finding> {
         kind: "sizes-uneven",
         severity: Severity::Notice,
         area: Area::Balance,
-        title: "Some brokers have far more data than others".to_owned(),
-        meaning: "Their disks are full first, and they take longest to come back.",
+        title: "Data is unevenly distributed across brokers".to_owned(),
+        meaning: "The brokers with the most data fill their disks first, and take the longest to recover.",
         since: None,
         subjects: brokers
             .iter()

@@ -1,11 +1,12 @@
-//! Brokers that cannot be reached, or are away.
+//! Findings about unreachable or offline brokers.
 
 use super::placement::place_anew;
 use super::{Area, Case, Finding, Otherwise, Severity, Subject, count, list};
 use crate::observed::Topic;
 use crate::shell::Tool;
 
-/// The most common trouble of all: clients reach the first broker, and then nobody.
+/// Detects the most common problem: clients can reach the bootstrap broker, but not the advertised
+/// addresses.
 pub(super) fn unreachable(case: Case<'_>) -> Option<Finding> {
     let subject = |broker: &crate::observed::Broker| {
         let why = broker.unreachable.as_ref()?;
@@ -19,23 +20,22 @@ pub(super) fn unreachable(case: Case<'_>) -> Option<Finding> {
         kind: "unreachable",
         severity: Severity::Critical,
         area: Area::Brokers,
-        title: format!(
-            "{} cannot be reached at the address that clients are told",
-            count(subjects.len(), "broker")
-        ),
-        meaning: "Clients connect to the address that the cluster tells them, not to the one that they were given. \
-                  What these brokers lead can be neither read nor written from here.",
+        title: format!("{} unreachable at the advertised address", count(subjects.len(), "broker")),
+        meaning: "After bootstrapping, clients connect to each broker's advertised address. Partitions led \
+             by these brokers cannot be read or written from this host.",
         since: None,
         subjects,
-        advice: "Set advertised.listeners in the server.properties of each to an address that its clients reach, and start \
-                 it again. If the address is right, look whether the broker hangs, or a firewall is between."
+        advice: "Set advertised.listeners in each broker's server.properties to an address that clients \
+             can reach, and restart the broker. If the address is correct, check whether the broker is \
+             hung or a firewall blocks the connection."
             .to_owned(),
         commands: vec![START.to_owned()],
         otherwise: None,
     })
 }
 
-/// On the broker's own machine, in the folder of Kafka's distribution.
+/// The command that starts a broker. Run it on the broker's host, in the Kafka installation
+/// directory.
 pub(super) const START: &str = "bin/kafka-server-start.sh -daemon config/server.properties";
 
 pub(super) fn absent(case: Case<'_>) -> Option<Finding> {
@@ -50,24 +50,26 @@ pub(super) fn absent(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Warning,
         area: Area::Brokers,
         title: format!(
-            "{} not in the cluster",
+            "{} offline",
             match absent.len() {
                 1 => format!("Broker {gone} is"),
                 _ => format!("Brokers {} are", list(absent)),
             }
         ),
-        meaning: "It has stopped, or the controller no longer hears of it. Its replicas fall behind.",
+        meaning: "The broker has stopped, or its heartbeats no longer reach the controller. Its replicas \
+             are falling behind.",
         since: None,
         subjects: absent.iter().map(held).collect(),
-        advice: "Start it on its machine. If that is gone for good, start another with the same node.id."
+        advice: "Start the broker on its host. If the host is permanently lost, start a replacement with \
+             the same node.id."
             .to_owned(),
         commands: vec![START.to_owned()],
         otherwise: do_without(case),
     })
 }
 
-/// Moves the replicas of brokers that are away to others, where there are enough, and has the
-/// cluster forget them.
+/// Returns the commands that move replicas off the offline brokers and unregister them, if enough
+/// brokers remain.
 fn do_without(case: Case<'_>) -> Option<Otherwise> {
     let absent = &case.seen.absent;
     let is_held = |topic: &&Topic| {
@@ -85,7 +87,7 @@ fn do_without(case: Case<'_>) -> Option<Otherwise> {
     let unregister = |id| Tool::verb("kafka-cluster", "unregister", &case.seen.bootstrap).with("--id", id);
     commands.extend(absent.iter().map(|id| unregister(id).text()));
     Some(Otherwise {
-        when: "If it shall not come back, move its replicas to others and forget it".to_owned(),
+        when: "If the broker will not return, reassign its replicas and unregister it".to_owned(),
         command: commands.join(" && "),
     })
 }

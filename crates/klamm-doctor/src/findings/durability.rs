@@ -1,4 +1,4 @@
-//! Topics that the next failure will hurt.
+//! Findings about topics that would not tolerate a broker failure.
 
 use std::collections::BTreeMap;
 
@@ -9,16 +9,17 @@ use super::{Area, Case, Finding, Severity, Subject, count};
 use crate::observed::Topic;
 use crate::shell::quote;
 
-/// As many replicas as Kafka's own topics have.
+/// The recommended replication factor, which is the one of Kafka's internal topics.
 const REPLICAS: usize = 3;
-/// How many topics get a command each.
+/// Maximum number of topics for which a command is suggested.
 const COMMANDS: usize = 3;
 
 fn replicas(topic: &Topic) -> usize {
     topic.partitions.iter().map(|partition| partition.replicas.len()).min().unwrap_or(0)
 }
 
-/// Gives a topic's partitions more replicas, on the brokers that have the fewest.
+/// Returns a command that adds replicas to a topic's partitions, on the brokers with the fewest
+/// replicas.
 fn reassign(case: Case<'_>, topic: &Topic, held: &mut BTreeMap<i32, usize>) -> String {
     let mut partitions = Vec::new();
     for partition in &topic.partitions {
@@ -52,14 +53,15 @@ pub(super) fn one_replica(case: Case<'_>) -> Option<Finding> {
         kind: "one-replica",
         severity: Severity::Warning,
         area: Area::Durability,
-        title: format!("{} with one replica", count(topics.len(), "topic")),
-        meaning: "Each stops when its broker does, and is lost with its disk.",
+        title: format!("{} with replication factor 1", count(topics.len(), "topic")),
+        meaning: "These topics are unavailable while their broker is down, and their data is lost if its \
+             disk fails.",
         since: None,
         subjects: topics
             .iter()
             .map(|topic| Subject::new(&topic.name, count(topic.partitions.len(), "partition")))
             .collect(),
-        advice: "Give them more replicas, one topic after another.".to_owned(),
+        advice: "Increase the replication factor, one topic at a time.".to_owned(),
         commands,
         otherwise: None,
     })
@@ -67,7 +69,7 @@ pub(super) fn one_replica(case: Case<'_>) -> Option<Finding> {
 
 fn minimum(case: Case<'_>, topics: &[&Topic]) -> Vec<String> {
     let command = |topic: &&Topic| {
-        // One may be away, and an acknowledged record is on two where there are three.
+        // Tolerate one offline replica, and require two copies if there are three replicas.
         let minimum = replicas(topic).saturating_sub(1).clamp(1, 2);
         let alter = case.tool("kafka-configs").words("--alter --entity-type topics");
         let alter = alter.with("--entity-name", &topic.name);
@@ -85,8 +87,7 @@ pub(super) fn all_needed(case: Case<'_>) -> Option<Finding> {
     let brokers = case.seen.brokers.len() + case.seen.absent.len();
     let all = |topic: &&Topic| {
         let replicas = replicas(topic);
-        // Kafka's own topics in a cluster that has no broker for another replica are as they must
-        // be.
+        // Exempt internal topics that already have a replica on every broker.
         let is_forced = topic.is_internal && replicas == brokers;
         replicas > 1 && !is_forced && topic.min_isr.is_some_and(|minimum| minimum >= replicas)
     };
@@ -98,11 +99,15 @@ pub(super) fn all_needed(case: Case<'_>) -> Option<Finding> {
         kind: "min-isr-too-high",
         severity: Severity::Warning,
         area: Area::Durability,
-        title: format!("{} where every replica must be in sync", count(topics.len(), "topic")),
-        meaning: "When a single broker stops, even for an update, producers with acks=all are refused.",
+        title: format!(
+            "{} with min.insync.replicas at or above the replication factor",
+            count(topics.len(), "topic")
+        ),
+        meaning: "If a single broker stops, even for a rolling restart, acks=all writes are rejected.",
         since: None,
         subjects: topics.iter().map(with_minimum).collect(),
-        advice: "Let one be away. With two replicas, better add a third than acknowledge records that only one has."
+        advice: "Lower min.insync.replicas so that one replica can be offline. With two replicas, prefer \
+             adding a third to acknowledging writes that have only one copy."
             .to_owned(),
         commands: minimum(case, &topics),
         otherwise: None,
@@ -120,11 +125,11 @@ pub(super) fn one_is_enough(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Notice,
         area: Area::Durability,
         title: format!("{} with min.insync.replicas=1", count(topics.len(), "topic")),
-        meaning: "While the other replicas are away, a record is acknowledged that only its leader has, even with acks=all. \
-                  It is lost if that broker is.",
+        meaning: "If the followers are offline, an acks=all write is acknowledged with only one copy, and \
+             is lost if the leader fails.",
         since: None,
         subjects: topics.iter().map(with_minimum).collect(),
-        advice: "Ask for two, if records matter more than writing at any time.".to_owned(),
+        advice: "Set min.insync.replicas=2 to prefer durability over availability.".to_owned(),
         commands: minimum(case, &topics),
         otherwise: None,
     })
@@ -139,11 +144,12 @@ pub(super) fn one_broker(case: Case<'_>) -> Option<Finding> {
         kind: "one-broker",
         severity: Severity::Notice,
         area: Area::Durability,
-        title: "The cluster has one broker".to_owned(),
-        meaning: "It stops when that broker does, and is lost with its disks.",
+        title: "The cluster has only one broker".to_owned(),
+        meaning: "The cluster is unavailable while that broker is down, and its data is lost if the disks fail.",
         since: None,
         subjects: vec![Subject::new(format!("broker {}", broker.id), &broker.address)],
-        advice: "That is fine where nothing is lost with it. Else start more brokers, and give the topics more replicas."
+        advice: "This is fine if the data is expendable. Otherwise, add brokers and increase the \
+             replication factor of the topics."
             .to_owned(),
         commands: Vec::new(),
         otherwise: None,

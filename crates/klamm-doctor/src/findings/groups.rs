@@ -1,16 +1,16 @@
-//! Groups that are behind, stand still, rebalance again and again, or have no members.
+//! Findings about groups that are lagging, stalled, rebalancing repeatedly, or empty.
 
 use super::{Area, Case, Finding, Severity, Subject, count};
 use crate::observed::{Group, PartitionId, Place};
 use crate::shell::Tool;
 
-/// How many groups get a command each.
+/// Maximum number of groups for which a command is suggested.
 const COMMANDS: usize = 3;
-/// A partition that has but one record more than a group has read may end with the marker of a
-/// transaction, which nobody reads.
+/// A lag of one is ignored: the last record may be a transaction marker, which consumers never
+/// receive.
 const MARKER: i64 = 1;
 
-/// Kafka's tool for a kind of groups.
+/// Returns the Kafka tool for the group's type.
 fn tool(case: Case<'_>, group: &Group) -> Tool {
     case.tool(match group.kind.as_str() {
         "share" => "kafka-share-groups",
@@ -24,12 +24,12 @@ fn describe(case: Case<'_>, groups: &[&Group]) -> Vec<String> {
     groups.iter().take(COMMANDS).map(command).collect()
 }
 
-/// `12 records behind, 3.5 more every second`.
+/// Describes a group's lag, as in `12 records behind, growing by 3.5/s`.
 fn behind_by(case: Case<'_>, group: &Group) -> String {
     let lag = count(usize::try_from(group.lag().unwrap_or(0)).unwrap_or(0), "record");
     match case.seen.growth(group, None) {
-        Some(growth) if growth >= 0.05 => format!("{lag} behind, {growth:.1} more every second"),
-        Some(growth) if growth <= -0.05 => format!("{lag} behind, {:.1} fewer every second", -growth),
+        Some(growth) if growth >= 0.05 => format!("{lag} behind, growing by {growth:.1}/s"),
+        Some(growth) if growth <= -0.05 => format!("{lag} behind, shrinking by {:.1}/s", -growth),
         _ => format!("{lag} behind"),
     }
 }
@@ -50,18 +50,18 @@ pub(super) fn behind(case: Case<'_>) -> Option<Finding> {
         kind: "group-behind",
         severity: Severity::Warning,
         area: Area::Groups,
-        title: format!("{} far behind", count(groups.len(), "group")),
-        meaning: "What they do with records, they do late. What is deleted before they read it is lost to them.",
+        title: format!("{} with high lag", count(groups.len(), "group")),
+        meaning: "Records are processed late, and are missed if retention deletes them before they are consumed.",
         since: None,
         subjects: groups.iter().map(|group| Subject::new(&group.name, behind_by(case, group))).collect(),
-        advice: "Start more consumers, up to one a partition, or make each faster.".to_owned(),
+        advice: "Add consumers, up to one per partition, or make the consumers faster.".to_owned(),
         commands: describe(case, &groups),
         otherwise: None,
     })
 }
 
-/// Partitions of a group that has members, in which it has not moved in any look, though there is
-/// more to read.
+/// Returns the partitions of a non-empty group that had lag and the same committed offset in every
+/// sample.
 fn stuck<'a>(case: Case<'a>, group: &'a Group) -> Vec<(&'a PartitionId, &'a Place)> {
     let looks = &case.seen.groups;
     if looks.len() < 2 || group.members.is_empty() {
@@ -85,8 +85,8 @@ pub(super) fn standing_still(case: Case<'_>) -> Option<Finding> {
     for group in case.seen.groups_now() {
         for (partition, place) in stuck(case, group) {
             let (at, lag) = (place.committed.unwrap_or(0), place.lag.unwrap_or(0));
-            let who = place.member.as_ref().map_or_else(String::new, |who| format!(", read by {who}"));
-            let detail = format!("stays at offset {at} with {lag} to read{who}");
+            let who = place.member.as_ref().map_or_else(String::new, |who| format!(", assigned to {who}"));
+            let detail = format!("stuck at offset {at} with lag {lag}{who}");
             subjects.push(Subject::new(format!("{} in {partition}", group.name), detail));
             if matches!(group.kind.as_str(), "classic" | "consumer") {
                 let reset = tool(case, group).words("--reset-offsets").with("--group", &group.name);
@@ -103,20 +103,21 @@ pub(super) fn standing_still(case: Case<'_>) -> Option<Finding> {
         kind: "group-stands-still",
         severity: Severity::Warning,
         area: Area::Groups,
-        title: format!("Groups stand still in {}", count(subjects.len(), "partition")),
-        meaning: "They have members and records to read, and commit nothing: a consumer hangs, or fails at the same record again \
-                  and again.",
+        title: format!("Consumers are stalled on {}", count(subjects.len(), "partition")),
+        meaning: "The groups have members and unread records, but commit no progress: a consumer is hung, \
+             or keeps failing on the same record.",
         since: None,
         subjects,
-        advice: "Look at the log of the consumer that reads there. If it is a record that it cannot take, stop the group, pass over \
-                 the record with the command, and start the group again."
+        advice: "Check the log of the assigned consumer. If it cannot process a record, stop the group, \
+             skip the record with the command below, and restart the group."
             .to_owned(),
         commands,
         otherwise: None,
     })
 }
 
-/// In how many looks a group was rebalancing, or had been since the look before.
+/// Returns the number of samples in which the group was rebalancing, or had rebalanced since the
+/// previous sample.
 fn rebalances(case: Case<'_>, name: &str) -> u64 {
     let looks = case.seen.groups.iter();
     let seen: Vec<_> = looks.filter_map(|look| look.groups.iter().find(|group| group.name == name)).collect();
@@ -133,19 +134,21 @@ pub(super) fn rebalancing(case: Case<'_>) -> Option<Finding> {
     }
     let looks = case.seen.groups.len() - 1;
     let subject = |group: &&Group| {
-        let detail = format!("{}, in {} of {looks} looks", group.state, rebalances(case, &group.name));
+        let detail =
+            format!("{}, rebalanced in {} of {looks} samples", group.state, rebalances(case, &group.name));
         Subject::new(&group.name, detail)
     };
     Some(Finding {
         kind: "group-rebalances",
         severity: Severity::Warning,
         area: Area::Groups,
-        title: format!("{} rebalancing again and again", count(groups.len(), "group")),
-        meaning: "While partitions change hands nobody reads them, and records may be read twice.",
+        title: format!("{} rebalancing repeatedly", count(groups.len(), "group")),
+        meaning: "Partitions are not consumed while they are being reassigned, and records may be \
+             processed twice.",
         since: None,
         subjects: groups.iter().map(subject).collect(),
-        advice: "Members come and go, or take longer between two polls than max.poll.interval.ms: let them take fewer records at a \
-                 time (max.poll.records), or more time."
+        advice: "Members keep joining and leaving, or exceed max.poll.interval.ms between polls. Lower \
+             max.poll.records, or raise max.poll.interval.ms."
             .to_owned(),
         commands: describe(case, &groups),
         otherwise: None,
@@ -168,13 +171,13 @@ pub(super) fn abandoned(case: Case<'_>) -> Option<Finding> {
         kind: "group-abandoned",
         severity: Severity::Warning,
         area: Area::Groups,
-        title: format!("{} without members, while records wait", count(groups.len(), "group")),
-        meaning: "Nobody reads for them: a service is down, or was given up.",
+        title: format!("{} with lag but no members", count(groups.len(), "group")),
+        meaning: "Nothing is consuming for these groups: a service is down, or has been retired.",
         since: None,
         subjects: groups.iter().map(|group| Subject::new(&group.name, behind_by(case, group))).collect(),
-        advice:
-            "Start their consumers. A group that nobody needs any more can be deleted, with its position."
-                .to_owned(),
+        advice: "Start the consumers. If a group is no longer needed, delete it, which also deletes its \
+             committed offsets."
+            .to_owned(),
         commands: delete(case, &groups),
         otherwise: None,
     })
@@ -191,10 +194,11 @@ pub(super) fn empty(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Notice,
         area: Area::Groups,
         title: format!("{} without members", count(groups.len(), "group")),
-        meaning: "They have read everything, and nobody reads what comes next.",
+        meaning: "These groups have no lag, but nothing will consume new records.",
         since: None,
         subjects: groups.iter().map(|group| Subject::new(&group.name, &group.kind)).collect(),
-        advice: "Nothing is to be done, unless their consumers should run. One that nobody needs any more can be deleted."
+        advice: "No action is needed unless the consumers should be running. If a group is no longer \
+             needed, delete it."
             .to_owned(),
         commands: delete(case, &groups),
         otherwise: None,

@@ -1,4 +1,4 @@
-//! What is wrong with a cluster: one function a finding, in the file of its area.
+//! The diagnostic rules. Each is a function in the file for its area.
 
 mod balance;
 mod brokers;
@@ -16,14 +16,14 @@ use crate::observed::Observed;
 use crate::shell::Tool;
 use crate::thresholds::Thresholds;
 
-/// How bad it is. The worst comes first.
+/// The severity of a finding, most severe first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Clients are refused, or records are at stake, now.
+    /// Requests are failing, or data is at risk, right now.
     Critical,
-    /// The next failure will hurt, or somebody is left behind.
+    /// The next failure will cause harm, or a replica or consumer is falling behind.
     Warning,
-    /// Good to know. The cluster is healthy all the same.
+    /// Informational. The cluster still counts as healthy.
     Notice,
 }
 
@@ -37,29 +37,26 @@ impl Display for Severity {
     }
 }
 
-/// The part of a cluster that a finding is about.
+/// The part of a cluster that a finding concerns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Area {
-    /// Brokers, and whether clients reach them.
+    /// Broker availability and reachability.
     Brokers,
-    /// Partitions: leaders and replicas in sync.
+    /// Partition leaders and ISRs.
     Partitions,
-    /// What survives the next failure.
+    /// Tolerance of future failures.
     Durability,
-    /// The controllers.
     Controllers,
     /// Log directories.
     Storage,
-    /// Transactions.
     Transactions,
-    /// Groups.
     Groups,
-    /// What each broker has to do.
+    /// Load distribution across brokers.
     Balance,
 }
 
 impl Area {
-    /// Every area, in the order in which they are told.
+    /// All areas, in report order.
     pub const ALL: [Self; 8] = [
         Self::Brokers,
         Self::Partitions,
@@ -87,46 +84,41 @@ impl Display for Area {
     }
 }
 
-/// Something that is wrong, and everything that it is wrong with.
+/// A problem, with all the objects that it affects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
-    /// Its name for programs, such as `no-leader`.
+    /// A machine-readable identifier, such as `no-leader`.
     pub kind: &'static str,
-    /// How bad it is.
     pub severity: Severity,
-    /// What it is about.
     pub area: Area,
-    /// What is wrong, in one line.
+    /// A one-line summary.
     pub title: String,
-    /// What it means for those who use the cluster.
+    /// The effect on the cluster's users.
     pub meaning: &'static str,
-    /// Since when, in milliseconds since 1970, where the cluster tells.
+    /// The start of the problem in milliseconds since the Unix epoch, if the cluster reports it.
     pub since: Option<i64>,
-    /// What it is wrong with.
+    /// The affected objects.
     pub subjects: Vec<Subject>,
-    /// What to do about it.
+    /// The recommended fix.
     pub advice: String,
-    /// Commands of Kafka's own tools that do it, or help with it, ready to paste into a shell.
+    /// Shell commands that use Kafka's tools to fix or investigate the problem.
     pub commands: Vec<String>,
-    /// What to do where that is not possible.
+    /// A fallback, for when the recommended fix is not possible.
     pub otherwise: Option<Otherwise>,
 }
 
-/// A way out that costs something.
+/// A fallback fix that has a cost.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Otherwise {
-    /// When to take it, and what it costs.
+    /// A sentence that explains when to use it and what it costs.
     pub when: String,
-    /// The command.
     pub command: String,
 }
 
-/// A partition, broker, topic or group that something is wrong with.
+/// A partition, broker, topic or group that a finding affects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// Its name.
     pub name: String,
-    /// What is to be said of it.
     pub detail: String,
 }
 
@@ -136,7 +128,7 @@ impl Subject {
     }
 }
 
-/// What a rule looks at.
+/// The input of a rule.
 #[derive(Clone, Copy)]
 struct Case<'a> {
     seen: &'a Observed,
@@ -144,13 +136,13 @@ struct Case<'a> {
 }
 
 impl Case<'_> {
-    /// Begins a command of one of Kafka's tools for this cluster.
+    /// Starts a command line for one of Kafka's tools, aimed at this cluster.
     fn tool(&self, name: &str) -> Tool {
         Tool::new(name, &self.seen.bootstrap)
     }
 }
 
-/// Every rule. Of findings that are equally bad, the first here comes first.
+/// All rules. Findings of equal severity are reported in this order.
 const RULES: &[fn(Case<'_>) -> Option<Finding>] = &[
     brokers::unreachable,
     partitions::without_leader,
@@ -178,7 +170,7 @@ const RULES: &[fn(Case<'_>) -> Option<Finding>] = &[
     storage::uneven,
 ];
 
-/// Everything that is wrong with a cluster, the worst first.
+/// Returns all findings for a cluster, most severe first.
 pub fn findings(seen: &Observed, limits: &Thresholds) -> Vec<Finding> {
     let case = Case { seen, limits };
     let mut findings: Vec<_> = RULES.iter().filter_map(|rule| rule(case)).collect();
@@ -186,12 +178,12 @@ pub fn findings(seen: &Observed, limits: &Thresholds) -> Vec<Finding> {
     findings
 }
 
-/// `1 group` or `3 groups`.
+/// Formats a count, as in `1 group` or `3 groups`.
 fn count(number: usize, thing: &str) -> String {
     if number == 1 { format!("1 {thing}") } else { format!("{number} {thing}s") }
 }
 
-/// `1, 2 and 3`.
+/// Formats a list, as in `1, 2 and 3`.
 fn list(things: impl IntoIterator<Item = impl Display>) -> String {
     let things: Vec<_> = things.into_iter().map(|thing| thing.to_string()).collect();
     match things.split_last() {
@@ -201,7 +193,7 @@ fn list(things: impl IntoIterator<Item = impl Display>) -> String {
     }
 }
 
-/// Bytes as people read them.
+/// Formats a size with a binary unit.
 fn bytes(bytes: i64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
     let (mut value, mut unit) = (bytes as f64, 0);

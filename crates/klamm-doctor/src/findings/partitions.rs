@@ -1,5 +1,5 @@
-//! Partitions without a leader, with too few replicas in sync, or with another leader than the
-//! preferred one.
+//! Findings about partitions that are offline, under min ISR, under-replicated, or not led by the
+//! preferred replica.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +11,13 @@ fn id(topic: &Topic, partition: &Partition) -> PartitionId {
     PartitionId { topic: topic.name.clone(), index: partition.index }
 }
 
-/// `1 or 2`.
+/// Formats alternatives, as in `1 or 2`.
 fn either(ids: Vec<i32>) -> String {
     let ids: Vec<_> = ids.iter().map(ToString::to_string).collect();
     ids.join(" or ")
 }
 
-/// Those of some partitions' replicas that are not in sync.
+/// Returns the replicas that are out of the ISR of any of the partitions.
 fn missing<'a>(partitions: impl Iterator<Item = &'a Partition>) -> BTreeSet<i32> {
     let missing = |partition: &'a Partition| {
         partition.replicas.iter().filter(|id| !partition.isr.contains(id)).copied()
@@ -29,19 +29,20 @@ pub(super) fn without_leader(case: Case<'_>) -> Option<Finding> {
     let partitions: Vec<_> =
         case.seen.partitions().filter(|(_, partition)| partition.leader.is_none()).collect();
     partitions.first()?;
-    // Where nobody tells who has every record, each replica may have them.
+    // If the eligible leader replicas are unknown, any replica may have all the records.
     let last = |partition: &'_ Partition| match &partition.eligible[..] {
         [] => partition.replicas.clone(),
         eligible => eligible.to_vec(),
     };
     let subject = |(topic, partition): &(&Topic, &Partition)| {
-        Subject::new(id(topic, partition), format!("waits for broker {}", either(last(partition))))
+        Subject::new(id(topic, partition), format!("waiting for broker {}", either(last(partition))))
     };
     let wanted: BTreeSet<i32> = partitions.iter().flat_map(|(_, partition)| last(partition)).collect();
-    // One that has no other replica can only wait.
+    // An unclean election needs a second replica.
     let other = partitions.iter().find(|(_, partition)| partition.replicas.len() > 1);
     let force = |(topic, partition): &(&Topic, &Partition)| Otherwise {
-        when: "Only if it is lost for good, lead on with a replica that lacks records".to_owned(),
+        when: "Only if the broker is permanently lost, run an unclean leader election, which loses records"
+            .to_owned(),
         command: case
             .tool("kafka-leader-election")
             .words("--election-type unclean")
@@ -54,16 +55,16 @@ pub(super) fn without_leader(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Critical,
         area: Area::Partitions,
         title: format!("{} without a leader", count(partitions.len(), "partition")),
-        meaning: "Nobody can write to them or read from them.",
+        meaning: "These partitions are offline: clients cannot produce to them or consume from them.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
-        advice: format!("Start broker {} on its machine: every acknowledged record is there.", list(wanted)),
+        advice: format!("Start broker {} on its host: it has all acknowledged records.", list(wanted)),
         commands: vec![START.to_owned()],
         otherwise: other.map(force),
     })
 }
 
-/// What to do where replicas are not in sync.
+/// Returns the advice and commands for out-of-sync replicas.
 fn catch_up(case: Case<'_>, partitions: &[(&Topic, &Partition)]) -> (String, Vec<String>) {
     let missing = missing(partitions.iter().map(|(_, partition)| *partition));
     let (away, slow): (Vec<i32>, Vec<i32>) =
@@ -71,13 +72,13 @@ fn catch_up(case: Case<'_>, partitions: &[(&Topic, &Partition)]) -> (String, Vec
     let mut advice = Vec::new();
     let mut commands = Vec::new();
     if !away.is_empty() {
-        advice.push(format!("Start broker {} on its machine.", list(away)));
+        advice.push(format!("Start broker {} on its host.", list(away)));
         commands.push(START.to_owned());
     }
     if !slow.is_empty() {
         advice.push(format!(
-            "Broker {} runs, but does not keep up: look at its log, its disks and its network, and start it again if its fetchers \
-             have stopped.",
+            "Broker {} is running but lagging: check its log, disks and network, and restart it if \
+             its replica fetchers have stopped.",
             list(slow)
         ));
         commands.push(case.tool("kafka-topics").words("--describe --under-replicated-partitions").text());
@@ -87,7 +88,7 @@ fn catch_up(case: Case<'_>, partitions: &[(&Topic, &Partition)]) -> (String, Vec
 
 fn in_sync((topic, partition): &(&Topic, &Partition)) -> Subject {
     let (isr, missing) = (list(&partition.isr), list(missing(std::iter::once(*partition))));
-    Subject::new(id(topic, partition), format!("in sync: {isr}; not in sync: {missing}"))
+    Subject::new(id(topic, partition), format!("ISR: {isr}; out of sync: {missing}"))
 }
 
 pub(super) fn below_minimum(case: Case<'_>) -> Option<Finding> {
@@ -104,10 +105,10 @@ pub(super) fn below_minimum(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Critical,
         area: Area::Partitions,
         title: format!(
-            "{} with fewer replicas in sync than min.insync.replicas",
+            "{} with fewer in-sync replicas than min.insync.replicas",
             count(partitions.len(), "partition")
         ),
-        meaning: "Producers with acks=all are refused (NOT_ENOUGH_REPLICAS).",
+        meaning: "Writes with acks=all are rejected with NOT_ENOUGH_REPLICAS.",
         since: None,
         subjects: partitions.iter().map(in_sync).collect(),
         advice,
@@ -131,8 +132,9 @@ pub(super) fn under_replicated(case: Case<'_>) -> Option<Finding> {
         kind: "under-replicated",
         severity: Severity::Warning,
         area: Area::Partitions,
-        title: format!("{} with replicas that are not in sync", count(partitions.len(), "partition")),
-        meaning: "They have fewer copies than they should. Another failure may stop producers, or lose the partition.",
+        title: count(partitions.len(), "under-replicated partition"),
+        meaning: "These partitions have fewer copies than they should. Another failure may block producers \
+             or lose data.",
         since: None,
         subjects: partitions.iter().map(in_sync).collect(),
         advice,
@@ -144,7 +146,7 @@ pub(super) fn under_replicated(case: Case<'_>) -> Option<Finding> {
 pub(super) fn unpreferred(case: Case<'_>) -> Option<Finding> {
     let unpreferred = |(_, partition): &(&Topic, &Partition)| {
         let preferred = partition.replicas.first();
-        // While it is not in sync it cannot lead, and that is another finding.
+        // An out-of-sync preferred replica cannot lead, and is reported by another finding.
         partition.leader.is_some()
             && partition.leader.as_ref() != preferred
             && preferred.is_some_and(|preferred| partition.isr.contains(preferred))
@@ -165,11 +167,11 @@ pub(super) fn unpreferred(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Notice,
         area: Area::Partitions,
         title: format!("{} not led by the preferred replica", count(partitions.len(), "partition")),
-        meaning: "Some brokers do the work of others. Kafka gives leadership back by itself every few minutes, unless \
-                  auto.leader.rebalance.enable is off.",
+        meaning: "Leadership is unbalanced. Kafka moves it back to the preferred replicas every few \
+             minutes, unless auto.leader.rebalance.enable is false.",
         since: None,
         subjects: partitions.iter().map(subject).collect(),
-        advice: "Wait, or give it back now.".to_owned(),
+        advice: "Wait, or run a preferred leader election now.".to_owned(),
         commands: vec![elect.text()],
         otherwise: None,
     })

@@ -1,4 +1,4 @@
-//! Commands that have partitions placed anew.
+//! Commands for reassigning partitions.
 
 use serde_json::json;
 
@@ -6,8 +6,8 @@ use super::Case;
 use crate::observed::Topic;
 use crate::shell::quote;
 
-/// Has Kafka's tool propose where the partitions of some topics should lie, with the brokers that
-/// there are, and then do it.
+/// Returns the commands that generate and then execute a reassignment of `topics` across the live
+/// brokers.
 pub(super) fn place_anew<'a>(case: Case<'_>, topics: impl Iterator<Item = &'a Topic>) -> [String; 2] {
     let topics: Vec<_> = topics.map(|topic| json!({ "topic": topic.name })).collect();
     let topics = json!({ "version": 1, "topics": topics }).to_string();
@@ -17,12 +17,12 @@ pub(super) fn place_anew<'a>(case: Case<'_>, topics: impl Iterator<Item = &'a To
         .words("--generate --topics-to-move-json-file topics.json")
         .with("--broker-list", brokers.join(","))
         .text();
-    // The plan is the last line of what is printed.
+    // The plan is the last line of the tool's output.
     let propose = format!("echo {} > topics.json && {generate} | tail -n 1 | tee plan.json", quote(&topics));
     [propose, execute(case)]
 }
 
-/// Carries out what `plan.json` says.
+/// Returns the command that executes `plan.json`.
 pub(super) fn execute(case: Case<'_>) -> String {
     case.tool("kafka-reassign-partitions").words("--reassignment-json-file plan.json --execute").text()
 }

@@ -1,4 +1,4 @@
-//! Log directories that failed, are nearly full, or have far more than others.
+//! Findings about log directories that have failed, are nearly full, or are unevenly used.
 
 use super::{Area, Case, Finding, Severity, Subject, bytes, count, list};
 use crate::observed::{Broker, Directory};
@@ -7,14 +7,14 @@ fn subject(broker: &Broker, directory: &Directory, detail: String) -> Subject {
     Subject::new(format!("{} of broker {}", directory.path, broker.id), detail)
 }
 
-/// Describes the log directories of some brokers.
+/// Returns the command that describes the log directories of the given brokers.
 fn describe(case: Case<'_>, mut ids: Vec<i32>) -> String {
     ids.dedup();
     let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
     case.tool("kafka-log-dirs").words("--describe").with("--broker-list", ids).text()
 }
 
-/// Every directory that is as `is` says, with its broker.
+/// Returns the directories that match `predicate` with their brokers, and also those brokers' ids.
 fn select<'a>(
     case: Case<'a>,
     is: impl Fn(&Broker, &Directory) -> bool,
@@ -40,10 +40,12 @@ pub(super) fn failed(case: Case<'_>) -> Option<Finding> {
                 number => format!("{number} log directories"),
             }
         ),
-        meaning: "The broker has given it up with every replica in it. Other replicas have to do, until it is back.",
+        meaning: "The broker has taken the directory and all its replicas offline. The affected partitions \
+             depend on their other replicas until it is restored.",
         since: None,
         subjects: failed.iter().map(|(broker, one)| subject(broker, one, why(one))).collect(),
-        advice: "Mend or replace the disk, see that the broker may write there, and start the broker again."
+        advice: "Repair or replace the disk, check that the broker has write permission, and restart the \
+             broker."
             .to_owned(),
         commands: vec![describe(case, ids)],
         otherwise: None,
@@ -62,28 +64,32 @@ pub(super) fn nearly_full(case: Case<'_>) -> Option<Finding> {
     }
     let detail = |directory: &Directory| {
         let left = bytes(directory.usable.unwrap_or(0));
-        format!("{:.0} % used, {left} left", used(directory).unwrap_or(0.0))
+        format!("{:.0}% used, {left} free", used(directory).unwrap_or(0.0))
     };
     Some(Finding {
         kind: "disk-full",
         severity: Severity::Warning,
         area: Area::Storage,
-        title: format!("{} nearly full", match full.len() {
-            1 => "1 log directory is".to_owned(),
-            number => format!("{number} log directories are"),
-        }),
-        meaning: "When nothing can be written any more, the broker gives the directory up, and stops if it is the last one.",
+        title: format!(
+            "{} nearly full",
+            match full.len() {
+                1 => "1 log directory is".to_owned(),
+                number => format!("{number} log directories are"),
+            }
+        ),
+        meaning: "When a disk is full, the broker takes the directory offline, and shuts down if it was \
+             the last one.",
         since: None,
         subjects: full.iter().map(|(broker, one)| subject(broker, one, detail(one))).collect(),
-        advice: "See which topics are large, and keep less of them (retention.ms, retention.bytes), or give the broker a larger \
-                 disk."
+        advice: "Find the largest topics and reduce their retention (retention.ms, retention.bytes), or \
+             give the broker a larger disk."
             .to_owned(),
         commands: vec![describe(case, ids)],
         otherwise: None,
     })
 }
 
-/// A broker fills its directories by number of replicas, whatever their size.
+/// Detects unevenly used directories. A broker balances them by replica count, regardless of size.
 pub(super) fn uneven(case: Case<'_>) -> Option<Finding> {
     let skewed = |broker: &&Broker| {
         let sizes = broker.directories.iter().filter(|one| one.error.is_none()).map(|one| one.size);
@@ -101,11 +107,13 @@ pub(super) fn uneven(case: Case<'_>) -> Option<Finding> {
         kind: "log-dirs-differ",
         severity: Severity::Notice,
         area: Area::Storage,
-        title: format!("{} with log directories that differ much in size", count(brokers.len(), "broker")),
-        meaning: "One disk is full, and busy, long before the others.",
+        title: format!("{} with unevenly used log directories", count(brokers.len(), "broker")),
+        meaning: "One disk takes more load, and fills up long before the others.",
         since: None,
         subjects: brokers.iter().map(sizes).collect(),
-        advice: "Move large replicas to another directory: kafka-reassign-partitions.sh with log_dirs in its plan.".to_owned(),
+        advice: "Move large replicas to another directory, using kafka-reassign-partitions.sh with \
+             log_dirs in the plan."
+            .to_owned(),
         commands: vec![describe(case, brokers.iter().map(|broker| broker.id).collect())],
         otherwise: None,
     })

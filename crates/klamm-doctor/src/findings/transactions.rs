@@ -1,16 +1,16 @@
-//! Transactions that hold up who reads committed records.
+//! Findings about transactions that block `read_committed` consumers.
 
 use super::{Area, Case, Finding, Severity, Subject, count, list};
 use crate::observed::Transaction;
 
-/// How many transactions get a command each.
+/// Maximum number of transactions for which a command is suggested.
 const COMMANDS: usize = 5;
 
 pub(super) fn hanging(case: Case<'_>) -> Option<Finding> {
     let (mut subjects, mut commands, mut first) = (Vec::new(), Vec::new(), None);
     for transaction in &case.seen.transactions {
         let Transaction::Hanging { partition, producer, start_offset, since } = transaction else { continue };
-        subjects.push(Subject::new(partition, format!("producer {producer}, from offset {start_offset} on")));
+        subjects.push(Subject::new(partition, format!("producer {producer}, start offset {start_offset}")));
         first = first.into_iter().chain(*since).min();
         let abort = case.tool("kafka-transactions").words("abort").with("--topic", &partition.topic);
         commands.push(abort.with("--partition", partition.index).with("--start-offset", start_offset).text());
@@ -23,12 +23,12 @@ pub(super) fn hanging(case: Case<'_>) -> Option<Finding> {
         kind: "transaction-hangs",
         severity: Severity::Critical,
         area: Area::Transactions,
-        title: format!("{} that nobody will end", count(subjects.len(), "transaction")),
-        meaning: "No coordinator knows of it. Consumers with isolation.level=read_committed stand still before it for ever, and \
-                  compaction does too.",
+        title: count(subjects.len(), "hanging transaction"),
+        meaning: "No coordinator knows about the transaction, so it will never complete. It blocks \
+             consumers with isolation.level=read_committed, and log compaction, indefinitely.",
         since: first,
         subjects,
-        advice: "Abort it: its records are then passed over.".to_owned(),
+        advice: "Abort the transaction. Consumers then skip its records.".to_owned(),
         commands,
         otherwise: None,
     })
@@ -38,7 +38,7 @@ pub(super) fn long(case: Case<'_>) -> Option<Finding> {
     let (mut subjects, mut commands, mut first) = (Vec::new(), Vec::new(), None);
     for transaction in &case.seen.transactions {
         let Transaction::Long { id, state, since, partitions } = transaction else { continue };
-        subjects.push(Subject::new(id, format!("{state}, holds up {}", list(partitions))));
+        subjects.push(Subject::new(id, format!("{state}, blocking {}", list(partitions))));
         first = first.into_iter().chain(*since).min();
         let end = case.tool("kafka-transactions").words("forceTerminateTransaction");
         commands.push(end.with("--transactionalId", id).text());
@@ -52,11 +52,13 @@ pub(super) fn long(case: Case<'_>) -> Option<Finding> {
         severity: Severity::Warning,
         area: Area::Transactions,
         title: format!("{} open for too long", count(subjects.len(), "transaction")),
-        meaning: "Consumers with isolation.level=read_committed get nothing behind its first record until it ends.",
+        meaning: "Consumers with isolation.level=read_committed cannot read past the transaction's first \
+             record until it completes.",
         since: first,
         subjects,
-        advice: "Look at its producer. If it will not end the transaction, the command aborts it (since Kafka 4.1). One that \
-                 is decided (PrepareCommit, PrepareAbort) waits for a partition without a leader."
+        advice: "Check the producer. If it will not complete the transaction, abort it with the command \
+             below (Kafka 4.1 and later). A transaction in PrepareCommit or PrepareAbort is waiting \
+             for a partition that has no leader."
             .to_owned(),
         commands,
         otherwise: None,

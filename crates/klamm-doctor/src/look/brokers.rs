@@ -1,4 +1,4 @@
-//! The brokers: who can be reached, who is away, and what lies in their log directories.
+//! Collects broker reachability, offline brokers and log directories.
 
 use kafka_protocol::protocol::StrBytes;
 use klamm_wire::ErrorCode;
@@ -12,11 +12,11 @@ use super::{Desk, Node, addresses, at_once};
 use crate::client::{Access, Connection, Patience, check};
 use crate::observed::{Broker, Directory, Gap};
 
-/// The number of a broker among the resources that have a configuration (`ConfigResource.Type`).
+/// The `ConfigResource.Type` id of a broker.
 const BROKER: i8 = 4;
 
 impl Desk {
-    /// Connects to each broker at the address that it tells clients.
+    /// Connects to each broker at its advertised address.
     pub(super) fn connect(&mut self, metadata: &MetadataResponse, access: &Access, patience: Patience) {
         let reached = at_once(&mut addresses(metadata), |(id, address)| {
             let connection = Connection::open(address, access, patience)
@@ -33,14 +33,14 @@ impl Desk {
         }
     }
 
-    /// Looks into log directories, and for brokers that are away.
+    /// Collects the fenced brokers and the log directories.
     pub(super) fn look_at_brokers(&mut self) {
         match self.registered() {
             Ok(away) => self.seen.absent.extend(away),
-            Err(error) => self.seen.gaps.push(Gap {
-                what: "brokers without replicas that are away".to_owned(),
-                why: format!("{error:#}"),
-            }),
+            Err(error) => self
+                .seen
+                .gaps
+                .push(Gap { what: "offline brokers without replicas".to_owned(), why: format!("{error:#}") }),
         }
         let told = self.everywhere(|node| {
             directories(&mut node.connection)
@@ -59,10 +59,11 @@ impl Desk {
         }
     }
 
-    /// Brokers that are registered, but fenced: the controller has not heard of them for too long,
-    /// or they have not yet begun.
+    /// Returns the brokers that are registered but fenced, because their session has expired or
+    /// they have not finished starting.
     fn registered(&mut self) -> anyhow::Result<Vec<i32>> {
-        // The reassignments, which were asked for before, come from a controller.
+        // The earlier ListPartitionReassignments request needs a controller, so it may have timed
+        // out and broken the connection.
         self.seed.mend()?;
         if self.seed.version::<DescribeClusterRequest>(2)? < 2 {
             return Ok(Vec::new());
@@ -75,11 +76,11 @@ impl Desk {
     }
 }
 
-/// Whether the broker that answers at an address is the one that tells it: where every broker tells
-/// the same address, as behind a forwarded port, clients reach one of them and take it for the
-/// others.
+/// Checks that the broker at an advertised address is the one that advertised it. If all brokers
+/// advertise the same address, as behind a forwarded port, clients reach one broker and mistake it
+/// for the others.
 fn itself(id: i32, mut connection: Connection) -> Result<Connection, String> {
-    // A broker describes itself, and no other.
+    // A broker describes only its own configuration, and rejects other broker ids.
     let broker = DescribeConfigsResource::default()
         .with_resource_type(BROKER)
         .with_resource_name(StrBytes::from_string(id.to_string()))
@@ -89,7 +90,11 @@ fn itself(id: i32, mut connection: Connection) -> Result<Connection, String> {
         let text = result.error_message.unwrap_or_default();
         result.error_code == ErrorCode::InvalidRequest.code() && text.contains("Unexpected broker id")
     });
-    if is_another { Err("another broker answers there".to_owned()) } else { Ok(connection) }
+    if is_another {
+        Err("a different broker is listening at this address".to_owned())
+    } else {
+        Ok(connection)
+    }
 }
 
 fn directories(connection: &mut Connection) -> anyhow::Result<Vec<Directory>> {

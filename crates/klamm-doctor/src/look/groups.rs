@@ -1,4 +1,4 @@
-//! The groups of every coordinator, and how far behind they are.
+//! Collects the groups of every coordinator, and their lag.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -19,11 +19,11 @@ use super::{Desk, Node};
 use crate::client::{Connection, Position, check};
 use crate::observed::{Gap, Group, GroupsLook, PartitionId};
 
-/// How many groups are asked for at a time.
+/// Maximum number of groups per request.
 const BATCH: usize = 200;
 
 impl Desk {
-    /// Takes a look at all groups, or at those that are named.
+    /// Takes one sample of the groups in `only`, or of all groups if it is empty.
     pub(super) fn take_groups(&mut self, after: Duration, only: &BTreeSet<String>) {
         let told = self.everywhere(|node| coordinated(node, only));
         let mut groups = Vec::new();
@@ -32,18 +32,18 @@ impl Desk {
             self.seen.gaps.extend(gaps);
         }
         groups.sort_by(|a: &Group, b| a.name.cmp(&b.name));
-        // One that moves to another coordinator may be told by both.
+        // A group that is moving between coordinators may be reported by both.
         groups.dedup_by(|a, b| a.name == b.name);
         self.measure(&mut groups);
         self.seen.groups.push(GroupsLook { after, groups });
     }
 
-    /// Asks for the ends of the partitions that the groups read.
+    /// Fetches the end offsets of the groups' partitions and computes the lag.
     fn measure(&mut self, groups: &mut [Group]) {
         let leaders = self.leaders();
         let mut wanted: BTreeMap<i32, BTreeMap<String, BTreeSet<i32>>> = BTreeMap::new();
         let unmeasured = groups.iter().flat_map(|group| &group.positions).filter(|(_, place)| {
-            // A share group's lag is told by its coordinator.
+            // The coordinator reports the lag of a share group.
             place.lag.is_none()
         });
         for (partition, _) in unmeasured {
@@ -53,7 +53,7 @@ impl Desk {
         }
         let told = self.everywhere(|node| {
             let Some(wanted) = wanted.get(&node.id) else { return Ok(Vec::new()) };
-            ends(&mut node.connection, wanted).map_err(|error| node.gap("ends of partitions", &error))
+            ends(&mut node.connection, wanted).map_err(|error| node.gap("end offsets", &error))
         });
         let mut ends = BTreeMap::new();
         for told in told {
@@ -70,7 +70,7 @@ impl Desk {
     }
 }
 
-/// The groups that a broker coordinates.
+/// Returns the groups that a broker coordinates.
 fn coordinated(node: &mut Node, only: &BTreeSet<String>) -> (Vec<Group>, Vec<Gap>) {
     let mut groups = match listed(node) {
         Ok(groups) => groups,
@@ -106,7 +106,8 @@ fn id(name: &str) -> GroupId {
 }
 
 fn listed(node: &mut Node) -> anyhow::Result<Groups> {
-    // States came with version 4, types with 5; before, every group was a classic one.
+    // Version 4 added the state, and version 5 the type. With older versions, every group is a
+    // classic group.
     let answer = node.connection.ask(5, &ListGroupsRequest::default())?;
     check(answer.error_code, None)?;
     let groups = answer.groups.into_iter().map(|listed| {
@@ -123,7 +124,7 @@ fn listed(node: &mut Node) -> anyhow::Result<Groups> {
     Ok(groups.collect())
 }
 
-/// Notes who reads a partition.
+/// Records that `partitions` are assigned to a member.
 fn assign(group: &mut Group, partitions: impl IntoIterator<Item = PartitionId>, who: &str) {
     for partition in partitions {
         group.positions.entry(partition).or_default().member = Some(who.to_owned());
@@ -135,7 +136,8 @@ fn classic(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) ->
     for told in answer.groups.into_iter().filter(|told| told.error_code == 0) {
         let Some(group) = groups.get_mut(told.group_id.as_str()) else { continue };
         group.state = told.group_state.to_string();
-        // The number of the generation is not told. Who has what shows that it is another one.
+        // DescribeGroups does not report the generation id, so use a hash of the assignments to
+        // detect rebalances.
         let mut generation = DefaultHasher::new();
         for member in told.members {
             let who = format!("{} {}", member.client_id, member.client_host);
@@ -148,7 +150,8 @@ fn classic(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) ->
     Ok(())
 }
 
-/// The partitions in an assignment of the classic protocol, as far as consumers have written it.
+/// Decodes the partitions of a classic-protocol assignment. Returns none if it is not in the
+/// consumer protocol's format.
 pub fn assigned(assignment: &Bytes) -> Vec<PartitionId> {
     let mut bytes = assignment.clone();
     if bytes.remaining() < 2 {
@@ -164,7 +167,8 @@ pub fn assigned(assignment: &Bytes) -> Vec<PartitionId> {
     partitions.collect()
 }
 
-/// The two kinds of groups whose coordinator assigns partitions are described alike.
+/// Defines the describe function for consumer groups and share groups, whose responses have the
+/// same shape.
 macro_rules! described {
     ($name:ident, $request:ident) => {
         fn $name(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
@@ -191,7 +195,7 @@ macro_rules! described {
 described!(consumer, ConsumerGroupDescribeRequest);
 described!(share_members, ShareGroupDescribeRequest);
 
-/// A share group's positions are its own, and its coordinator tells how much is left.
+/// Describes share groups. They have their own offsets API, which also reports the lag.
 fn share(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
     share_members(connection, ids, groups)?;
     let group = |id: &GroupId| {
@@ -217,7 +221,8 @@ fn known(offset: i64) -> Option<i64> {
     (offset >= 0).then_some(offset)
 }
 
-/// Asks what groups have committed, many at a time where the broker can (since Kafka 3.0).
+/// Fetches the committed offsets, for several groups per request if the broker supports that (Kafka
+/// 3.0 and later).
 fn committed(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) -> anyhow::Result<()> {
     let mut commit = |group: &str, topic: &TopicName, index: i32, offset: i64| {
         let Some(group) = groups.get_mut(group) else { return };
@@ -225,7 +230,7 @@ fn committed(connection: &mut Connection, ids: &[GroupId], groups: &mut Groups) 
         let partition = PartitionId { topic: topic.to_string(), index };
         group.positions.entry(partition).or_default().committed = Some(offset);
     };
-    // Since version 10 topics have ids instead of names.
+    // Use at most version 9, because version 10 replaces topic names with ids.
     if connection.version::<OffsetFetchRequest>(9)? < 8 {
         for id in ids {
             let request = OffsetFetchRequest::default().with_group_id(id.clone()).with_topics(None);

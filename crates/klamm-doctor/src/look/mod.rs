@@ -1,5 +1,4 @@
-//! Looking at a cluster: requests that change nothing, to each broker at the address that it tells
-//! its clients.
+//! Collects a cluster's state with read-only requests, sent to each broker's advertised address.
 
 mod brokers;
 mod groups;
@@ -20,18 +19,17 @@ use klamm_wire::messages::{MetadataRequest, MetadataResponse};
 use crate::client::{Access, Connection, Patience, check};
 use crate::observed::{Gap, Group, Observed};
 
-/// How a look is taken.
+/// Options for collecting a cluster's state.
 #[derive(Debug, Clone)]
 pub struct Wishes {
-    /// How brokers let the client in.
     pub access: Access,
-    /// How long a broker may take to accept a connection, and to answer.
+    /// Timeout for connecting to a broker and for each request.
     pub patience: Duration,
-    /// For how long groups are watched, to see which of them move.
+    /// Duration for which groups are sampled, to see whether they make progress.
     pub watch: Duration,
-    /// How long a transaction may be open.
+    /// Age above which an open transaction is reported.
     pub transaction: Duration,
-    /// The groups that are asked for; all when there are none.
+    /// The groups to collect. Empty means all groups.
     pub groups: BTreeSet<String>,
 }
 
@@ -47,14 +45,15 @@ impl Default for Wishes {
     }
 }
 
-/// How often groups are looked at while they are watched, after the first time.
+/// Number of group samples after the first one.
 const LOOKS: u32 = 3;
 
-/// Looks at everything. `bootstrap` is any of the cluster's brokers, `host:port`; several are
-/// separated by commas.
+/// Collects the state of the whole cluster. `bootstrap` is a comma-separated list of `host:port`.
 ///
 /// # Errors
-/// No broker can be asked who is there. All else that cannot be asked is a gap in what is seen.
+///
+/// Returns an error if the cluster metadata cannot be fetched. Any other failure is recorded as a
+/// gap in the result.
 pub fn look(bootstrap: &str, wishes: &Wishes) -> anyhow::Result<Observed> {
     let mut desk = Desk::open(bootstrap, wishes)?;
     desk.look_at_topics();
@@ -65,46 +64,47 @@ pub fn look(bootstrap: &str, wishes: &Wishes) -> anyhow::Result<Observed> {
     Ok(desk.close())
 }
 
-/// Looks at groups, and only at them.
+/// Collects only the groups.
 ///
 /// # Errors
-/// As [`look`].
+///
+/// See [`collect`].
 pub fn look_at_groups(bootstrap: &str, wishes: &Wishes) -> anyhow::Result<Observed> {
     let mut desk = Desk::open(bootstrap, wishes)?;
     desk.look_at_groups(wishes, |group| !group.positions.is_empty());
     Ok(desk.close())
 }
 
-/// The connections, and what was seen so far.
+/// The broker connections, and the state collected so far.
 struct Desk {
     seed: Connection,
     nodes: Vec<Node>,
     seen: Observed,
 }
 
-/// A broker that can be reached.
+/// A reachable broker.
 struct Node {
     id: i32,
     connection: Connection,
 }
 
 impl Node {
-    /// What is missing where this broker did not answer.
+    /// Returns the gap for a failed request to this broker.
     fn gap(&self, what: &str, why: &anyhow::Error) -> Gap {
         Gap { what: format!("{what} of broker {}", self.id), why: format!("{why:#}") }
     }
 }
 
 impl Desk {
-    /// Asks who is there, and connects to everybody.
+    /// Fetches the cluster metadata and connects to every broker.
     fn open(bootstrap: &str, wishes: &Wishes) -> anyhow::Result<Self> {
         let patience = Patience { connect: wishes.patience, answer: wishes.patience };
         let mut seed = Connection::open_any(bootstrap, &wishes.access, patience)?;
         let version = seed.version::<MetadataRequest>(13)?;
-        ensure!(version >= 1, "{bootstrap} speaks only what is older than Kafka 0.10");
-        // Without names it asks for every topic, and makes none.
+        ensure!(version >= 1, "{bootstrap} is older than Kafka 0.10, which is not supported");
+        // A null topic list requests all topics, and creates none.
         let request = MetadataRequest::default().with_topics(None);
-        let metadata = seed.ask(13, &request).context("cannot ask which brokers and topics there are")?;
+        let metadata = seed.ask(13, &request).context("cannot fetch the cluster metadata")?;
         check(metadata.error_code, None)?;
         let mut desk = Self { seed, nodes: Vec::new(), seen: Observed::default() };
         let first = bootstrap.split(',').map(str::trim).find(|address| !address.is_empty());
@@ -122,12 +122,12 @@ impl Desk {
         self.seen
     }
 
-    /// Asks every broker at the same time.
+    /// Calls `query` for every broker in parallel.
     fn everywhere<T: Send>(&mut self, ask: impl Fn(&mut Node) -> T + Sync) -> Vec<T> {
         at_once(&mut self.nodes, ask)
     }
 
-    /// Watches the groups, for as long as there are some that may `move`.
+    /// Samples the groups once, and repeatedly if any group satisfies `is_active`.
     fn look_at_groups(&mut self, wishes: &Wishes, moves: fn(&Group) -> bool) {
         let begin = Instant::now();
         self.take_groups(Duration::ZERO, &wishes.groups);
@@ -142,7 +142,7 @@ impl Desk {
     }
 }
 
-/// Does the same with everything at the same time, and gives the results in their order.
+/// Calls `action` on every item in parallel, and returns the results in order.
 fn at_once<T: Send, R: Send>(things: &mut [T], act: impl Fn(&mut T) -> R + Sync) -> Vec<R> {
     thread::scope(|scope| {
         let act = &act;
@@ -152,7 +152,7 @@ fn at_once<T: Send, R: Send>(things: &mut [T], act: impl Fn(&mut T) -> R + Sync)
     })
 }
 
-/// The brokers that a cluster names, and their addresses.
+/// Returns the id and advertised address of each broker.
 fn addresses(metadata: &MetadataResponse) -> Vec<(i32, String)> {
     let mut brokers: Vec<_> = metadata
         .brokers

@@ -1,4 +1,4 @@
-//! The controllers: who leads, and how far the others are.
+//! Collects the state of the controller quorum: its leader and each voter's lag.
 
 use klamm_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use klamm_wire::messages::describe_quorum_response::ReplicaState;
@@ -9,7 +9,7 @@ use crate::client::{Connection, check};
 use crate::observed::{Gap, Quorum, Voter};
 
 impl Desk {
-    /// Asks a broker, which asks the controllers.
+    /// Sends DescribeQuorum to a broker, which forwards it to the controller.
     pub(super) fn look_at_quorum(&mut self) {
         let unknown = |why: anyhow::Error| Gap { what: "controllers".to_owned(), why: format!("{why:#}") };
         let asked = self.seed.mend().and_then(|()| self.seed.version::<DescribeQuorumRequest>(2));
@@ -28,7 +28,7 @@ impl Desk {
     }
 }
 
-/// Whether an answer was refused to this client, and not by trouble.
+/// Returns whether the error is an authorization failure, as opposed to a cluster problem.
 fn is_forbidden(error: &anyhow::Error) -> bool {
     error.to_string().contains("AUTHORIZATION_FAILED")
 }
@@ -40,10 +40,12 @@ fn quorum(seed: &mut Connection) -> anyhow::Result<Quorum> {
     let answer = seed.ask(2, &DescribeQuorumRequest::default().with_topics(vec![topic]))?;
     check(answer.error_code, answer.error_message.as_deref())?;
     let partition = answer.topics.into_iter().flat_map(|topic| topic.partitions).next();
-    let Some(partition) = partition else { anyhow::bail!("the controller says nothing of them") };
+    let Some(partition) = partition else {
+        anyhow::bail!("the DescribeQuorum response contains no partition")
+    };
     check(partition.error_code, partition.error_message.as_deref())?;
     let leader = partition.leader_id.0;
-    // The leader's own entry has its time and its end.
+    // The leader's own entry provides the current time and the log end offset.
     let first = partition.current_voters.iter().find(|voter| voter.replica_id.0 == leader).cloned();
     let voter = |voter: &ReplicaState| {
         let known = |time: i64| (time > 0).then_some(time);

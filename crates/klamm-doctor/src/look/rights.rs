@@ -1,5 +1,4 @@
-//! What a client may not see is told as such: which right it lacks, and not that the cluster is
-//! ill.
+//! Reports authorization failures as missing permissions, instead of as cluster problems.
 
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{DescribeTransactionsRequest, TransactionalId};
@@ -7,22 +6,24 @@ use klamm_wire::messages::{DescribeTransactionsRequest, TransactionalId};
 use crate::client::Connection;
 use crate::observed::Gap;
 
-/// An id that nobody gives to a transaction.
-const NOBODYS: &str = "klamm doctor asks whether it may see transactions";
+/// A transactional id that no application uses.
+const NOBODYS: &str = "klamm doctor authorization probe";
 
-/// Names the right that was missing where a question was not answered.
+/// If a gap is caused by `CLUSTER_AUTHORIZATION_FAILED`, replaces its reason with the missing
+/// permission.
 pub(super) fn name_right(gap: &mut Gap) {
     if gap.why.contains(&ErrorCode::ClusterAuthorizationFailed.to_string()) {
         gap.why = lacks("Describe", "the cluster");
     }
 }
 
-/// What is said where a right is missing.
+/// Formats the message for a missing permission.
 pub(super) fn lacks(operation: &str, resource: &str) -> String {
-    format!("this client lacks the right {operation} on {resource}")
+    format!("this client lacks {operation} permission on {resource}")
 }
 
-/// The right that is missing for some topics, by the errors of their answers.
+/// Returns an error that names the missing permission if any of the topic error codes is
+/// `TOPIC_AUTHORIZATION_FAILED`.
 pub(super) fn lacking_on_topics(
     operation: &str,
     errors: impl IntoIterator<Item = i16>,
@@ -35,8 +36,8 @@ pub(super) fn lacking_on_topics(
     }
 }
 
-/// Whether coordinators tell this client of all transactions. They leave out those that it may not
-/// see, and say nothing.
+/// Returns whether this client may describe all transactions. Coordinators silently omit those that
+/// it may not describe.
 pub(super) fn sees_transactions(connection: &mut Connection) -> anyhow::Result<bool> {
     let id = TransactionalId(NOBODYS.to_owned().into());
     let request = DescribeTransactionsRequest::default().with_transactional_ids(vec![id]);

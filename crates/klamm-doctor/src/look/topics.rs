@@ -1,4 +1,4 @@
-//! The topics: who leads and holds which partition, and how many replicas must be in sync.
+//! Collects topics: leaders, replicas, ISRs and `min.insync.replicas`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,13 +15,13 @@ use super::rights::lacking_on_topics;
 use crate::client::{Connection, check};
 use crate::observed::{Gap, Partition, PartitionId, Topic};
 
-/// The number of a topic among the resources that have a configuration (`ConfigResource.Type`).
+/// The `ConfigResource.Type` id of a topic.
 const TOPIC: i8 = 2;
-/// How many topics are asked for at a time.
+/// Maximum number of topics per request.
 const BATCH: usize = 500;
 
 impl Desk {
-    /// Takes the topics out of what a broker said.
+    /// Records the topics of a Metadata response.
     pub(super) fn take_topics(&mut self, metadata: MetadataResponse) {
         let present: BTreeSet<i32> = self.seen.brokers.iter().map(|broker| broker.id).collect();
         for topic in metadata.topics {
@@ -46,7 +46,7 @@ impl Desk {
         self.seen.topics.sort_by(|a, b| (a.is_internal, &a.name).cmp(&(b.is_internal, &b.name)));
     }
 
-    /// Asks for what the topics' metadata does not say.
+    /// Fetches the topic details that the Metadata response does not contain.
     pub(super) fn look_at_topics(&mut self) {
         let mut gap = |what: &str, result: anyhow::Result<()>| {
             if let Err(error) = result {
@@ -55,12 +55,12 @@ impl Desk {
         };
         let mut topics = std::mem::take(&mut self.seen.topics);
         gap("min.insync.replicas", minimums(&mut self.seed, &mut topics));
-        gap("who may lead", eligible(&mut self.seed, &mut topics));
+        gap("eligible leader replicas", eligible(&mut self.seed, &mut topics));
         gap("reassignments", leave_out_added(&mut self.seed, &mut topics));
         self.seen.topics = topics;
     }
 
-    /// The leader of each partition that has one.
+    /// Returns the leader of each partition that has one.
     pub(super) fn leaders(&self) -> BTreeMap<PartitionId, i32> {
         let led = self.seen.partitions().filter_map(|(topic, partition)| {
             let id = PartitionId { topic: topic.name.clone(), index: partition.index };
@@ -96,14 +96,14 @@ fn minimums(seed: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
     lacking_on_topics("DescribeConfigs", errors)
 }
 
-/// Asks who may lead the partitions that nobody leads. Their ISR may be empty (KIP-966).
+/// Fetches the eligible leaders of leaderless partitions, whose ISR may be empty (KIP-966).
 fn eligible(seed: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
     let is_leaderless = |topic: &Topic| topic.partitions.iter().any(|partition| partition.leader.is_none());
     for topic in topics.iter_mut().filter(|topic| is_leaderless(topic)) {
         for partition in &mut topic.partitions {
             partition.eligible.clone_from(&partition.isr);
         }
-        // Kafka before 3.8 does not know of others.
+        // Kafka before 3.8 does not report eligible leader replicas.
         if seed.version::<DescribeTopicPartitionsRequest>(0).is_err() {
             continue;
         }
@@ -123,7 +123,7 @@ fn eligible(seed: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A replica that a reassignment adds is not missed yet.
+/// Removes replicas that a reassignment is still adding, so that they do not count as out of sync.
 fn leave_out_added(seed: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
     let request = ListPartitionReassignmentsRequest::default().with_topics(None).with_timeout_ms(5_000);
     let answer = seed.ask(0, &request)?;

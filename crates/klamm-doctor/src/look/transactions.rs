@@ -1,4 +1,4 @@
-//! Transactions that are open for long, and those that nobody will end.
+//! Collects long-running and hanging transactions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -15,19 +15,19 @@ use super::{Desk, Node};
 use crate::client::{Connection, check};
 use crate::observed::{Gap, PartitionId, Transaction};
 
-/// Kafka's own, in which the coordinators keep transactions.
+/// The internal topic in which coordinators store transaction state.
 const TRANSACTIONS: &str = "__transaction_state";
-/// The states of a transaction that is not over.
+/// The states of a transaction that has not completed.
 const OPEN: [&str; 3] = ["Ongoing", "PrepareCommit", "PrepareAbort"];
-/// How many partitions are asked for at a time.
+/// Maximum number of partitions per request.
 const BATCH: usize = 1_000;
 
-/// A transaction as it lies in a partition: its producer, and where it begins.
+/// An open transaction in a partition: the partition, the producer id and the start offset.
 type Place = (PartitionId, i64, i64);
 
 impl Desk {
-    /// Looks for transactions that have been open for longer than `long`, and for those that no
-    /// coordinator knows.
+    /// Collects transactions that have been open for longer than `max_age`, and hanging
+    /// transactions.
     pub(super) fn look_at_transactions(&mut self, long: Duration) {
         if !self.seen.topics.iter().any(|topic| topic.name == TRANSACTIONS) {
             return;
@@ -44,18 +44,20 @@ impl Desk {
         self.look_for_hanging();
     }
 
-    /// A transaction that is open in a partition, both before and after the coordinators were
-    /// asked, was open meanwhile too. If no coordinator named the partition, none will ever write
-    /// the transaction's end there.
+    /// Finds hanging transactions.
+    ///
+    /// A transaction that is open in a partition both before and after querying the coordinators
+    /// was also open in between. If no coordinator lists that partition for it, its marker will
+    /// never be written.
     fn look_for_hanging(&mut self) {
         let before = self.open_in_logs();
         if before.is_empty() {
             return;
         }
-        let what = "transactions that hang".to_owned();
+        let what = "hanging transactions".to_owned();
         let why = match self.seed.mend().and_then(|()| sees_transactions(&mut self.seed)) {
             Ok(true) => None,
-            Ok(false) => Some(lacks("Describe", "every transactional id")),
+            Ok(false) => Some(lacks("Describe", "all transactional ids")),
             Err(error) => Some(format!("{error:#}")),
         };
         if let Some(why) = why {
@@ -65,7 +67,7 @@ impl Desk {
         let producers: Vec<i64> = producers.into_iter().collect();
         let told = self.everywhere(|node| listed(node, &producers, -1));
         let (known, is_complete) = self.taken(told);
-        // A coordinator that was not heard may know them all.
+        // A coordinator that did not respond may know all of them.
         if !is_complete || self.seen.brokers.iter().any(|broker| broker.unreachable.is_some()) {
             return;
         }
@@ -88,7 +90,8 @@ impl Desk {
         }
     }
 
-    /// Each transaction that is open in a partition, and when its last record was written.
+    /// Returns every transaction that is open in a partition, with the timestamp of its last
+    /// record.
     fn open_in_logs(&mut self) -> BTreeMap<Place, i64> {
         let mut led: BTreeMap<i32, Vec<PartitionId>> = BTreeMap::new();
         for (partition, leader) in self.leaders() {
@@ -110,7 +113,8 @@ impl Desk {
         open
     }
 
-    /// What the coordinators said, and whether all of them did.
+    /// Merges the coordinators' results and records the gaps. Also returns whether every
+    /// coordinator responded.
     fn taken(&mut self, told: Vec<Result<Vec<TransactionState>, Gap>>) -> (Vec<TransactionState>, bool) {
         let (mut all, mut is_complete) = (Vec::new(), true);
         for told in told {
@@ -126,8 +130,8 @@ impl Desk {
     }
 }
 
-/// The open transactions that a broker coordinates: those of some producers, or all, if they have
-/// been open for more than `long` milliseconds.
+/// Returns the open transactions that a broker coordinates and that are older than `max_age`
+/// milliseconds. An empty `producers` matches all producers.
 fn listed(node: &mut Node, producers: &[i64], long: i64) -> Result<Vec<TransactionState>, Gap> {
     describe(&mut node.connection, producers, long).map_err(|error| node.gap("transactions", &error))
 }
@@ -137,7 +141,7 @@ fn describe(
     producers: &[i64],
     long: i64,
 ) -> anyhow::Result<Vec<TransactionState>> {
-    // Since version 1 the coordinator measures by its own clock.
+    // Since version 1, the coordinator filters by duration using its own clock.
     let by_coordinator = connection.version::<ListTransactionsRequest>(1)? >= 1;
     let request = ListTransactionsRequest::default()
         .with_state_filters(OPEN.map(StrBytes::from_static_str).to_vec())

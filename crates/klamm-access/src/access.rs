@@ -1,4 +1,4 @@
-//! What a client's properties say of how it gets in: `security.protocol`, and the keys behind it.
+//! A client's security settings: `security.protocol`, `sasl.*` and `ssl.*`.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -11,10 +11,10 @@ use klamm_sorted::SortedMap;
 use crate::credentials::Credentials;
 use crate::tls::Tls;
 
-/// The largest file that is read, in bytes.
+/// Maximum size of a properties file, in bytes.
 const LARGEST_FILE: u64 = 1 << 20;
 
-/// How a client gets into a cluster: by default as anybody does who need not log in.
+/// A client's SASL and TLS settings. The default is `PLAINTEXT`.
 #[derive(Debug, Clone, Default)]
 pub struct Access {
     pub(crate) credentials: Option<Arc<Credentials>>,
@@ -22,23 +22,21 @@ pub struct Access {
     bootstrap: Option<String>,
 }
 
-/// Why a client's properties are none.
+/// An error in a client's properties.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AccessError {
-    /// The file cannot be read.
+    /// The file is unreadable or invalid.
     #[error("{}: {why}", file.display())]
     File {
-        /// The file.
         file: PathBuf,
-        /// What is wrong with it, with the key that it is about.
+        /// The problem, including the key if there is one.
         why: String,
     },
-    /// A key has a value that cannot be.
+    /// A key has an invalid value.
     #[error("{key}: {why}")]
     Key {
-        /// The key.
         key: String,
-        /// What is wrong with it, and what would be right.
+        /// The problem, and how to fix it.
         why: String,
     },
 }
@@ -50,28 +48,30 @@ impl AccessError {
 }
 
 impl Access {
-    /// Reads a `client.properties`, in which keys may have Kafka's names or librdkafka's. Keys that
-    /// are not about this are passed over.
+    /// Reads a `client.properties` file with Kafka's or librdkafka's key names. Unrelated keys are
+    /// ignored.
     ///
     /// # Errors
-    /// The file cannot be read, or has a value that cannot be.
+    ///
+    /// Returns an error if the file cannot be read or contains an invalid value.
     pub fn read(file: &Path) -> Result<Self, AccessError> {
         let wrong = |why: String| AccessError::File { file: file.to_owned(), why };
         let mut bytes = Vec::new();
         let read = File::open(file).and_then(|file| file.take(LARGEST_FILE + 1).read_to_end(&mut bytes));
-        read.map_err(|error| wrong(format!("the client's properties cannot be read: {error}")))?;
+        read.map_err(|error| wrong(format!("cannot read the client properties: {error}")))?;
         if bytes.len() as u64 > LARGEST_FILE {
-            return Err(wrong("this is no properties file: it is larger than 1 MiB".to_owned()));
+            return Err(wrong("not a properties file: larger than 1 MiB".to_owned()));
         }
         let entries = read_properties(&bytes).map_err(|error| wrong(error.to_string()))?.into_iter();
         let properties = entries.map(|entry| (entry.name, entry.value.trim().to_owned())).collect();
         Self::of(&properties).map_err(|error| wrong(error.to_string()))
     }
 
-    /// Takes a client's properties.
+    /// Builds the settings from a client's properties.
     ///
     /// # Errors
-    /// A value cannot be.
+    ///
+    /// Returns an error if a value is invalid.
     pub fn of(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
         const PROTOCOL: &str = "security.protocol";
         let protocol = properties.get(PROTOCOL).map_or("PLAINTEXT", String::as_str);
@@ -81,7 +81,9 @@ impl Access {
             "SSL" => (false, true),
             "SASL_SSL" => (true, true),
             _ => {
-                let why = format!("{protocol:?} is none of PLAINTEXT, SASL_PLAINTEXT, SSL and SASL_SSL");
+                let why = format!(
+                    "invalid value {protocol:?}: expected PLAINTEXT, SASL_PLAINTEXT, SSL or SASL_SSL"
+                );
                 return Err(AccessError::key(PROTOCOL, why));
             }
         };
@@ -92,22 +94,23 @@ impl Access {
         Ok(Self { credentials, tls, bootstrap: bootstrap.filter(|value| !value.is_empty()).cloned() })
     }
 
-    /// The same where TLS ends before the cluster does, as behind a proxy.
+    /// Returns a copy without TLS, for use when TLS is terminated in front of the cluster, as by a
+    /// proxy.
     pub fn without_tls(&self) -> Self {
         Self { tls: None, ..self.clone() }
     }
 
-    /// Where the cluster is, if the properties say so.
+    /// Returns the bootstrap servers, if the properties contain them.
     pub fn bootstrap(&self) -> Option<&str> {
         self.bootstrap.as_deref()
     }
 
-    /// What TLS is spoken with, if it is.
+    /// Returns the TLS settings, if TLS is enabled.
     pub const fn tls(&self) -> Option<&Tls> {
         self.tls.as_ref()
     }
 
-    /// Who logs in, if anybody does.
+    /// Returns the SASL credentials, if SASL is enabled.
     pub fn credentials(&self) -> Option<&Arc<Credentials>> {
         self.credentials.as_ref()
     }
@@ -143,12 +146,13 @@ mod tests {
         let protocol = read("security.protocol=TLS\n").unwrap_err();
         assert_eq!(
             protocol,
-            "FILE: security.protocol: \"TLS\" is none of PLAINTEXT, SASL_PLAINTEXT, SSL and SASL_SSL"
+            "FILE: security.protocol: invalid value \"TLS\": expected PLAINTEXT, SASL_PLAINTEXT, SSL \
+             or SASL_SSL"
         );
         assert!(read("security.protocol=SASL_PLAINTEXT").unwrap_err().starts_with("FILE: sasl.mechanism: "));
         assert!(read("a=\\u12").unwrap_err().starts_with("FILE: line 1: "));
         assert!(read(&"#".repeat(2 << 20)).unwrap_err().contains("larger than 1 MiB"));
         let nowhere = Access::read(Path::new("/nowhere")).unwrap_err().to_string();
-        assert!(nowhere.starts_with("/nowhere: the client's properties cannot be read"), "{nowhere}");
+        assert!(nowhere.starts_with("/nowhere: cannot read the client properties"), "{nowhere}");
     }
 }

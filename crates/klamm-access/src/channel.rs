@@ -1,4 +1,4 @@
-//! A blocking connection to a broker, on which the client has logged in and stays so.
+//! A blocking broker connection that authenticates with SASL and re-authenticates when needed.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
@@ -11,82 +11,76 @@ use crate::login::{Login, Question, Turn};
 use crate::socket::{Patience, Stream, connect};
 use crate::tls::explain_io;
 
-/// Larger than any response that a broker sends to these clients.
+/// Maximum response size. Larger than any response that a broker sends to these clients.
 const MAX_FRAME: usize = 256 << 20;
-/// How a TLS record begins that says what is wrong: what a listener with TLS makes of a request
-/// without.
+/// The first bytes of a TLS alert record, which a TLS listener sends in response to a plaintext
+/// request.
 const TLS_ALERT: [u8; 2] = [0x15, 0x03];
-/// A client logs in again when so much of its session is over, in percent; Java's does so between
-/// 85 and 95.
+/// Percentage of the session lifetime after which the client re-authenticates. The Java client uses
+/// 85 to 95.
 const RENEWED_AT: u32 = 85;
 
-/// Why there is no connection, or no answer.
+/// A failure to connect or to get a response.
 #[derive(Debug, thiserror::Error)]
 pub enum Failure {
-    /// Nobody takes connections there.
-    #[error("cannot reach a broker at {address}: {why}")]
-    Unreachable {
-        /// Where.
-        address: String,
-        /// What happened.
-        why: String,
-    },
-    /// The two do not come to speak TLS.
-    #[error("no TLS connection to {address}: {why}")]
+    /// The TCP connection could not be established.
+    #[error("cannot connect to a broker at {address}: {why}")]
+    Unreachable { address: String, why: String },
+    /// The TLS handshake or session failed.
+    #[error("TLS connection to {address} failed: {why}")]
     Tls {
-        /// Where.
         address: String,
-        /// What is wrong, and what to set.
+        /// The problem, and the setting that fixes it.
         why: String,
     },
-    /// The broker does not let this client in.
-    #[error("cannot log in at {address}: {why}")]
+    /// SASL authentication failed.
+    #[error("SASL authentication with {address} failed: {why}")]
     Login {
-        /// Where.
         address: String,
-        /// What the broker says, and what may help.
+        /// The broker's error message, or a hint.
         why: String,
     },
-    /// Clients have to log in there, and this one did not.
+    /// The listener requires SASL, but the client has no credentials.
     #[error(
-        "{address} asks for a login: give --command-config a file with security.protocol, sasl.jaas.config, and {mechanisms} as \
-         sasl.mechanism"
+        "{address} requires SASL authentication: pass --command-config a file that sets \
+         security.protocol, sasl.jaas.config and sasl.mechanism ({mechanisms})"
     )]
     NoLogin {
-        /// Where.
         address: String,
-        /// How clients can log in.
+        /// The SASL mechanisms that the listener has enabled.
         mechanisms: String,
     },
-    /// A listener with TLS was asked without.
-    #[error("it asks for TLS: give --command-config a file with security.protocol=SSL, or SASL_SSL")]
+    /// A plaintext request was sent to a TLS listener.
+    #[error(
+        "the listener requires TLS: pass --command-config a file that sets security.protocol to SSL \
+         or SASL_SSL"
+    )]
     WantsTls,
-    /// The broker closed the connection.
     #[error("the broker closed the connection")]
     Closed,
-    /// The broker took too long.
-    #[error("no answer after {0:?}")]
+    /// The request timed out.
+    #[error("timed out after {0:?} waiting for a response")]
     Silent(Duration),
-    /// What came is no answer.
-    #[error("the broker announces a response of {0} bytes")]
+    /// The size prefix of the response is out of range.
+    #[error("invalid response size: {0} bytes")]
     Size(usize),
-    /// The operating system says so.
+    /// Any other I/O error.
     #[error(transparent)]
     Socket(#[from] std::io::Error),
 }
 
-/// A connection that the broker has let in.
+/// An established broker connection, authenticated if SASL is configured.
 #[derive(Debug)]
 pub struct Channel {
     address: String,
     stream: Stream,
     patience: Patience,
-    /// Whether the broker has answered anything.
+    /// Whether any response has been received.
     is_heard: bool,
     session: Option<Session>,
 }
 
-/// A login that may end.
+/// A SASL session, which may expire.
 #[derive(Debug)]
 struct Session {
     login: Login,
@@ -94,10 +88,11 @@ struct Session {
 }
 
 impl Channel {
-    /// Connects to `host:port`, and logs in where `access` says so.
+    /// Connects to `host:port`, and authenticates if `security` has credentials.
     ///
     /// # Errors
-    /// Nobody is there in time, or the client is not let in.
+    ///
+    /// Returns an error if the connection fails or times out, or if authentication fails.
     pub fn open(address: &str, access: &Access, patience: Patience) -> Result<Self, Failure> {
         let mut channel = Self::connect(address, access, patience)?;
         if let Some(credentials) = &access.credentials {
@@ -109,7 +104,7 @@ impl Channel {
         Ok(channel)
     }
 
-    /// Connects, and does not log in.
+    /// Connects without authenticating.
     fn connect(address: &str, access: &Access, patience: Patience) -> Result<Self, Failure> {
         let unreachable = |why| Failure::Unreachable { address: address.to_owned(), why };
         let socket = connect(address, patience.connect).map_err(unreachable)?;
@@ -124,8 +119,8 @@ impl Channel {
         Ok(Self { address: address.to_owned(), stream, patience, is_heard: false, session: None })
     }
 
-    /// Why a broker may have closed a connection that was opened with `access` instead of
-    /// answering: asks it how clients log in.
+    /// Diagnoses why a broker closed a connection instead of responding, by probing it for its SASL
+    /// mechanisms. `security` is the configuration that the connection used.
     pub fn why_closed(address: &str, access: &Access, patience: Patience) -> Failure {
         if access.credentials.is_some() {
             return Failure::Closed;
@@ -139,8 +134,8 @@ impl Channel {
         }
     }
 
-    /// Why the first of some brokers, separated by commas, does not answer this client, though it
-    /// is there.
+    /// Diagnoses why the first broker of a comma-separated list is reachable but does not respond
+    /// to this client.
     pub fn why_silent(bootstrap: &str, access: &Access, patience: Patience) -> Option<Failure> {
         let address = bootstrap.split(',').next()?.trim();
         let why = match Self::open(address, access, patience) {
@@ -150,26 +145,29 @@ impl Channel {
         Some(why).filter(|why| !matches!(why, Failure::Closed | Failure::Unreachable { .. }))
     }
 
-    /// Sends a frame that has its length in front, and reads the next one without. Whoever has to
-    /// log in again does so before.
+    /// Sends a size-prefixed frame and returns the next frame without its prefix. Re-authenticates
+    /// first if that is due.
     ///
     /// # Errors
-    /// No answer comes. What comes next may then answer this frame.
+    ///
+    /// Returns an error if no response arrives. The next frame read may then be the response to
+    /// this request.
     pub fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, Failure> {
         self.stay()?;
         self.round(frame)
     }
 
-    /// Whether it is time to log in again.
+    /// Returns whether re-authentication is due.
     pub fn is_due(&self) -> bool {
         let renew = self.session.as_ref().and_then(|session| session.renew);
         renew.is_some_and(|renew| Instant::now() >= renew)
     }
 
-    /// Logs in again, if it is time. Nothing may be under way.
+    /// Re-authenticates if that is due. No request may be in flight.
     ///
     /// # Errors
-    /// The broker does not let this client in again.
+    ///
+    /// Returns an error if re-authentication fails.
     pub fn stay(&mut self) -> Result<(), Failure> {
         if self.is_due()
             && let Some(Session { mut login, .. }) = self.session.take()
@@ -181,12 +179,11 @@ impl Channel {
         Ok(())
     }
 
-    /// The connection itself, for whoever waits for answers in another way.
+    /// Returns the underlying stream, for callers that read responses themselves.
     pub const fn stream(&mut self) -> &mut Stream {
         &mut self.stream
     }
 
-    /// The socket below it.
     pub const fn socket(&self) -> &TcpStream {
         self.stream.socket()
     }
@@ -208,15 +205,14 @@ impl Channel {
     fn round(&mut self, frame: &[u8]) -> Result<Bytes, Failure> {
         let deadline = Instant::now() + self.patience.answer;
         self.stream.socket().set_write_timeout(Some(self.patience.answer))?;
-        // Why it cannot be written is mostly said already.
+        // After a write error, read anyway: the broker has usually sent the reason already.
         let written = self.stream.write_all(frame).and_then(|()| self.stream.flush());
         let mut size = [0; 4];
         let read = self.read(&mut size, deadline);
         if matches!((&read, &self.stream, self.is_heard), (Err(Failure::Closed), Stream::Tls(_), false)) {
-            // With TLS 1.3 a client hears only now that its certificate is missing, or nothing at
-            // all.
-            let why = "the broker closed it at once. It may ask for a certificate of this client: name one in \
-                       ssl.keystore.location";
+            // With TLS 1.3, a missing client certificate is reported only now, if at all.
+            let why = "the broker closed the connection right after the handshake. It may require a client \
+                 certificate: set ssl.keystore.location";
             return Err(Failure::Tls { address: self.address.clone(), why: why.to_owned() });
         }
         self.is_heard |= read.is_ok();

@@ -1,4 +1,4 @@
-//! Who a client is: what `sasl.mechanism` and `sasl.jaas.config` say, or librdkafka's
+//! SASL credentials, from `sasl.mechanism` and either `sasl.jaas.config` or librdkafka's
 //! `sasl.username` and `sasl.password`.
 
 use std::fmt;
@@ -14,17 +14,17 @@ const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 const MECHANISM: &str = "sasl.mechanism";
 const JAAS: &str = "sasl.jaas.config";
 
-/// A name and a password, and how they are shown to a broker.
+/// A SASL mechanism, user name and password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     pub(crate) mechanism: Mechanism,
     pub(crate) user: String,
     pub(crate) password: String,
-    /// Whether they are those of a delegation token (KIP-48).
+    /// Whether the credentials are a delegation token (KIP-48).
     pub(crate) is_token: bool,
 }
 
-/// Nobody reads a password.
+/// Omits the password.
 impl fmt::Debug for Credentials {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Credentials")
@@ -35,7 +35,7 @@ impl fmt::Debug for Credentials {
 }
 
 impl Credentials {
-    /// Reads them from a client's properties.
+    /// Reads the credentials from a client's properties.
     pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
         let get = |name: &str| properties.get(name).map(String::as_str).filter(|value| !value.is_empty());
         let (key, named) = match (get(MECHANISM), get("sasl.mechanisms")) {
@@ -44,20 +44,22 @@ impl Credentials {
             (None, None) => {
                 return Err(AccessError::key(
                     MECHANISM,
-                    "it is missing: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
+                    "not set: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
                 ));
             }
         };
         let Some(mechanism) = Mechanism::of(named) else {
-            let why =
-                format!("klamm logs in with PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512, and not with {named}");
+            let why = format!(
+                "unsupported mechanism {named}: klamm supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"
+            );
             return Err(AccessError::key(key, why));
         };
         if let Some(config) = get(JAAS) {
             return Self::of_module(mechanism, config).map_err(|why| AccessError::key(JAAS, why));
         }
-        let missing =
-            |key| AccessError::key(key, format!("it is missing; {JAAS} can have name and password, too"));
+        let missing = |key| {
+            AccessError::key(key, format!("not set: set it, or put the username and password in {JAAS}"))
+        };
         let user = get("sasl.username").ok_or_else(|| missing("sasl.username"))?.to_owned();
         let password = get("sasl.password").ok_or_else(|| missing("sasl.password"))?.to_owned();
         Ok(Self { mechanism, user, password, is_token: false })
@@ -67,15 +69,15 @@ impl Credentials {
         let expected = if mechanism == Mechanism::Plain { PLAIN } else { SCRAM };
         let form = format!("{expected} required username=\"NAME\" password=\"PASSWORD\";");
         let module = LoginModule::read(config).ok_or_else(|| {
-            format!("it has another form than {form} (its value is not shown; mind the semicolon at its end)")
+            format!("invalid value (not shown): expected {form} (including the final semicolon)")
         })?;
-        // Java's PLAIN takes name and password from either.
+        // Java's PLAIN client accepts the username and password from either `LoginModule`.
         if module.class != expected && !(mechanism == Mechanism::Plain && module.class == SCRAM) {
-            return Err(format!("{} does not log in with {}: write {form}", module.class, mechanism.name()));
+            return Err(format!("{} does not support {}: use {form}", module.class, mechanism.name()));
         }
         let option = |name: &str| {
             let value = module.options.get(name).filter(|value| !value.is_empty()).cloned();
-            value.ok_or_else(|| format!("it has no {name}: write {form}"))
+            value.ok_or_else(|| format!("option {name} is missing: expected {form}"))
         };
         let is_token =
             module.options.get("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true"));
@@ -114,15 +116,17 @@ mod tests {
             assert!(!error.contains("secret"), "{error}");
             error
         };
-        assert!(error(&[]).starts_with("sasl.mechanism: it is missing"));
-        assert!(error(&[(MECHANISM, "GSSAPI")]).ends_with("not with GSSAPI"));
-        assert!(error(&[(MECHANISM, "PLAIN")]).starts_with("sasl.username: it is missing"));
+        assert!(error(&[]).starts_with("sasl.mechanism: not set"));
+        assert!(
+            error(&[(MECHANISM, "GSSAPI")]).starts_with("sasl.mechanism: unsupported mechanism GSSAPI: ")
+        );
+        assert!(error(&[(MECHANISM, "PLAIN")]).starts_with("sasl.username: not set"));
         let plain = format!("{PLAIN} required username=alice password=secret");
         let no_end = error(&[(MECHANISM, "PLAIN"), (JAAS, &plain)]);
         assert!(no_end.starts_with("sasl.jaas.config: ") && no_end.contains("semicolon"), "{no_end}");
         let other = error(&[(MECHANISM, "SCRAM-SHA-256"), (JAAS, &format!("{plain};"))]);
-        assert!(other.contains("PlainLoginModule does not log in with SCRAM-SHA-256"), "{other}");
+        assert!(other.contains("PlainLoginModule does not support SCRAM-SHA-256"), "{other}");
         let nobody = error(&[(MECHANISM, "PLAIN"), (JAAS, &format!("{PLAIN} required password=secret;"))]);
-        assert!(nobody.contains("it has no username"), "{nobody}");
+        assert!(nobody.contains("option username is missing"), "{nobody}");
     }
 }

@@ -1,9 +1,9 @@
-//! How a client gets into any Kafka cluster: what the files say that Kafka's tools take with
-//! `--command-config`, and a connection that is made so.
+//! Client connections to any Kafka cluster, configured by the properties file that Kafka's tools
+//! take as `--command-config`.
 //!
-//! - [`Access`] is who the client is, and what it speaks.
-//! - [`Login`] is an exchange of SASL without a socket: frames go in, and frames come out.
-//! - [`Channel`] is a blocking connection, on which the client has logged in and stays so.
+//! - [`ClientSecurityConfig`] holds the client's credentials and TLS settings.
+//! - [`SaslClientAuthenticator`] is a sans-I/O SASL exchange: it consumes and produces frames.
+//! - [`Channel`] is a blocking connection that authenticates, and re-authenticates when needed.
 
 mod access;
 mod channel;

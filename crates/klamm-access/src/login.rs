@@ -1,5 +1,4 @@
-//! A login without a socket: what a client sends, and what it makes of the answers
-//! (`SaslClientAuthenticator`).
+//! The client side of SASL authentication, without I/O (`SaslClientAuthenticator`).
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -16,75 +15,78 @@ use klamm_wire::{ApiKey, ErrorCode, Request, RequestHeader, StrBytes};
 
 use crate::credentials::Credentials;
 
-/// The version from which on tokens come in requests (KIP-152).
+/// The first SaslHandshake version with which tokens are sent in SaslAuthenticate requests
+/// (KIP-152).
 const HANDSHAKE: i16 = 1;
-/// The newest version of SaslAuthenticate.
+/// The latest supported SaslAuthenticate version.
 const AUTHENTICATE: i16 = 2;
-/// Answers have numbers that no other request of a client has, as Java's do.
+/// Start of the correlation id range reserved for SASL requests, as in the Java client.
 const FIRST_CORRELATION_ID: i32 = i32::MAX - 7;
 
-/// What comes next.
+/// The next step of a SASL exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Turn {
-    /// This is to be sent, its length in front, and the answer to it handed in.
+    /// Send this size-prefixed frame and pass the response to `handle_response`.
     Send(Bytes),
-    /// The client is logged in: for so long, or for as long as the connection lasts.
+    /// Authentication succeeded. Contains the session lifetime, or `None` if the session lasts as
+    /// long as the connection.
     In(Option<Duration>),
 }
 
-/// One login on one connection.
+/// The SASL state machine of one connection.
 #[derive(Debug)]
 pub struct Login {
     credentials: Arc<Credentials>,
     stage: Stage,
-    /// What was asked last.
+    /// The API and version of the last request.
     asked: (ApiKey, i16),
     correlation_id: i32,
-    /// The version of SaslAuthenticate that both sides know.
+    /// The negotiated SaslAuthenticate version.
     version: i16,
 }
 
 #[derive(Debug)]
 enum Stage {
-    /// Which versions there are.
+    /// Waiting for the ApiVersions response.
     Versions,
-    /// Whether the mechanism is enabled.
+    /// Waiting for the SaslHandshake response.
     Handshake,
     Tokens(Exchange),
 }
 
 impl Login {
-    /// Begins to log in on a new connection. What comes first is to be sent.
+    /// Starts authentication on a new connection. Also returns the first frame to send.
     pub fn begin(credentials: Arc<Credentials>) -> (Self, Bytes) {
         let (stage, asked) = (Stage::Versions, (ApiKey::ApiVersions, 0));
         let mut login = Self { credentials, stage, asked, correlation_id: FIRST_CORRELATION_ID, version: 0 };
-        // Whatever else came first would be a token of GSSAPI to a broker, and newer versions are
-        // not known yet.
+        // A broker would treat any other first frame as a GSSAPI token. Use version 0, because the
+        // broker's versions are not known yet.
         let first = login.ask(ApiKey::ApiVersions, 0, Request::ApiVersions(ApiVersionsRequest::default()));
         (login, first)
     }
 
-    /// Begins the next login on the same connection (KIP-368), and returns what to send.
+    /// Starts re-authentication on the same connection (KIP-368) and returns the frame to send.
     pub fn again(&mut self) -> Bytes {
         self.correlation_id = FIRST_CORRELATION_ID;
         self.shake_hands()
     }
 
-    /// Takes the answer to what was sent, without the length in front.
+    /// Handles the response to the last request. `response` has no size prefix.
     ///
     /// # Errors
-    /// Why the client is not let in, for a person.
+    ///
+    /// Returns a human-readable reason if authentication fails.
     pub fn take(&mut self, answer: Bytes) -> Result<Turn, String> {
         let (api, version) = self.asked;
         let (id, answer) = decode_response(api, version, answer).map_err(|error| error.to_string())?;
         if id != self.correlation_id {
-            return Err("the broker answered another request".to_owned());
+            return Err("the response has an unexpected correlation id".to_owned());
         }
         match answer {
             ResponseKind::ApiVersions(answer) => self.choose_version(&answer).map(Turn::Send),
             ResponseKind::SaslHandshake(answer) => self.hello(&answer).map(Turn::Send),
             ResponseKind::SaslAuthenticate(answer) => self.go_on(&answer),
-            _ => Err("the broker answered another request".to_owned()),
+            _ => Err("the response has an unexpected type".to_owned()),
         }
     }
 
@@ -98,7 +100,7 @@ impl Login {
                 self.version = version.min(AUTHENTICATE);
                 Ok(self.shake_hands())
             }
-            _ => Err("the broker is older than Kafka 1.0, where klamm cannot log in".to_owned()),
+            _ => Err("the broker is older than Kafka 1.0, which klamm requires for SASL".to_owned()),
         }
     }
 
@@ -109,7 +111,7 @@ impl Login {
         self.ask(ApiKey::SaslHandshake, HANDSHAKE, Request::SaslHandshake(request))
     }
 
-    /// Says the first token.
+    /// Handles the SaslHandshake response and returns the request with the initial token.
     fn hello(&mut self, answer: &SaslHandshakeResponse) -> Result<Bytes, String> {
         let mechanism = self.credentials.mechanism;
         match ErrorCode::from_code(answer.error_code) {
@@ -117,7 +119,7 @@ impl Login {
             Some(ErrorCode::UnsupportedSaslMechanism) => {
                 let enabled = names(answer);
                 return Err(format!(
-                    "{} is not enabled there: set sasl.mechanism to {enabled}",
+                    "{} is not enabled on this listener: set sasl.mechanism to {enabled}",
                     mechanism.name()
                 ));
             }
@@ -157,28 +159,26 @@ impl Login {
     }
 }
 
-/// A text that nobody has seen before: every `RandomState` has another key, from the operating
-/// system.
+/// Returns a random nonce. Each `RandomState` has a different key, seeded by the operating system.
 fn random_text() -> String {
     let random = || RandomState::new().hash_one("klamm");
     format!("{:016x}{:016x}", random(), random())
 }
 
-/// What to do at a listener where nobody logs in.
-pub(crate) const NO_LOGIN: &str =
-    "nobody logs in there: set security.protocol to PLAINTEXT, or to SSL where it is SASL_SSL";
+/// The error for a listener that does not use SASL.
+pub(crate) const NO_LOGIN: &str = "the listener does not use SASL: change security.protocol from SASL_PLAINTEXT to PLAINTEXT, or \
+     from SASL_SSL to SSL";
 
-/// Asks a listener how clients can log in there.
+/// A probe for the SASL mechanisms that a listener has enabled.
 pub(crate) struct Question;
 
 impl Question {
-    /// What is to be sent.
     pub(crate) fn ask() -> Bytes {
         let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str("PLAIN"));
         ask(ApiKey::SaslHandshake, HANDSHAKE, FIRST_CORRELATION_ID, &Request::SaslHandshake(request))
     }
 
-    /// The mechanisms that an answer names; `None` where nobody has to log in.
+    /// Returns the mechanisms listed in the response, or `None` if the listener does not use SASL.
     pub(crate) fn take(answer: Bytes) -> Option<String> {
         match decode_response(ApiKey::SaslHandshake, HANDSHAKE, answer) {
             Ok((FIRST_CORRELATION_ID, ResponseKind::SaslHandshake(answer))) => {
@@ -192,7 +192,7 @@ impl Question {
 fn ask(api_key: ApiKey, api_version: i16, correlation_id: i32, request: &Request) -> Bytes {
     let client_id = Some(StrBytes::from_static_str("klamm"));
     let header = RequestHeader { api_key, api_version, correlation_id, client_id };
-    encode_request(&header, request).expect("a request of this size can be written")
+    encode_request(&header, request).expect("a SASL request is small enough to encode")
 }
 
 fn names(answer: &SaslHandshakeResponse) -> String {

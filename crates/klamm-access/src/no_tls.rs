@@ -1,4 +1,4 @@
-//! What stands in the place of TLS where the feature `tls` is off: nobody has it.
+//! Uninhabited stand-ins for the TLS types, used when the `tls` feature is disabled.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -11,17 +11,20 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::access::AccessError;
 
-/// How a client speaks TLS.
+/// A client's TLS configuration.
 #[derive(Debug, Clone, Copy)]
 pub enum Tls {}
 
-/// A connection with TLS.
+/// A blocking TLS connection.
 #[derive(Debug)]
 pub enum TlsStream {}
 
 impl Tls {
     pub(crate) fn read(_: &SortedMap<String, String>) -> Result<Self, AccessError> {
-        Err(AccessError::key("security.protocol", "this klamm was built without TLS (its feature tls)"))
+        Err(AccessError::key(
+            "security.protocol",
+            "TLS is not available: klamm was built without the `tls` feature",
+        ))
     }
 
     pub(crate) fn begin(&self, _: &str, _: TcpStream, _: Instant) -> Result<TlsStream, String> {
@@ -51,12 +54,12 @@ impl Write for TlsStream {
     }
 }
 
-/// What an error of a connection with TLS means.
+/// Describes an I/O error of a TLS connection.
 pub(crate) fn explain_io(error: &io::Error, _: &str) -> String {
     error.to_string()
 }
 
-/// The same on tokio.
+/// An async TLS connection.
 #[derive(Debug)]
 pub enum TlsWire {}
 

@@ -1,4 +1,4 @@
-//! Sockets: found and connected within a time.
+//! Name resolution and blocking TCP connections, with timeouts.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
@@ -7,33 +7,31 @@ use std::time::{Duration, Instant};
 
 use crate::tls::TlsStream;
 
-/// How long a broker may take.
+/// Timeouts for a broker connection.
 #[derive(Debug, Clone, Copy)]
 pub struct Patience {
-    /// To be found and to accept a connection.
+    /// Timeout for resolving the host name and connecting.
     pub connect: Duration,
-    /// To answer a request.
+    /// Timeout for receiving a response.
     pub answer: Duration,
 }
 
 impl Default for Patience {
-    /// For requests that may wait: longer than any of klamm's own lets the broker wait.
+    /// Returns timeouts that suit long-polling requests: longer than any wait that klamm's own
+    /// clients request.
     fn default() -> Self {
         Self { connect: Duration::from_secs(10), answer: Duration::from_secs(60) }
     }
 }
 
-/// A connection, as bytes.
+/// A blocking TCP stream, with or without TLS.
 #[derive(Debug)]
 pub enum Stream {
-    /// What is on the wire is what was said.
     Plain(TcpStream),
-    /// What is on the wire is for nobody else.
     Tls(TlsStream),
 }
 
 impl Stream {
-    /// The socket below it.
     pub const fn socket(&self) -> &TcpStream {
         match self {
             Self::Plain(socket) => socket,
@@ -67,7 +65,7 @@ impl Write for Stream {
     }
 }
 
-/// Connects to `host:port`. The error is for a person.
+/// Connects to `host:port`. The error is human-readable.
 pub(crate) fn connect(address: &str, patience: Duration) -> Result<TcpStream, String> {
     let deadline = Instant::now() + patience;
     let mut failure = None;
@@ -85,19 +83,18 @@ pub(crate) fn connect(address: &str, patience: Duration) -> Result<TcpStream, St
             Err(error) => failure = Some(error),
         }
     }
-    Err(failure.map_or_else(|| format!("no connection after {patience:?}"), |error| error.to_string()))
+    Err(failure.map_or_else(|| format!("connection timed out after {patience:?}"), |error| error.to_string()))
 }
 
-/// The addresses of a name. The system's resolver knows no deadline, so it is waited for from
-/// outside.
+/// Resolves a host name. The system resolver has no timeout, so it runs on a separate thread.
 fn resolve(address: &str, patience: Duration) -> Result<Vec<SocketAddr>, String> {
     let (send, found) = channel();
     let name = address.to_owned();
     std::thread::spawn(move || send.send(name.to_socket_addrs().map(Iterator::collect::<Vec<_>>)));
     match found.recv_timeout(patience) {
-        Err(_) => Err(format!("its name was not found within {patience:?}")),
+        Err(_) => Err(format!("name resolution timed out after {patience:?}")),
         Ok(Err(error)) => Err(error.to_string()),
-        Ok(Ok(found)) if found.is_empty() => Err("the name has no address".to_owned()),
+        Ok(Ok(found)) if found.is_empty() => Err("the host name resolves to no addresses".to_owned()),
         Ok(Ok(found)) => Ok(found),
     }
 }

@@ -1,4 +1,4 @@
-//! TLS as a client: who is trusted, and what went wrong, in words that name what to set.
+//! Client-side TLS: configuration, handshake, and error messages that name the setting to change.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -17,43 +17,43 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::access::AccessError;
 
-/// How a client speaks TLS.
+/// A client's TLS configuration.
 #[derive(Debug, Clone)]
 pub struct Tls(Arc<ClientConfig>);
 
-/// The same on tokio.
+/// An async TLS connection.
 #[derive(Debug)]
 pub struct TlsWire(Box<tokio_rustls::client::TlsStream<tokio::net::TcpStream>>);
 
-/// A connection with TLS.
+/// A blocking TLS connection.
 #[derive(Debug)]
 pub struct TlsStream(Box<StreamOwned<ClientConnection, TcpStream>>);
 
-/// librdkafka's keys, and Kafka's for the same.
+/// Pairs of a librdkafka key and the equivalent Kafka key.
 const ALIASES: [(&str, &str); 4] = [
     ("ssl.ca.location", "ssl.truststore.location"),
     ("ssl.ca.pem", "ssl.truststore.certificates"),
     ("ssl.certificate.pem", "ssl.keystore.certificate.chain"),
     ("ssl.key.pem", "ssl.keystore.key"),
 ];
-/// Those of them that name a file, where Kafka has the text itself.
+/// Like `ALIASES`, but the librdkafka key names a file and the Kafka key holds its contents.
 const FILES: [(&str, &str); 2] = [
     ("ssl.certificate.location", "ssl.keystore.certificate.chain"),
     ("ssl.key.location", "ssl.keystore.key"),
 ];
 
 impl Tls {
-    /// Reads the keys that begin with `ssl.`.
+    /// Reads the `ssl.*` keys.
     pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
         let (translated, names) = translate(properties)?;
         let config = Stores::read(&translated).and_then(|stores| client_config(&translated, &stores));
-        // Whoever wrote librdkafka's name is told that one.
+        // Report errors under the librdkafka key if the user wrote that one.
         let name = |key: String| names.get(&key).cloned().unwrap_or(key);
         let config = config.map_err(|error| AccessError::key(name(error.key), error.reason))?;
         Ok(Self(Arc::new(config)))
     }
 
-    /// Speaks TLS on a connection to `host:port`. The error is for a person.
+    /// Performs the TLS handshake on a connection to `host:port`. The error is human-readable.
     pub(crate) fn begin(
         &self,
         address: &str,
@@ -65,7 +65,7 @@ impl Tls {
         let mut tls = tls.map_err(|error| explain(&error, host(address)))?;
         while tls.is_handshaking() {
             if let Err(error) = turn(&mut tls, &mut socket, deadline) {
-                // The broker hears what is wrong, if it still listens.
+                // Send the alert, in case the broker is still reading.
                 let _ = tls.write_tls(&mut socket);
                 return Err(explain_io(&error, address));
             }
@@ -73,7 +73,7 @@ impl Tls {
         Ok(TlsStream(Box::new(StreamOwned::new(tls, socket))))
     }
 
-    /// The same on tokio. Whoever calls it says for how long.
+    /// The async counterpart of `connect`. The caller applies the timeout.
     pub(crate) async fn begin_wire(
         &self,
         address: &str,
@@ -87,14 +87,13 @@ impl Tls {
     }
 }
 
-/// The name that the broker at `host:port` has to prove.
+/// Returns the name that the certificate of the broker at `host:port` must match.
 fn server_name(address: &str) -> Result<ServerName<'static>, String> {
     let host = host(address);
-    ServerName::try_from(host.to_owned())
-        .map_err(|_| format!("{host:?} is no name that a certificate could have"))
+    ServerName::try_from(host.to_owned()).map_err(|_| format!("{host:?} is not a valid TLS server name"))
 }
 
-/// Sends what there is to send in a handshake, or else takes what comes.
+/// Writes pending handshake data if there is any, and otherwise reads.
 fn turn(tls: &mut ClientConnection, socket: &mut TcpStream, deadline: Instant) -> io::Result<()> {
     let left = deadline.saturating_duration_since(Instant::now());
     if left.is_zero() {
@@ -120,7 +119,7 @@ impl TlsStream {
 impl Read for TlsStream {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         match self.0.read(buffer) {
-            // Brokers do not say good-bye.
+            // Brokers close the connection without `close_notify`.
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => Ok(0),
             read => read,
         }
@@ -167,61 +166,62 @@ impl AsyncWrite for TlsWire {
     }
 }
 
-/// The host in `host:port`.
+/// Returns the host of `host:port`.
 fn host(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
 }
 
-/// What an error of a connection with TLS means.
+/// Describes an I/O error of a TLS connection.
 pub(crate) fn explain_io(error: &io::Error, address: &str) -> String {
     match (error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()), error.kind()) {
         (Some(error), _) => explain(error, host(address)),
         (None, ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => {
-            format!("the broker closed the connection instead; {NO_TLS}")
+            format!("the broker closed the connection; {NO_TLS}")
         }
-        (None, ErrorKind::TimedOut | ErrorKind::WouldBlock) => format!("nothing came in time; {NO_TLS}"),
+        (None, ErrorKind::TimedOut | ErrorKind::WouldBlock) => format!("timed out; {NO_TLS}"),
         (None, _) => error.to_string(),
     }
 }
 
-const NO_TLS: &str =
-    "if it does not speak TLS there, set security.protocol to PLAINTEXT, or to SASL_PLAINTEXT for a login";
+const NO_TLS: &str = "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
 
 fn explain(error: &Error, host: &str) -> String {
     match error {
-        // The signature is bad where another authority has the same name.
+        // A bad signature means that a different CA has the same name.
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            "its certificate is from an authority that this client does not trust: name the authority's certificate \
-             in ssl.truststore.location"
+            "the broker's certificate was issued by an untrusted CA: set ssl.truststore.location to \
+             the CA certificate"
                 .to_owned()
         }
         Error::InvalidCertificate(
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
         ) => format!(
-            "its certificate is not for {host}: connect by a name that it has, or set \
-             ssl.endpoint.identification.algorithm to nothing, and names are not checked"
+            "the broker's certificate is not valid for {host}: connect with a host name that it \
+             lists, or set ssl.endpoint.identification.algorithm to an empty value to disable hostname \
+             verification"
         ),
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
-            format!("its certificate has ended: {error}")
+            format!("the broker's certificate has expired: {error}")
         }
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
-            "it asks for a certificate of this client: name one in ssl.keystore.location".to_owned()
+            "the broker requires a client certificate: set ssl.keystore.location".to_owned()
         }
         Error::AlertReceived(AlertDescription::UnknownCA) => {
-            "it does not know the authority of this client's certificate, which is in ssl.keystore.location"
+            "the broker does not trust the CA that issued the client certificate in \
+             ssl.keystore.location"
                 .to_owned()
         }
         Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_) => {
-            format!("they have no version or cipher in common: {error}; see ssl.enabled.protocols")
+            format!("no TLS version or cipher suite in common: {error}; check ssl.enabled.protocols")
         }
-        Error::InvalidMessage(_) => format!("what came is no TLS; {NO_TLS}"),
+        Error::InvalidMessage(_) => format!("the broker sent data that is not TLS; {NO_TLS}"),
         other => other.to_string(),
     }
 }
 
 type Properties = SortedMap<String, String>;
 
-/// Kafka's keys for librdkafka's, and the names that keys had that were translated.
+/// Translates librdkafka keys to Kafka keys. Also returns the original name of each translated key.
 fn translate(properties: &Properties) -> Result<(Properties, Properties), AccessError> {
     let (mut all, mut names) = (properties.clone(), SortedMap::new());
     let mut set = |theirs: &str, ours: &str, value: String| {
@@ -238,7 +238,7 @@ fn translate(properties: &Properties) -> Result<(Properties, Properties), Access
     for (theirs, ours) in FILES {
         if let Some(file) = properties.get(theirs).filter(|_| !properties.contains_key(ours)) {
             let text = std::fs::read_to_string(file)
-                .map_err(|error| AccessError::key(theirs, format!("{file} cannot be read: {error}")))?;
+                .map_err(|error| AccessError::key(theirs, format!("cannot read {file}: {error}")))?;
             set(theirs, ours, text);
         }
     }

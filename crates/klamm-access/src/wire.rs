@@ -1,4 +1,4 @@
-//! The same connection for those who wait for many at a time.
+//! The async (tokio) counterpart of `Stream`.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -10,20 +10,19 @@ use tokio::net::TcpStream;
 use crate::access::Access;
 use crate::tls::TlsWire;
 
-/// A connection on tokio, with TLS or without.
+/// An async TCP stream, with or without TLS.
 #[derive(Debug)]
 pub enum Wire {
-    /// What is on the wire is what was said.
     Plain(TcpStream),
-    /// What is on the wire is for nobody else.
     Tls(TlsWire),
 }
 
 impl Wire {
-    /// Speaks TLS on a connection to `host:port` where `access` says so. The error is for a person.
+    /// Wraps a connection to `host:port`, and performs the TLS handshake if `security` enables TLS.
     ///
     /// # Errors
-    /// What is wrong, and what to set.
+    ///
+    /// Returns a human-readable message that names the problem and the setting to change.
     pub async fn begin(address: &str, socket: TcpStream, access: &Access) -> Result<Self, String> {
         match &access.tls {
             Some(tls) => tls.begin_wire(address, socket).await.map(Self::Tls),
@@ -31,7 +30,6 @@ impl Wire {
         }
     }
 
-    /// The socket below it.
     pub fn socket(&self) -> &TcpStream {
         match self {
             Self::Plain(socket) => socket,

@@ -1,5 +1,5 @@
-//! A client's connection: its requests go to their broker one after another, as a broker handles
-//! them, and faults meet each of them.
+//! A client connection. Requests are forwarded one at a time, as a broker handles them, and each is
+//! matched against the faults.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -26,12 +26,12 @@ use crate::frames::{Broken, Header, Reader, send};
 use crate::proxy::Shared;
 use crate::{upstream, versions};
 
-/// How a connection ends.
+/// The reason that a connection ended.
 #[derive(Debug)]
 enum End {
-    /// Somebody closed it, or a fault did.
+    /// A peer or a fault closed it.
     Closed,
-    /// Nothing sensible can come of it any more, for this reason.
+    /// An unrecoverable protocol error.
     Wrong(String),
 }
 
@@ -50,7 +50,7 @@ impl From<std::io::Error> for End {
     }
 }
 
-/// Serves a client that came to the door of a node, until one of them goes.
+/// Proxies a client that connected to a node's listener, until either side disconnects.
 pub(crate) async fn run(shared: Arc<Shared>, place: (Role, NodeId), client: TcpStream, peer: SocketAddr) {
     let Some(target) = shared.doors.target(place) else { return };
     let broker = match upstream::connect(&target, &shared.access).await {
@@ -58,7 +58,7 @@ pub(crate) async fn run(shared: Arc<Shared>, place: (Role, NodeId), client: TcpS
         Err(error) => return shared.doors.missed(place, Some(&error)),
     };
     shared.doors.missed(place, None);
-    // Without it an answer only takes longer.
+    // A failure to set `TCP_NODELAY` only costs latency.
     let _ = client.set_nodelay(true);
     let (id, reset) = shared.doors.enter(place.1);
     let (client, to_client) = client.into_split();
@@ -77,7 +77,7 @@ pub(crate) async fn run(shared: Arc<Shared>, place: (Role, NodeId), client: TcpS
         end = connection.follow() => end,
         () = reset.notified() => {
             for socket in [connection.to_client.as_ref(), connection.broker.stream.socket()] {
-                // Both ends are told, and nothing that is under way arrives.
+                // Send a TCP reset to both ends, discarding any data in flight.
                 let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
             }
             Err(End::Closed)
@@ -85,7 +85,7 @@ pub(crate) async fn run(shared: Arc<Shared>, place: (Role, NodeId), client: TcpS
     };
     shared.doors.leave(id);
     if let Err(End::Wrong(why)) = end {
-        tracing::warn!("closed a connection of {peer} to node {}: {why}", place.1);
+        tracing::warn!("closed the connection from {peer} to node {}: {why}", place.1);
     }
 }
 
@@ -94,12 +94,12 @@ struct Connection {
     role: Role,
     node: NodeId,
     id: ConnectionId,
-    /// Where the node is.
+    /// The node's upstream address.
     target: String,
     client: Reader,
     to_client: OwnedWriteHalf,
     broker: Reader<Wire>,
-    /// How many frames come next that are tokens of a login, and no requests.
+    /// The number of upcoming frames that are raw SASL tokens instead of requests.
     tokens: u8,
 }
 
@@ -115,11 +115,12 @@ impl Connection {
                 continue;
             }
             let header = Header::read(&request)
-                .ok_or_else(|| End::Wrong("what came over it is no request of Kafka's".to_owned()))?;
+                .ok_or_else(|| End::Wrong("the client sent data that is not a Kafka request".to_owned()))?;
             let has_addresses = addresses::has_any(header.number, header.version);
             if has_addresses.is_none() && header.api != Some(ApiKey::ApiVersions) {
                 return Err(End::Wrong(format!(
-                    "API {} in version {} is newer than klamm, which cannot know the addresses in its answer; ApiVersions says so",
+                    "API {} version {} is newer than klamm supports, so the broker addresses in its \
+                     response cannot be rewritten; use a version advertised in ApiVersions",
                     header.number, header.version
                 )));
             }
@@ -128,7 +129,7 @@ impl Connection {
         }
     }
 
-    /// Brings a bare token of a login to its broker, and its answer back. No fault is about those.
+    /// Forwards a raw SASL token and its response. Request faults do not apply to tokens.
     async fn pass_token(&mut self, token: Bytes) -> Result<(), End> {
         self.tokens -= 1;
         self.travel(Messages::Requests, token.len()).await?;
@@ -137,7 +138,7 @@ impl Connection {
         self.answer(answer).await
     }
 
-    /// The next frame from the broker.
+    /// Reads the next frame from the broker.
     async fn hear(&mut self) -> Result<Bytes, End> {
         tokio::select! {
             frame = self.broker.frame() => frame?.ok_or(End::Closed),
@@ -145,7 +146,7 @@ impl Connection {
         }
     }
 
-    /// Brings a request to its broker, and the answer back.
+    /// Forwards a request to the broker, and its response to the client.
     async fn serve(&mut self, header: &Header, request: Bytes, has_addresses: bool) -> Result<(), End> {
         let asked = Asked {
             api: header.api,
@@ -179,7 +180,7 @@ impl Connection {
             };
         }
         let answer = self.hear().await?;
-        // Behind the correlation id is the error.
+        // The error code follows the correlation id.
         if answer.get(4..6) == Some(&[0, 0]) {
             self.tokens = tokens;
         }
@@ -199,7 +200,7 @@ impl Connection {
         }
     }
 
-    /// What a fault does to this request, if one does.
+    /// Returns the fault that applies to this request, if any.
     async fn strike(
         &self,
         asked: &Asked<'_>,
@@ -223,9 +224,9 @@ impl Connection {
         })
     }
 
-    /// Answers with an error in the place of the broker.
+    /// Responds with an error on behalf of the broker.
     async fn refuse(&mut self, header: &Header, request: Bytes, error: ErrorCode) -> Result<(), End> {
-        // As Kafka does with an error that it cannot tell.
+        // Without a response to carry the error, close the connection, as Kafka does.
         if header.is_unanswered {
             return Err(End::Closed);
         }
@@ -237,7 +238,7 @@ impl Connection {
         self.answer(frame.slice(4..)).await
     }
 
-    /// Sends an answer over the network between broker and client.
+    /// Sends a response to the client, subject to network faults.
     async fn answer(&mut self, answer: Bytes) -> Result<(), End> {
         self.travel(Messages::Answers, answer.len()).await?;
         Ok(send(&mut self.to_client, answer).await?)
@@ -255,7 +256,7 @@ impl Connection {
                 let Some(answer) = throttled(header, &answer, by) else { return self.answer(answer).await };
                 self.shared.faults.fired(id);
                 self.answer(answer).await?;
-                // As a broker does, which mutes the channel for that time (KIP-219).
+                // Like a broker, mute the channel for the throttle time (KIP-219).
                 return self.wait(sleep(by)).await;
             }
             RequestAction::Truncate { bytes } => Damage::Truncate { bytes },
@@ -282,7 +283,7 @@ impl Connection {
         if closes { Err(End::Closed) } else { Ok(()) }
     }
 
-    /// Changes the addresses in an answer, so that the client comes back to this proxy.
+    /// Rewrites the broker addresses in a response to the proxy's listeners.
     fn rewrite(&self, header: &Header, answer: Bytes) -> Result<Bytes, End> {
         let role = self.role.named(header.number);
         let mut failure = None;
@@ -299,19 +300,20 @@ impl Connection {
         });
         match (rewritten, failure) {
             (_, Some(error)) => {
-                Err(End::Wrong(format!("the cluster names a broker that no client can reach: {error}")))
+                Err(End::Wrong(format!("cannot open a listener for a broker in the response: {error}")))
             }
-            (Err(error), None) => {
-                Err(End::Wrong(format!("its node answered API {} wrongly: {error}", header.number)))
-            }
+            (Err(error), None) => Err(End::Wrong(format!(
+                "the node sent a malformed response to API {}: {error}",
+                header.number
+            ))),
             (Ok(rewritten), None) => Ok(rewritten.unwrap_or(answer)),
         }
     }
 
-    /// Notes the session that the answer to a fetch names.
+    /// Records the fetch session named in a Fetch response.
     fn remember(&self, version: i16, fetch: &FetchRequest, answer: &[u8]) {
-        // Behind the correlation id, the tagged fields of flexible headers, the throttle time and
-        // the error.
+        // The session id follows the correlation id, the tagged fields of a flexible header, the
+        // throttle time and the error code.
         let at = if version >= 12 { 11 } else { 10 };
         if version >= 7
             && let Some(session) = answer.get(at..).and_then(<[u8]>::first_chunk)
@@ -320,7 +322,7 @@ impl Connection {
         }
     }
 
-    /// Lets a message through the network, with what faults do to it there.
+    /// Applies network faults to a message: delays, holds or drops it.
     async fn travel(&mut self, kind: Messages, bytes: usize) -> Result<(), End> {
         loop {
             match self.shared.faults.passage(self.node, kind, bytes) {
@@ -338,7 +340,7 @@ impl Connection {
         self.wait(shared.faults.hold(id)).await
     }
 
-    /// Waits, but not for a client that has gone.
+    /// Waits for `until`, or until the client disconnects.
     async fn wait(&mut self, until: impl Future<Output = ()>) -> Result<(), End> {
         tokio::select! {
             () = until => Ok(()),
@@ -346,15 +348,15 @@ impl Connection {
         }
     }
 
-    /// Nothing more comes over the connection, until the client gives up.
+    /// Discards everything that the client sends, until it disconnects.
     async fn fall_silent(&mut self) -> Result<(), End> {
         self.client.drain().await;
         Err(End::Closed)
     }
 }
 
-/// How many tokens follow a request with nothing around them, once it is answered well: those of a
-/// login that begins with version 0 of SaslHandshake.
+/// Returns the number of raw SASL tokens that follow a successful request. Only SaslHandshake v0 is
+/// followed by any.
 fn bare_tokens(header: &Header, request: &Bytes) -> Result<u8, End> {
     if header.api != Some(ApiKey::SaslHandshake) || header.version > 0 {
         return Ok(0);
@@ -364,14 +366,15 @@ fn bare_tokens(header: &Header, request: &Bytes) -> Result<u8, End> {
             "PLAIN" | "OAUTHBEARER" => Ok(1),
             "SCRAM-SHA-256" | "SCRAM-SHA-512" => Ok(2),
             other => Err(End::Wrong(format!(
-                "it logs in with {other} in the way of clients older than Kafka 1.0, whose tokens klamm cannot tell from requests"
+                "SASL mechanism {other} is not supported with SaslHandshake v0 (clients older than \
+                 Kafka 1.0), because the proxy cannot distinguish its tokens from requests"
             ))),
         },
-        _ => Err(End::Wrong("its SaslHandshake is malformed".to_owned())),
+        _ => Err(End::Wrong("malformed SaslHandshake request".to_owned())),
     }
 }
 
-/// The answer with another `throttle_time_ms`; `None` when it has no such field.
+/// Returns the response with `throttle_time_ms` set, or `None` if it has no such field.
 fn throttled(header: &Header, answer: &Bytes, by: Duration) -> Option<Bytes> {
     let (api, version) = (header.api?, header.version);
     let (correlation_id, mut kind) = decode_response(api, version, answer.clone()).ok()?;

@@ -1,4 +1,5 @@
-//! The listeners: one for each node that an answer ever named, and who came through them.
+//! The proxy's listeners, one for each node that has appeared in a response, and their open
+//! connections.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,10 +20,11 @@ use crate::connection;
 use crate::proxy::Shared;
 use crate::settings::ProxySettings;
 
-/// How long a listener waits that was given no connection, such as for want of descriptors.
+/// Backoff after a failed `accept`, for example when out of file descriptors.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What a node is to whoever comes to it: in KRaft's combined mode one node is both, at two ports.
+/// The role of a node's endpoint. In KRaft combined mode, one node has both roles on different
+/// ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Role {
     Broker,
@@ -30,7 +32,8 @@ pub(crate) enum Role {
 }
 
 impl Role {
-    /// What the nodes are that an answer names, which came through a door of this role.
+    /// Returns the role of the nodes listed in a response that was received through a listener with
+    /// this role.
     pub(crate) fn named(self, api_key: i16) -> Self {
         const OF_CONTROLLERS: [ApiKey; 6] = [
             ApiKey::DescribeQuorum,
@@ -44,11 +47,11 @@ impl Role {
     }
 }
 
-/// Every listener, and every connection that is open.
+/// All listeners and open connections.
 #[derive(Debug)]
 pub(crate) struct Doors {
     ip: IpAddr,
-    /// The host that clients are told.
+    /// The advertised host.
     host: String,
     runtime: Handle,
     all: Mutex<All>,
@@ -56,7 +59,7 @@ pub(crate) struct Doors {
 
 #[derive(Debug)]
 struct All {
-    /// The port for the next listener; 0 for any.
+    /// The port for the next listener, or 0 for any free port.
     next_port: u16,
     doors: BTreeMap<(Role, NodeId), Door>,
     connections: BTreeMap<ConnectionId, (NodeId, Arc<Notify>)>,
@@ -66,9 +69,9 @@ struct All {
 #[derive(Debug)]
 struct Door {
     port: u16,
-    /// Where its node is, as `host:port`.
+    /// The node's upstream address, as `host:port`.
     target: String,
-    /// Whether it was said that nobody answers there.
+    /// Whether the node has already been logged as unreachable.
     is_missed: bool,
 }
 
@@ -84,7 +87,7 @@ impl Doors {
         Ok(Self { ip, host, runtime, all: Mutex::new(all) })
     }
 
-    /// The brokers as clients know them.
+    /// Returns the advertised endpoints of the brokers.
     pub(crate) fn brokers(&self) -> Vec<BrokerEndpoint> {
         let all = self.all.lock();
         let brokers = all.doors.iter().filter(|((role, _), _)| *role == Role::Broker);
@@ -96,13 +99,13 @@ impl Doors {
         brokers.map(endpoint).collect()
     }
 
-    /// Where a node is.
+    /// Returns a node's upstream address.
     pub(crate) fn target(&self, place: (Role, NodeId)) -> Option<String> {
         self.all.lock().doors.get(&place).map(|door| door.target.clone())
     }
 
-    /// Where clients go to reach a node that an answer names. It gets a listener when it is new,
-    /// and is followed when it has moved.
+    /// Returns the address to advertise for a node listed in a response. Opens a listener for a new
+    /// node, and updates the upstream address of a node that has moved.
     pub(crate) fn front(
         &self,
         shared: &Arc<Shared>,
@@ -130,11 +133,12 @@ impl Doors {
         let address = SocketAddr::new(self.ip, all.next_port);
         let refused = |source| StartError::Bind { address, source };
         let bound = TcpListener::bind(address).or_else(|error| {
-            // Clients are there already, and must not be sent past the proxy.
+            // After startup, fall back to any free port: existing clients must not bypass the
+            // proxy.
             if all.doors.is_empty() || address.port() == 0 || error.kind() != io::ErrorKind::AddrInUse {
                 return Err(error);
             }
-            tracing::warn!("port {} is in use; a new broker gets another", address.port());
+            tracing::warn!("port {} is already in use; using a free port for the new broker", address.port());
             TcpListener::bind((self.ip, 0))
         });
         let listener = bound.map_err(refused)?;
@@ -147,13 +151,14 @@ impl Doors {
         Ok((tokio::net::TcpListener::from_std(listener).map_err(refused)?, port))
     }
 
-    /// Nobody answers where a node is: said once, until somebody does.
+    /// Records the result of connecting to a node. A failure is logged once, until a connection
+    /// succeeds again.
     pub(crate) fn missed(&self, place: (Role, NodeId), why: Option<&str>) {
         let mut all = self.all.lock();
         let Some(door) = all.doors.get_mut(&place) else { return };
         if let Some(why) = why.filter(|_| !door.is_missed) {
             tracing::warn!(
-                "node {} does not answer at {}, so clients are turned away: {why}",
+                "cannot connect to node {} at {}, closing client connections: {why}",
                 place.1,
                 door.target
             );
@@ -161,7 +166,7 @@ impl Doors {
         door.is_missed = why.is_some();
     }
 
-    /// Takes note of a connection. It is told when it is to be reset.
+    /// Registers a connection. The returned `Notify` signals that it must be reset.
     pub(crate) fn enter(&self, node: NodeId) -> (ConnectionId, Arc<Notify>) {
         let mut all = self.all.lock();
         let id = ConnectionId(all.next_connection);
@@ -175,7 +180,7 @@ impl Doors {
         self.all.lock().connections.remove(&connection);
     }
 
-    /// Breaks every connection of a link.
+    /// Resets every connection on a link.
     pub(crate) fn reset(&self, link: Link) {
         for (node, reset) in self.all.lock().connections.values() {
             if link.joins(OUTSIDE, *node) {
@@ -196,7 +201,7 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, place: (
                 tokio::spawn(connection::run(shared.clone(), place, stream, peer));
             }
             Err(error) => {
-                tracing::warn!(%error, "the proxy takes no connection");
+                tracing::warn!(%error, "the proxy failed to accept a connection");
                 tokio::time::sleep(PAUSE).await;
             }
         }

@@ -1,5 +1,4 @@
-//! The faults that were injected: what each is about, what it does to a message, and how it is
-//! doing.
+//! The injected faults: their matching, their effect on messages, and their status.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -13,17 +12,17 @@ use klamm_world::fault::{
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-/// What a proxy can do, for whoever asked for more.
-const CAN: &str = "a proxy stands between clients and brokers: it can make go wrong what happens to requests and answers \
-                   of clients, and cut, slow and reset links between clients and brokers";
+/// The hint appended to errors about unsupported faults.
+const CAN: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or reset links \
+     between clients and brokers";
 
-/// Every fault, those that are over among them.
+/// All injected faults, including those that have ended.
 #[derive(Debug)]
 pub(crate) struct Faults {
     seed: u64,
     began: Instant,
     all: Mutex<All>,
-    /// Tells whoever waits that a fault may be over.
+    /// Wakes held messages when a fault is healed.
     changed: watch::Sender<()>,
 }
 
@@ -36,17 +35,17 @@ struct All {
 #[derive(Debug)]
 struct Entry {
     status: FaultStatus,
-    /// Over because somebody said so, not because it is used up.
+    /// Whether the fault was healed explicitly, as opposed to exhausted.
     is_healed: bool,
     aim: Aim,
 }
 
-/// What becomes of a message on its way.
+/// The effect of network faults on a message.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// It arrives so much later.
+    /// Delivered after this delay.
     Open(Duration),
-    /// It waits until this fault is over.
+    /// Held until this fault is healed.
     Held(FaultId),
     Lost,
 }
@@ -56,7 +55,8 @@ impl Faults {
         Self { seed, began: Instant::now(), all: Mutex::default(), changed: watch::Sender::new(()) }
     }
 
-    /// Arms a fault under the next free id. One that is `done` at once has fired, and is over.
+    /// Arms a fault under the next free id. If `done` is set, the fault is instantaneous and is
+    /// recorded as fired and ended.
     pub(crate) fn arm(&self, fault: Fault, done: bool) -> FaultId {
         let mut all = self.all.lock();
         let id = next_id(&all);
@@ -89,14 +89,15 @@ impl Faults {
         self.all.lock().faults.values().map(|entry| entry.status.clone()).collect()
     }
 
-    /// Whether a fault that fits a request has to know what that is about.
+    /// Returns whether a fault that may match the request filters by topic, so that the request
+    /// must be decoded.
     pub(crate) fn look_at_topics(&self, asked: &Asked<'_>) -> bool {
         let all = self.all.lock();
         all.requests().any(|(on, _)| on.names_topics() && on.fits(asked))
     }
 
-    /// Lets the first fault hit a request that fits. What happens to the request counts as fired;
-    /// what happens to its answer [counts](Self::fired) when there is one.
+    /// Returns the first armed fault that matches the request. A request fault counts as fired now,
+    /// and a response fault [when the response arrives](Self::record_fired).
     pub(crate) fn strike(
         &self,
         asked: &Asked<'_>,
@@ -111,7 +112,7 @@ impl Faults {
             if !aim.hits(&fault.on) {
                 continue;
             }
-            // What holds is over only when healed.
+            // A fault that holds messages stays armed until it is healed.
             status.armed = fault.action.holds() || !aim.is_used_up(&fault.on);
             status.fired += u64::from(!fault.action.is_of_answer());
             return Some((*id, fault.action));
@@ -119,19 +120,19 @@ impl Faults {
         None
     }
 
-    /// Whether a fault that struck a request was healed before the answer came.
+    /// Returns whether the fault has been healed, for example between a request and its response.
     pub(crate) fn is_healed(&self, id: FaultId) -> bool {
         self.all.lock().faults.get(&id).is_none_or(|entry| entry.is_healed)
     }
 
-    /// Counts an answer that a fault has hit.
+    /// Counts a response that a fault has affected.
     pub(crate) fn fired(&self, id: FaultId) {
         if let Some(entry) = self.all.lock().faults.get_mut(&id) {
             entry.status.fired += 1;
         }
     }
 
-    /// What becomes of a message of so many bytes between a client and a broker.
+    /// Applies the network faults to a message of `bytes` bytes between a client and a broker.
     pub(crate) fn passage(&self, broker: NodeId, kind: Messages, bytes: usize) -> Way {
         let now = Timestamp(u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX));
         let way = if kind == Messages::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
@@ -187,7 +188,7 @@ fn next_id(all: &All) -> FaultId {
     FaultId(all.faults.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
 }
 
-/// A message that a fault holds, counted while it does.
+/// A guard that counts a message as held by a fault.
 struct Held<'a>(&'a Faults, FaultId);
 
 impl<'a> Held<'a> {
@@ -203,7 +204,7 @@ impl Drop for Held<'_> {
     }
 }
 
-/// Whether a proxy before these brokers can bring a fault about.
+/// Checks that a proxy in front of these brokers can inject the fault.
 pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError> {
     let refuse = |why: String| Err(FaultError::Senseless(why));
     let known = |node: NodeId| {
@@ -216,15 +217,18 @@ pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError>
     match fault {
         Fault::Request(fault) => {
             if fault.on.count == Some(0) {
-                return refuse("a fault that hits no request at all is no fault".to_owned());
+                return refuse("the fault's request count must be at least 1".to_owned());
             }
             if matches!(fault.on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
-                return refuse(format!("no request of a broker can be hit here; {CAN}"));
+                return refuse(format!("cannot inject faults into requests sent by brokers; {CAN}"));
             }
             if let (RequestAction::Error(_), Some(api)) = (fault.action, fault.on.api)
                 && !Api::of(api).served
             {
-                return refuse(format!("klamm knows no answer of {api:?} with an error; drop it, or close"));
+                return refuse(format!(
+                    "klamm cannot build an error response for {api:?}; drop the request or close the \
+                     connection instead"
+                ));
             }
             fault.on.to.map_or(Ok(()), known)
         }
@@ -236,16 +240,16 @@ pub(crate) fn check(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError>
             | NetworkFault::Reset { link },
         ) => {
             if let Fault::Network(NetworkFault::Bandwidth { bytes_per_second: 0, .. }) = fault {
-                return refuse("a link with no bandwidth at all is a cut; use one".to_owned());
+                return refuse("bandwidth must be greater than 0; use a cut to block the link".to_owned());
             }
             let Link { from, to, .. } = *link;
             match (from, to) {
                 (Peer::Clients | Peer::Anyone, Peer::Node(node))
                 | (Peer::Node(node), Peer::Clients | Peer::Anyone) => known(node),
                 (Peer::Clients | Peer::Anyone, Peer::Anyone) | (Peer::Anyone, Peer::Clients) => Ok(()),
-                _ => refuse(format!("{link} does not lead through this proxy; {CAN}")),
+                _ => refuse(format!("{link} does not pass through this proxy; {CAN}")),
             }
         }
-        _ => refuse(format!("`{fault}` needs klamm's own brokers; {CAN}")),
+        _ => refuse(format!("`{fault}` requires klamm's own brokers; {CAN}")),
     }
 }

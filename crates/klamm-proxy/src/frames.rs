@@ -1,4 +1,4 @@
-//! Frames on sockets, and the little that must be read of one to know what it is.
+//! Reads and writes frames, and parses just enough of a request to identify it.
 
 use std::future::pending;
 use std::io;
@@ -10,12 +10,12 @@ use klamm_wire::{ApiKey, StrBytes};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::tcp::OwnedReadHalf;
 
-/// No frame may claim more. What a broker takes and sends is bounded by its own configuration.
+/// Maximum frame size. The broker enforces its own configured limits.
 const MAX_FRAME: usize = 512 << 20;
-/// How much is read at once, and how much ahead of its turn.
+/// Maximum size of one read, and of read-ahead.
 const CHUNK: usize = 256 << 10;
 
-/// Why nothing more comes.
+/// An error while reading frames.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Broken {
     #[error(transparent)]
@@ -24,7 +24,7 @@ pub(crate) enum Broken {
     Socket(#[from] io::Error),
 }
 
-/// The frames that a peer sends.
+/// A reader of size-prefixed frames.
 #[derive(Debug)]
 pub(crate) struct Reader<S = OwnedReadHalf> {
     pub(crate) stream: S,
@@ -37,8 +37,8 @@ impl<S: AsyncRead + Unpin> Reader<S> {
         Self { stream, buffer: BytesMut::new(), ended: false }
     }
 
-    /// The next frame, without its length; `None` when the peer has closed the connection. Nothing
-    /// is lost when this is dropped.
+    /// Returns the next frame without its size prefix, or `None` if the peer has closed the
+    /// connection. Cancel safe.
     pub(crate) async fn frame(&mut self) -> Result<Option<Bytes>, Broken> {
         loop {
             if let Some(frame) = split_frame(&mut self.buffer, MAX_FRAME)? {
@@ -47,14 +47,13 @@ impl<S: AsyncRead + Unpin> Reader<S> {
             if self.ended {
                 return Ok(None);
             }
-            // Room is made for what comes, not for what a frame claims.
+            // Reserve at most one chunk at a time, because the size prefix is untrusted.
             self.buffer.reserve(missing(&self.buffer, MAX_FRAME)?.clamp(4096, CHUNK));
             self.fill().await?;
         }
     }
 
-    /// Comes back when the peer has closed the connection and everything that it sent before has
-    /// been taken.
+    /// Completes once the peer has closed the connection and all of its frames have been consumed.
     pub(crate) async fn gone(&mut self) {
         while !self.ended {
             if self.buffer.len() >= CHUNK {
@@ -70,7 +69,7 @@ impl<S: AsyncRead + Unpin> Reader<S> {
         }
     }
 
-    /// Throws away what comes, until the peer has closed the connection.
+    /// Discards input until the peer closes the connection.
     pub(crate) async fn drain(&mut self) {
         while !self.ended {
             self.buffer.clear();
@@ -87,29 +86,29 @@ impl<S: AsyncRead + Unpin> Reader<S> {
     }
 }
 
-/// Sends a frame that has no length yet.
+/// Writes a frame, adding its size prefix.
 pub(crate) async fn send(to: &mut (impl AsyncWrite + Unpin), frame: Bytes) -> io::Result<()> {
     let len = u32::try_from(frame.len()).map_err(io::Error::other)?.to_be_bytes();
     to.write_all_buf(&mut Buf::chain(&len[..], frame)).await?;
-    // TLS may keep a part back.
+    // TLS may buffer part of the frame.
     to.flush().await
 }
 
-/// What a request's header says.
+/// The parsed header of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Header {
-    /// The API's number.
+    /// The numeric API key.
     pub(crate) number: i16,
-    /// The API, where klamm knows it.
+    /// The API, if klamm knows it.
     pub(crate) api: Option<ApiKey>,
     pub(crate) version: i16,
     pub(crate) client_id: Option<StrBytes>,
-    /// Whether no answer comes: a produce with acks=0.
+    /// Whether the request gets no response, which is true of Produce with `acks=0`.
     pub(crate) is_unanswered: bool,
 }
 
 impl Header {
-    /// Reads it; `None` when the frame is no request.
+    /// Parses the header. Returns `None` if the frame is not a request.
     pub(crate) fn read(frame: &Bytes) -> Option<Self> {
         let mut rest = frame.clone();
         let (number, version) = (rest.try_get_i16().ok()?, rest.try_get_i16().ok()?);
@@ -125,7 +124,7 @@ impl Header {
     }
 }
 
-/// The `acks` of a Produce request, of which this is the rest behind the client id.
+/// Reads `acks` from a Produce request. `rest` starts after the client id.
 fn acks(version: i16, mut rest: &[u8]) -> Option<i16> {
     if version >= 9 {
         for _ in 0..varint::read_unsigned(&mut rest)? {

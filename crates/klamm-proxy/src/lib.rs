@@ -1,13 +1,14 @@
-//! A proxy before any Kafka cluster: it speaks the protocol, has clients come to it for every
-//! broker, and makes go wrong what can go wrong between a client and its cluster.
+//! A fault-injection proxy for any Kafka cluster. It understands the Kafka protocol, and routes the
+//! clients' connections to every broker through itself.
 //!
-//! A [`Proxy`] has a listener for each broker. Frames pass through it byte for byte; only addresses
-//! in answers are changed, and what a fault hits. Faults are those of [`klamm_world::fault`], aimed
-//! in the same way as in a world, but no world runs here: the cluster is somebody else's.
+//! A [`Proxy`] has one listener per broker. Frames pass through unchanged, except for broker
+//! addresses in responses and messages that a fault affects. The faults are those of
+//! [`klamm_world::fault`] and are matched in the same way, but no world runs here: the cluster is
+//! external.
 //!
-//! - `doors.rs` has the listeners, and knows which address a client is told for which broker.
-//! - `connection.rs` follows a client's requests, one after another, as a broker handles them.
-//! - `faults.rs` decides what becomes of each message.
+//! - `listeners.rs` owns the listeners, and maps each broker to the address advertised to clients.
+//! - `connection.rs` forwards a client's requests one at a time, as a broker handles them.
+//! - `faults.rs` decides which fault, if any, applies to each message.
 
 mod connection;
 mod doors;

@@ -1,4 +1,4 @@
-//! The proxy as a whole: it begins, is told what is to go wrong, and ends.
+//! The proxy's public handle: startup, fault injection and shutdown.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -17,10 +17,10 @@ use crate::settings::{ProxyError, ProxySettings};
 use crate::topics::Topics;
 use crate::upstream;
 
-/// How long a broker may take to say why it does not let the proxy in.
+/// Timeouts for diagnosing why a broker rejected the proxy's connection.
 const A_MOMENT: Patience = Patience { connect: Duration::from_secs(2), answer: Duration::from_secs(2) };
 
-/// A proxy before a cluster. Dropping it closes its listeners and every connection.
+/// A proxy in front of a cluster. Dropping it closes its listeners and all connections.
 #[derive(Debug)]
 pub struct Proxy {
     shared: Arc<Shared>,
@@ -29,10 +29,10 @@ pub struct Proxy {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What every connection uses.
+/// State shared by all connections.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    /// How the cluster lets the proxy in.
+    /// The security settings for the upstream cluster.
     pub(crate) access: Access,
     pub(crate) doors: Doors,
     pub(crate) faults: Faults,
@@ -41,10 +41,11 @@ pub(crate) struct Shared {
 }
 
 impl Proxy {
-    /// Looks for the cluster, and opens a listener for each of its brokers.
+    /// Fetches the cluster's brokers and opens a listener for each.
     ///
     /// # Errors
-    /// When no Kafka broker answers there, or a listener cannot be opened.
+    ///
+    /// Returns an error if no Kafka broker is reachable, or a listener cannot be opened.
     pub fn start(settings: &ProxySettings) -> Result<Self, ProxyError> {
         let addresses: Vec<&str> = settings.upstream.split(',').map(str::trim).collect();
         let is_address = |address: &&str| {
@@ -68,8 +69,8 @@ impl Proxy {
             Err(why)
         });
         let brokers = brokers.map_err(|why| {
-            // A broker closes the connection of whoever does not log in, and says how if it is
-            // asked.
+            // A broker closes unauthenticated connections without an error, so probe it for the
+            // reason.
             let told = Channel::why_silent(addresses[0], &settings.access, A_MOMENT);
             let why = told.map_or(why, |failure| failure.to_string());
             ProxyError::Upstream { at: settings.upstream.clone(), why }
@@ -86,52 +87,54 @@ impl Proxy {
         }
         let (stop, mut stopped) = watch::channel(false);
         let thread = std::thread::Builder::new().name("klamm proxy".to_owned()).spawn(move || {
-            // An error says that whoever would stop it is gone.
+            // An error means that the `Proxy` was dropped, so stop in that case too.
             let _ = runtime.block_on(stopped.wait_for(|stopped| *stopped));
             runtime.shutdown_background();
         })?;
         Ok(Self { shared, upstream: settings.upstream.clone(), stop, thread: Some(thread) })
     }
 
-    /// The cluster behind it, as it was named.
+    /// Returns the upstream addresses, as configured.
     pub fn upstream(&self) -> &str {
         &self.upstream
     }
 
-    /// How that cluster lets the proxy in.
+    /// Returns the security settings for the upstream cluster.
     pub fn access(&self) -> &Access {
         &self.shared.access
     }
 
-    /// Where clients reach each broker, by id.
+    /// Returns the advertised endpoint of each broker, sorted by id.
     pub fn brokers(&self) -> Vec<BrokerEndpoint> {
         self.shared.doors.brokers()
     }
 
-    /// The same as a `bootstrap.servers` value.
+    /// Returns the advertised endpoints as a `bootstrap.servers` value.
     pub fn bootstrap_servers(&self) -> String {
         let address = |broker: BrokerEndpoint| klamm_node::host_port(&broker.host, i32::from(broker.port));
         self.brokers().into_iter().map(address).collect::<Vec<_>>().join(",")
     }
 
-    /// How many connections of clients are open.
+    /// Returns the number of open client connections.
     pub fn connections(&self) -> usize {
         self.shared.doors.connections()
     }
 
-    /// Whether a fault can be.
+    /// Validates a fault without injecting it.
     ///
     /// # Errors
-    /// Why not.
+    ///
+    /// Returns an error if the fault is invalid or not supported by a proxy.
     pub fn check_fault(&self, fault: &Fault) -> Result<(), FaultError> {
         let brokers: Vec<_> = self.brokers().iter().map(|broker| NodeId(broker.id)).collect();
         check(fault, &brokers)
     }
 
-    /// Makes something go wrong.
+    /// Injects a fault.
     ///
     /// # Errors
-    /// When a proxy cannot do that.
+    ///
+    /// Returns an error if the fault is invalid or not supported by a proxy.
     pub fn inject(&self, fault: impl Into<Fault>) -> Result<FaultId, FaultError> {
         let fault = fault.into();
         self.check_fault(&fault)?;
@@ -142,33 +145,34 @@ impl Proxy {
         Ok(self.shared.faults.arm(fault, false))
     }
 
-    /// The name that the next fault gets.
+    /// Returns the id that the next fault will get.
     pub fn next_fault_id(&self) -> FaultId {
         self.shared.faults.next_id()
     }
 
-    /// Ends a fault; what it holds goes on.
+    /// Heals a fault and releases the messages that it holds.
     ///
     /// # Errors
-    /// When there is no such fault, or it is over.
+    ///
+    /// Returns an error if the fault does not exist or has already ended.
     pub fn heal(&self, id: FaultId) -> Result<(), FaultError> {
         self.shared.faults.heal(id)
     }
 
-    /// Ends every fault.
+    /// Heals all faults.
     pub fn heal_all(&self) {
         for status in self.faults().iter().filter(|status| status.armed) {
-            // It may have been used up since.
+            // The fault may have been exhausted in the meantime.
             let _ = self.heal(status.id);
         }
     }
 
-    /// Every fault that was injected, by id, those that are over among them.
+    /// Returns all injected faults sorted by id, including those that have ended.
     pub fn faults(&self) -> Vec<FaultStatus> {
         self.shared.faults.statuses()
     }
 
-    /// One fault.
+    /// Returns the status of one fault.
     pub fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         self.faults().into_iter().find(|status| status.id == id)
     }
@@ -178,7 +182,7 @@ impl Drop for Proxy {
     fn drop(&mut self) {
         self.stop.send_replace(true);
         if let Some(thread) = self.thread.take() {
-            // An error says that it panicked, which was told then.
+            // An error means that the thread panicked, which has already been reported.
             let _ = thread.join();
         }
     }

@@ -1,5 +1,5 @@
-//! Fetch sessions (KIP-227): an incremental fetch names only what changes, and is about every
-//! partition of its session.
+//! Tracks fetch sessions (KIP-227). An incremental fetch lists only the changes, but applies to
+//! every partition in its session.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,25 +9,25 @@ use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{StrBytes, Uuid};
 use parking_lot::Mutex;
 
-/// How many sessions are remembered; as many as a broker keeps
-/// (`max.incremental.fetch.session.cache.slots`).
+/// Number of sessions tracked, which matches a broker's
+/// `max.incremental.fetch.session.cache.slots`.
 const SLOTS: usize = 1000;
 
-/// The sessions that clients have, by broker and number.
+/// The clients' fetch sessions, by broker and session id.
 #[derive(Debug, Default)]
 pub(crate) struct Sessions(Mutex<All>);
 
 #[derive(Debug, Default)]
 struct All {
     sessions: BTreeMap<(NodeId, i32), Session>,
-    /// Counts the uses of all sessions.
+    /// A logical clock for LRU eviction.
     clock: u64,
 }
 
 #[derive(Debug, Default)]
 struct Session {
     used: u64,
-    /// By name, or by id in newer versions.
+    /// Keyed by topic name, or by topic id in newer versions.
     topics: BTreeMap<(StrBytes, Uuid), BTreeSet<i32>>,
 }
 
@@ -46,7 +46,7 @@ impl Session {
 }
 
 impl Sessions {
-    /// Takes note of a fetch and of the session that its answer names; 0 for none.
+    /// Records a fetch and the session id from its response, which is 0 for no session.
     pub(crate) fn answered(&self, broker: NodeId, fetch: &FetchRequest, session: i32) {
         let mut all = self.0.lock();
         all.clock += 1;
@@ -69,7 +69,7 @@ impl Sessions {
         }
     }
 
-    /// The fetch as it would be without its session: with every partition that it is about.
+    /// Expands an incremental fetch to list every partition in its session.
     pub(crate) fn whole(&self, broker: NodeId, fetch: &FetchRequest) -> FetchRequest {
         let mut whole = fetch.clone();
         if fetch.session_id == 0 || fetch.session_epoch <= 0 {
@@ -118,7 +118,7 @@ mod tests {
             ForgottenTopic::default().with_topic(TopicName("t".to_owned().into())).with_partitions(vec![0]);
         sessions.answered(NodeId(1), &fetch(77, 1, &[2]).with_forgotten_topics_data(vec![gone]), 77);
         assert_eq!(about(&sessions, &fetch(77, 2, &[])), [1, 2].into());
-        // A full fetch begins another session in the place of the first.
+        // A full fetch replaces the session with a new one.
         sessions.answered(NodeId(1), &fetch(77, 0, &[5]), 79);
         assert_eq!(about(&sessions, &fetch(77, 3, &[])), [].into());
         assert_eq!(about(&sessions, &fetch(79, 1, &[])), [5].into());

@@ -1,28 +1,29 @@
-//! Where a proxy stands, and why it could not be put there.
+//! Proxy settings and startup errors.
 
 use klamm_access::Access;
 use klamm_server::StartError;
 
-/// Where a proxy stands.
+/// The configuration of a proxy.
 #[derive(Debug, Clone)]
 pub struct ProxySettings {
-    /// Brokers of the cluster behind it, as `host:port`, separated by commas.
+    /// Comma-separated `host:port` list of upstream brokers.
     pub upstream: String,
-    /// How that cluster lets the proxy in: its login is for the proxy's own questions, and its TLS
-    /// for every connection.
+    /// The security settings for the upstream cluster. TLS applies to every connection, and the
+    /// SASL credentials only to the proxy's own requests.
     pub access: Access,
     /// The address to listen on.
     pub host: String,
-    /// The host that clients are told to connect to; the address listened on when `None`.
+    /// The host advertised to clients. Defaults to the listen address.
     pub advertise: Option<String>,
-    /// The port for the first broker, the others follow it; 0 takes any free port for each.
+    /// The first broker's port. Further brokers use consecutive ports. With 0, each uses a free
+    /// port.
     pub port: u16,
-    /// What the chances of faults are drawn from.
+    /// The random seed for probabilistic faults.
     pub seed: u64,
 }
 
 impl ProxySettings {
-    /// Before this cluster, on any free ports of the loopback address.
+    /// Returns settings for a proxy in front of `upstream`, on free loopback ports.
     pub fn before(upstream: impl Into<String>) -> Self {
         Self {
             upstream: upstream.into(),
@@ -35,24 +36,23 @@ impl ProxySettings {
     }
 }
 
-/// Why there is no proxy.
+/// An error that prevents a proxy from starting.
 #[derive(Debug, thiserror::Error)]
 pub enum ProxyError {
-    /// It cannot listen as it was told.
+    /// A listener cannot be opened.
     #[error(transparent)]
     Listen(#[from] StartError),
-    /// What is to be behind it has no address.
-    #[error("a cluster is found at HOST:PORT, or several with commas between them, not at {0:?}")]
+    /// An upstream address is malformed.
+    #[error("invalid address {0:?}: expected HOST:PORT, or a comma-separated list of them")]
     Address(String),
-    /// No cluster is there.
-    #[error("no Kafka broker answers at {at}: {why}")]
+    /// The upstream cluster is unreachable.
+    #[error("cannot connect to a Kafka broker at {at}: {why}")]
     Upstream {
-        /// Where it was looked for.
+        /// The upstream addresses.
         at: String,
-        /// What came instead.
         why: String,
     },
-    /// The operating system gives no thread, or nothing to wait for sockets with.
-    #[error("cannot run a proxy: {0}")]
+    /// The runtime or its thread cannot be created.
+    #[error("cannot start the proxy: {0}")]
     System(#[from] std::io::Error),
 }

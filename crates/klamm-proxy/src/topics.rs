@@ -1,4 +1,4 @@
-//! What topics are called that newer clients name by ids.
+//! Resolves the topic ids that newer clients send to topic names.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +9,13 @@ use parking_lot::Mutex;
 
 use crate::upstream;
 
-/// The names that are known. An id belongs to one topic for ever.
+/// A cache of topic names by id. An id is never reused for another topic.
 #[derive(Debug, Default)]
 pub(crate) struct Topics(Mutex<BTreeMap<Uuid, StrBytes>>);
 
 impl Topics {
-    /// The topics that a request names by id, with their names. What is not known yet is asked of a
-    /// broker.
+    /// Returns the name and id of each topic that a request refers to by id. Unknown ids are looked
+    /// up on `broker`.
     pub(crate) async fn of(
         &self,
         request: &Request,
@@ -38,7 +38,8 @@ impl Topics {
                 Ok(found) => self.0.lock().extend(found),
                 Err(error) => {
                     tracing::warn!(
-                        "a fault about a topic may miss a request: {broker} tells no names: {error}"
+                        "cannot resolve topic ids at {broker}, so faults that filter by topic may \
+                         miss requests: {error}"
                     );
                 }
             }

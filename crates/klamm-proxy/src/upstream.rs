@@ -1,4 +1,4 @@
-//! What the proxy itself asks of the cluster behind it: who is there, and what topics are called.
+//! The proxy's own requests to the upstream cluster, for its brokers and topic names.
 
 use std::time::Duration;
 
@@ -15,16 +15,18 @@ use tokio::time::timeout;
 
 use crate::frames::Reader;
 
-/// How long a broker may take to accept a connection, and to answer.
+/// Timeout for connecting to a broker and for each request.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(10);
-const NO_BROKER: &str = "what answers there does not speak as a Kafka broker does that lets this proxy in";
+const NO_BROKER: &str = "the peer is not a Kafka broker, or it rejects the proxy's security settings";
 const CORRELATION_ID: i32 = 0x6b6c_616d;
-/// Every Kafka since 0.10 has it, and answers no topics when asked for none.
+/// The Metadata version used for discovery. Kafka supports it since 0.10, and it returns no topics
+/// for an empty list.
 const FIRST_LOOK: i16 = 1;
-/// Every Kafka with fetches by topic id has it, and tells names by ids.
+/// The Metadata version that resolves topic ids. Every Kafka release with Fetch by topic id
+/// supports it.
 const BY_ID: i16 = 12;
 
-/// Connects to `host:port`, with TLS where the cluster speaks it.
+/// Connects to `host:port`, with TLS if it is configured.
 pub(crate) async fn connect(address: &str, access: &Access) -> Result<Wire, String> {
     let connected = async {
         let socket = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
@@ -33,15 +35,15 @@ pub(crate) async fn connect(address: &str, access: &Access) -> Result<Wire, Stri
     };
     match timeout(PATIENCE, connected).await {
         Ok(connected) => connected,
-        Err(_) => Err(format!("no connection after {PATIENCE:?}")),
+        Err(_) => Err(format!("connection timed out after {PATIENCE:?}")),
     }
 }
 
-/// A connection on which the proxy asks for itself.
+/// A connection for the proxy's own requests.
 struct Line(Reader<Wire>);
 
 impl Line {
-    /// Connects, and logs in where the cluster asks for it.
+    /// Connects, and authenticates if SASL is configured.
     async fn open(address: &str, access: &Access) -> Result<Self, String> {
         let mut line = Self(Reader::new(connect(address, access).await?));
         if let Some(credentials) = access.credentials() {
@@ -53,7 +55,7 @@ impl Line {
         Ok(line)
     }
 
-    /// Sends a frame that has its length in front, and returns the answer without.
+    /// Sends a size-prefixed frame and returns the response without its prefix.
     async fn ask(&mut self, frame: &[u8]) -> Result<Bytes, String> {
         let to = &mut self.0.stream;
         to.write_all(frame).await.map_err(|error| error.to_string())?;
@@ -62,12 +64,12 @@ impl Line {
             Ok(Ok(Some(answer))) => Ok(answer),
             Ok(Ok(None)) => Err(format!("the connection was closed; {NO_BROKER}")),
             Ok(Err(error)) => Err(format!("{error}; {NO_BROKER}")),
-            Err(_) => Err(format!("no answer after {PATIENCE:?}")),
+            Err(_) => Err(format!("timed out after {PATIENCE:?} waiting for a response")),
         }
     }
 }
 
-/// Asks for metadata, and returns the answer without its length.
+/// Sends a Metadata request and returns the response frame without its size prefix.
 async fn metadata(
     address: &str,
     access: &Access,
@@ -88,7 +90,7 @@ async fn metadata(
     Ok(answer)
 }
 
-/// The brokers of the cluster at an address.
+/// Fetches the cluster's brokers from `address`.
 pub(crate) async fn brokers(address: &str, access: &Access) -> Result<Vec<Address>, String> {
     let request = MetadataRequest::default().with_topics(Some(Vec::new()));
     let answer = metadata(address, access, FIRST_LOOK, request).await?;
@@ -99,10 +101,10 @@ pub(crate) async fn brokers(address: &str, access: &Access) -> Result<Vec<Addres
     })
     .map_err(|error| error.to_string())?;
     brokers.sort_unstable();
-    if brokers.is_empty() { Err("the cluster names no brokers".to_owned()) } else { Ok(brokers) }
+    if brokers.is_empty() { Err("the cluster metadata lists no brokers".to_owned()) } else { Ok(brokers) }
 }
 
-/// What the cluster at an address calls topics; those that it does not know are left out.
+/// Resolves topic ids to names. Unknown ids are omitted.
 pub(crate) async fn names(
     address: &str,
     access: &Access,

@@ -1,17 +1,17 @@
-//! Which versions clients are told of: those whose answers are known to have no address that could
-//! be missed.
+//! Limits the advertised API versions to those whose responses the proxy can parse, so that no
+//! broker address escapes rewriting.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use klamm_wire::addresses;
 use klamm_wire::record::varint;
 
-/// The error of an answer that is in version 0, whatever was asked (KIP-511).
+/// With this error, the response is in version 0 regardless of the request version (KIP-511).
 const UNSUPPORTED_VERSION: i16 = 35;
-/// An API's number, and its oldest and newest version.
+/// The size of an entry: API key, minimum version and maximum version.
 const ENTRY: usize = 6;
 
-/// Takes versions out of an answer to ApiVersions that are newer than the schemas of answers. Gives
-/// the answer back where there are none, and where it is no such answer.
+/// Removes versions that are newer than the known response schemas from an ApiVersions response.
+/// Returns the response unchanged if there are none, or if it is malformed.
 pub(crate) fn limited(version: i16, answer: Bytes) -> Bytes {
     rewrite(version, &answer).unwrap_or(answer)
 }

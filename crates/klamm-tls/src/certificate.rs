@@ -1,4 +1,4 @@
-//! Whose a certificate is.
+//! Extracts the subject and alternative names of an X.509 certificate.
 
 use std::fmt::Write as _;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -10,8 +10,7 @@ use x509_cert::der::{Decode, Encode, Tag, Tagged};
 use x509_cert::ext::pkix::SubjectAltName;
 use x509_cert::ext::pkix::name::GeneralName;
 
-/// The names that RFC 2253 has for parts of a distinguished name; the others are written as
-/// numbers.
+/// The attribute keywords defined by RFC 2253. Other attributes are written as OIDs.
 const KEYWORDS: [(&str, &str); 9] = [
     ("2.5.4.3", "CN"),
     ("2.5.4.6", "C"),
@@ -24,25 +23,26 @@ const KEYWORDS: [(&str, &str); 9] = [
     ("0.9.2342.19200300.100.1.1", "UID"),
 ];
 
-/// Whose a certificate is.
+/// The identity in a certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// The distinguished name, as `X500Principal.getName()` writes it in Java:
+    /// The distinguished name as formatted by Java's `X500Principal.getName()`, such as
     /// `CN=alice,OU=Orders`.
     pub name: String,
-    /// The common name that stands last, if there is one.
+    /// The last common name, if there is one.
     pub common_name: Option<String>,
-    /// Its other names, such as `DNS:localhost` and `IP:127.0.0.1`, sorted.
+    /// The subject alternative names, sorted, such as `DNS:localhost` and `IP:127.0.0.1`.
     pub alternative_names: Vec<String>,
 }
 
 impl Subject {
-    /// Reads a certificate.
+    /// Parses a certificate's subject.
     ///
     /// # Errors
-    /// When it is damaged.
+    ///
+    /// Returns an error if the certificate is malformed.
     pub fn of(certificate: &CertificateDer<'_>) -> Result<Self, String> {
-        let damaged = |error: x509_cert::der::Error| format!("the certificate is damaged: {error}");
+        let damaged = |error: x509_cert::der::Error| format!("malformed certificate: {error}");
         let certificate = Certificate::from_der(certificate).map_err(damaged)?;
         let certificate = certificate.tbs_certificate();
         let parts: Vec<_> = certificate.subject().iter_rdn().collect();
@@ -80,7 +80,7 @@ fn text(value: &AttributeTypeAndValue) -> Option<String> {
     }
 }
 
-/// One part, as `sun.security.x509.AVA.toRFC2253String` writes it.
+/// Formats one attribute like `sun.security.x509.AVA.toRFC2253String`.
 fn written(value: &AttributeTypeAndValue) -> String {
     let (Some(keyword), Some(text)) = (keyword(value), text(value)) else {
         let mut written = keyword(value).map_or_else(|| value.oid.to_string(), str::to_owned);

@@ -1,4 +1,4 @@
-//! TLS for a client.
+//! The TLS configuration of a client.
 
 use std::sync::Arc;
 
@@ -11,24 +11,31 @@ use crate::server::unusable;
 use crate::stores::Stores;
 use crate::trust::{ServerTrust, Trust};
 
-/// What a client speaks TLS with. Without a trust store it trusts whom this machine trusts.
+/// Builds a client's TLS configuration. Without a truststore, it uses the system's root
+/// certificates.
 ///
 /// # Errors
-/// When a setting does not work.
+///
+/// Returns an error if a setting is invalid.
 pub fn client_config(properties: &SortedMap<String, String>, stores: &Stores) -> Result<ClientConfig, Error> {
     let key = "ssl.endpoint.identification.algorithm";
     let is_name_checked = match properties.get(key).map_or("https", String::as_str) {
         "" => false,
         https if https.eq_ignore_ascii_case("https") => true,
         other => {
-            return Err(Error::new(key, format!("it can be https, or empty for no check, and not {other}")));
+            return Err(Error::new(
+                key,
+                format!(
+                    "invalid value {other}: expected https, or an empty value to disable hostname verification"
+                ),
+            ));
         }
     };
     let provider = provider(properties)?;
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider));
-    let builder = builder
-        .with_protocol_versions(&versions(properties)?)
-        .map_err(|_| Error::new("ssl.cipher.suites", "none of them goes with ssl.enabled.protocols"))?;
+    let builder = builder.with_protocol_versions(&versions(properties)?).map_err(|_| {
+        Error::new("ssl.cipher.suites", "no cipher suite is compatible with ssl.enabled.protocols")
+    })?;
     let trust = match &stores.trusted {
         Some(trusted) => Trust::new(trusted, provider),
         None => Trust::of_machine(provider),

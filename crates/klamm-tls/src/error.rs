@@ -1,12 +1,12 @@
-//! Why a setting does not work.
+//! The error for an invalid TLS setting.
 
-/// A setting that does not work, and why.
+/// An invalid TLS setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{key}: {reason}")]
 pub struct Error {
-    /// The setting's name in Kafka.
+    /// Kafka's name for the setting.
     pub key: String,
-    /// What is wrong, and what would be right. It never has a password or a key.
+    /// The problem, and how to fix it. Never contains a password or private key.
     pub reason: String,
 }
 

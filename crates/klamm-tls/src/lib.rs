@@ -1,9 +1,9 @@
-//! TLS as Kafka's settings say it, for a server and for a client, on rustls.
+//! Builds rustls server and client configurations from Kafka's `ssl.*` settings.
 //!
-//! [`Stores::read`] reads the keys and certificates that `ssl.keystore.*` and `ssl.truststore.*`
-//! name. [`server_config`] and [`client_config`] make of them, and of the other `ssl.*` settings,
-//! what a connection is made with. All take settings by their names in Kafka; [`of_listener`] finds
-//! those that are one listener's.
+//! [`Stores::read`] loads the keys and certificates named by `ssl.keystore.*` and
+//! `ssl.truststore.*`. [`server_config`] and [`client_config`] combine them with the other `ssl.*`
+//! settings. All of them take Kafka's property names, and [`listener_settings`] extracts the
+//! settings of one listener.
 
 #[cfg(feature = "authority")]
 pub mod authority;

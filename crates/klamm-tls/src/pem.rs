@@ -1,33 +1,34 @@
-//! What is in PEM text, found as Kafka finds it (`DefaultSslEngineFactory.PemParser`).
+//! Parses PEM text in the same way as Kafka (`DefaultSslEngineFactory.PemParser`).
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use regex::Regex;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
-/// The certificates, in order.
+/// Returns the certificates, in order.
 pub(crate) fn certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     let found = entries(text, "CERTIFICATE")?;
     if found.is_empty() {
-        return Err("there is no CERTIFICATE in this PEM text".to_owned());
+        return Err("no CERTIFICATE found in the PEM data".to_owned());
     }
     Ok(found.into_iter().map(|(_, der)| CertificateDer::from(der)).collect())
 }
 
-/// The one private key. With a password it is an encrypted one, as in Kafka.
+/// Returns the single private key. As in Kafka, it must be encrypted if and only if there is a
+/// password.
 pub(crate) fn private_key(text: &str, password: Option<&str>) -> Result<PrivatePkcs8KeyDer<'static>, String> {
     let found = entries(text, r"PRIVATE\s+KEY")?;
     let [(kind, der)] = found.as_slice() else {
         return Err(match found.len() {
-            0 => "there is no PRIVATE KEY in this PEM text".to_owned(),
-            many => format!("there are {many} private keys in this PEM text, and only one can be used"),
+            0 => "no PRIVATE KEY found in the PEM data".to_owned(),
+            many => format!("expected one private key in the PEM data, but found {many}"),
         });
     };
     let is_encrypted = kind.contains("ENCRYPTED");
     if !is_encrypted && kind.split_whitespace().count() > 2 {
         return Err(format!(
-            "the key is a {kind}, and Kafka reads PKCS#8 only: `openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW` \
-             makes one of it"
+            "unsupported key format {kind}: Kafka reads only PKCS#8; convert it with `openssl pkcs8 \
+             -topk8 -nocrypt -in OLD -out NEW`"
         ));
     }
     match (is_encrypted, password) {
@@ -40,26 +41,27 @@ pub(crate) fn private_key(text: &str, password: Option<&str>) -> Result<PrivateP
 
 fn decrypt(der: &[u8], password: &str) -> Result<PrivatePkcs8KeyDer<'static>, String> {
     let encrypted = pkcs8::EncryptedPrivateKeyInfoRef::try_from(der);
-    let encrypted = encrypted.map_err(|_| "the encrypted private key is damaged".to_owned())?;
+    let encrypted = encrypted.map_err(|_| "the encrypted private key is malformed".to_owned())?;
     if encrypted.encryption_algorithm.pbes2().is_none() {
-        return Err("the private key is encrypted in a way that klamm does not know: \
-                    `openssl pkcs8 -topk8 -v2 aes-256-cbc -in OLD -out NEW` makes one that it knows"
+        return Err("unsupported private key encryption; convert it with `openssl pkcs8 -topk8 -v2 \
+             aes-256-cbc -in OLD -out NEW`"
             .to_owned());
     }
-    let key = encrypted.decrypt(password).map_err(|_| "ssl.key.password does not open the private key")?;
+    let key =
+        encrypted.decrypt(password).map_err(|_| "cannot decrypt the private key with ssl.key.password")?;
     Ok(key.as_bytes().to_vec().into())
 }
 
-/// What kind each entry is (`EC PRIVATE KEY`), and what it holds.
+/// Returns the label (such as `EC PRIVATE KEY`) and the decoded contents of each matching entry.
 fn entries(text: &str, name: &str) -> Result<Vec<(String, Vec<u8>)>, String> {
     let pattern = format!(
         r"-+BEGIN\s*(.*{name}[^-]*)-+\s+(?:\s*[^\r\n]*:[^\r\n]*[\r\n]+)*([a-zA-Z0-9/+=\s]*)-+END\s*.*{name}[^-]*-+\s+"
     );
-    let pattern = Regex::new(&pattern).expect("a pattern of ours");
+    let pattern = Regex::new(&pattern).expect("the pattern is valid");
     let text = format!("{text}\n");
     let entries = pattern.captures_iter(&text).map(|entry| {
         let base64: String = entry[2].split_whitespace().collect();
-        let der = BASE64.decode(&base64).map_err(|_| format!("a {} is not base64", &entry[1]));
+        let der = BASE64.decode(&base64).map_err(|_| format!("the {} is not valid base64", &entry[1]));
         der.map(|der| (entry[1].trim().to_owned(), der))
     });
     entries.collect()

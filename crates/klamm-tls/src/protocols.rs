@@ -1,4 +1,4 @@
-//! Versions of TLS and cipher suites, by Java's names.
+//! TLS versions and cipher suites, by their Java names.
 
 use std::sync::Arc;
 
@@ -11,17 +11,17 @@ use crate::settings::list;
 
 const ENABLED: &str = "ssl.enabled.protocols";
 const SUITES: &str = "ssl.cipher.suites";
-/// What Java knows and has switched off.
+/// Protocols that Java recognizes but disables.
 const OLD: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
-/// The versions that `ssl.enabled.protocols` names. `ssl.protocol` only counts where that is empty,
-/// as in Java.
+/// Returns the versions in `ssl.enabled.protocols`. As in Java, `ssl.protocol` applies only if that
+/// list is empty.
 pub(crate) fn versions(
     properties: &SortedMap<String, String>,
 ) -> Result<Vec<&'static SupportedProtocolVersion>, Error> {
     let protocol = properties.get("ssl.protocol").map_or("TLSv1.3", String::as_str);
     if !["TLS", "SSL", "TLSv1.2", "TLSv1.3"].contains(&protocol) && !OLD[1..].contains(&protocol) {
-        let why = format!("there is no protocol {protocol}; it can be TLSv1.2 or TLSv1.3");
+        let why = format!("unknown protocol {protocol}: expected TLSv1.2 or TLSv1.3");
         return Err(Error::new("ssl.protocol", why));
     }
     let mut names = list(properties, ENABLED, "TLSv1.2,TLSv1.3");
@@ -37,22 +37,25 @@ pub(crate) fn versions(
             _ => {
                 return Err(Error::new(
                     ENABLED,
-                    format!("there is no protocol {name}; there are TLSv1.2 and TLSv1.3"),
+                    format!("unknown protocol {name}: expected TLSv1.2 or TLSv1.3"),
                 ));
             }
         }
     }
     if versions.is_empty() {
         let names = names.join(",");
-        return Err(Error::new(ENABLED, format!("{names} is not safe any more: use TLSv1.2 or TLSv1.3")));
+        return Err(Error::new(
+            ENABLED,
+            format!("{names} is insecure and not supported: use TLSv1.2 or TLSv1.3"),
+        ));
     }
     Ok(versions)
 }
 
-/// What encrypts, with the suites that `ssl.cipher.suites` leaves. Suites that only Java has are
-/// passed over.
+/// Returns the crypto provider, restricted to `ssl.cipher.suites`. Suites that only Java supports
+/// are ignored.
 pub(crate) fn provider(properties: &SortedMap<String, String>) -> Result<Arc<CryptoProvider>, Error> {
-    #[expect(deprecated, reason = "post-quantum algorithms would need aws-lc, and that cmake")]
+    #[expect(deprecated, reason = "post-quantum algorithms would need aws-lc, which needs cmake")]
     let mut provider = ring::default_provider();
     let names = list(properties, SUITES, "");
     if !names.is_empty() {
@@ -60,14 +63,19 @@ pub(crate) fn provider(properties: &SortedMap<String, String>) -> Result<Arc<Cry
             provider.cipher_suites.iter().map(|suite| java_name(suite.suite())).collect();
         provider.cipher_suites.retain(|suite| names.contains(&java_name(suite.suite()).as_str()));
         if provider.cipher_suites.is_empty() {
-            let why = format!("klamm has none of {}; it has {}", names.join(", "), known.join(", "));
+            let why = format!(
+                "no supported cipher suite in {}; klamm supports {}",
+                names.join(", "),
+                known.join(", ")
+            );
             return Err(Error::new(SUITES, why));
         }
     }
     Ok(Arc::new(provider))
 }
 
-/// rustls calls those of TLS 1.3 `TLS13_AES_…`, Java and the standard `TLS_AES_…`.
+/// Returns a suite's Java name. rustls uses the prefix `TLS13_` for TLS 1.3 suites, where Java and
+/// the standard use `TLS_`.
 fn java_name(suite: CipherSuite) -> String {
     format!("{suite:?}").replace("TLS13_", "TLS_")
 }

@@ -1,4 +1,4 @@
-//! TLS for a listener.
+//! The TLS configuration of a listener.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use crate::protocols::{provider, versions};
 use crate::stores::Stores;
 use crate::trust::{ClientTrust, Trust};
 
-/// Whether clients show a certificate: `ssl.client.auth`.
+/// The value of `ssl.client.auth`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClientAuth {
-    /// They are not asked for one.
+    /// No client certificate is requested.
     None,
-    /// They can.
+    /// A client certificate is optional.
     Requested,
-    /// They have to.
+    /// A client certificate is required.
     Required,
 }
 
@@ -25,28 +25,33 @@ impl ClientAuth {
     /// Reads `ssl.client.auth`.
     ///
     /// # Errors
-    /// When it is set to something else.
+    ///
+    /// Returns an error if the value is invalid.
     pub fn read(properties: &SortedMap<String, String>) -> Result<Self, Error> {
         let key = "ssl.client.auth";
         match properties.get(key).map_or("none", String::as_str) {
             "none" => Ok(Self::None),
             "requested" => Ok(Self::Requested),
             "required" => Ok(Self::Required),
-            other => Err(Error::new(key, format!("it can be none, requested or required, and not {other}"))),
+            other => {
+                Err(Error::new(key, format!("invalid value {other}: expected none, requested or required")))
+            }
         }
     }
 }
 
-/// What a listener speaks TLS with.
+/// Builds a listener's TLS configuration.
 ///
 /// # Errors
-/// When there is no key, when it is not that of the certificate, and when a setting does not work.
+///
+/// Returns an error if the private key is missing or does not match the certificate, or if a
+/// setting is invalid.
 pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) -> Result<ServerConfig, Error> {
     let provider = provider(properties)?;
     let builder = ServerConfig::builder_with_provider(Arc::clone(&provider));
-    let builder = builder
-        .with_protocol_versions(&versions(properties)?)
-        .map_err(|_| Error::new("ssl.cipher.suites", "none of them goes with ssl.enabled.protocols"))?;
+    let builder = builder.with_protocol_versions(&versions(properties)?).map_err(|_| {
+        Error::new("ssl.cipher.suites", "no cipher suite is compatible with ssl.enabled.protocols")
+    })?;
     let auth = ClientAuth::read(properties)?;
     let builder = if auth == ClientAuth::None {
         builder.with_no_client_auth()
@@ -54,8 +59,7 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
         let trusted = stores.trusted.as_deref().unwrap_or_default();
         let key = "ssl.truststore.location";
         if trusted.is_empty() && auth == ClientAuth::Required {
-            let why =
-                "ssl.client.auth=required asks clients for a certificate, and nothing says whose is trusted";
+            let why = "ssl.client.auth=required needs a truststore, but none is configured";
             return Err(Error::new(key, why));
         }
         let trust = Trust::new(trusted, provider).map_err(|why| Error::new(key, why))?;
@@ -66,20 +70,20 @@ pub fn server_config(properties: &SortedMap<String, String>, stores: &Stores) ->
     let Some(identity) = &stores.identity else {
         return Err(Error::new(
             "ssl.keystore.location",
-            "TLS needs a key and a certificate, and none is set",
+            "TLS requires a private key and a certificate, but none is configured",
         ));
     };
     let key = identity.key.clone_key().into();
     builder.with_single_cert(identity.chain.clone(), key).map_err(|error| unusable(&error))
 }
 
-/// Why a key and its certificate cannot be used.
+/// Converts an error about a private key and its certificate.
 pub(crate) fn unusable(error: &rustls::Error) -> Error {
     let why = match error {
         rustls::Error::InconsistentKeys(_) => {
-            "the private key is not that of the first certificate".to_owned()
+            "the private key does not match the first certificate".to_owned()
         }
-        other => format!("this key cannot be used: {other}"),
+        other => format!("invalid private key: {other}"),
     };
     Error::new("ssl.keystore.location", why)
 }

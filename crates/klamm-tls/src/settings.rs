@@ -1,9 +1,9 @@
-//! Settings by their names in Kafka.
+//! Helpers for reading Kafka's `ssl.*` properties.
 
 use klamm_sorted::SortedMap;
 
-/// The settings as a listener has them: those with `listener.name.NAME.` before them count for it,
-/// and win over those without (`AbstractConfig.valuesWithPrefixOverride`).
+/// Returns a listener's effective settings. Those with the prefix `listener.name.NAME.` override
+/// the unprefixed ones (`AbstractConfig.valuesWithPrefixOverride`).
 #[must_use]
 pub fn of_listener(properties: &SortedMap<String, String>, listener: &str) -> SortedMap<String, String> {
     let prefix = format!("listener.name.{}.", listener.to_lowercase());
@@ -16,7 +16,7 @@ pub fn of_listener(properties: &SortedMap<String, String>, listener: &str) -> So
     })
 }
 
-/// The values of a list, without empty ones.
+/// Returns the non-empty items of a comma-separated property.
 pub(crate) fn list<'a>(
     properties: &'a SortedMap<String, String>,
     key: &str,

@@ -1,4 +1,4 @@
-//! Which keys and certificates the settings name (`DefaultSslEngineFactory` in Kafka).
+//! Loads the keystore and truststore named by the settings (Kafka's `DefaultSslEngineFactory`).
 
 use std::path::Path;
 
@@ -8,34 +8,34 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use crate::error::Error;
 use crate::{pem, pkcs12};
 
-/// The largest store that is read.
+/// Maximum size of a store file.
 const MAX_BYTES: u64 = 16 << 20;
 
-/// Who one is, and whom one trusts.
+/// A loaded keystore and truststore.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Stores {
-    /// What `ssl.keystore.*` names.
+    /// The key and certificates from `ssl.keystore.*`.
     pub identity: Option<Identity>,
-    /// The certificates that `ssl.truststore.*` names.
+    /// The certificates from `ssl.truststore.*`.
     pub trusted: Option<Vec<CertificateDer<'static>>>,
 }
 
-/// A private key and its certificate. Its key is never shown.
+/// A private key and its certificate chain. `Debug` output omits the key.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The certificate, and those between it and an authority.
+    /// The leaf certificate, followed by any intermediate certificates.
     pub chain: Vec<CertificateDer<'static>>,
-    /// The key.
     pub key: PrivatePkcs8KeyDer<'static>,
 }
 
 impl Stores {
-    /// Reads what `ssl.keystore.*`, `ssl.key.password` and `ssl.truststore.*` name, from PEM text,
-    /// PEM files and PKCS12 files. Relative paths begin where the process runs.
+    /// Loads the stores configured by `ssl.keystore.*`, `ssl.key.password` and `ssl.truststore.*`,
+    /// from inline PEM, PEM files or PKCS12 files. Relative paths are resolved against the working
+    /// directory.
     ///
     /// # Errors
-    /// Those that Kafka would have: settings that do not go together, and files that cannot be
-    /// read.
+    ///
+    /// Fails in the same cases as Kafka: conflicting settings, and unreadable files.
     pub fn read(properties: &SortedMap<String, String>) -> Result<Self, Error> {
         Ok(Self { identity: identity(properties)?, trusted: trusted(properties)? })
     }
@@ -46,7 +46,7 @@ fn identity(properties: &SortedMap<String, String>) -> Result<Option<Identity>, 
     let [key, chain] = ["ssl.keystore.key", "ssl.keystore.certificate.chain"];
     let key_password = get("ssl.key.password");
     if get(key).is_none() && get(chain).is_some() {
-        return Err(Error::new(chain, format!("it needs its private key in {key}")));
+        return Err(Error::new(chain, format!("requires a private key in {key}")));
     }
     let Some(text) = get(key) else {
         let store = Store::of(properties, "keystore")?;
@@ -54,7 +54,7 @@ fn identity(properties: &SortedMap<String, String>) -> Result<Option<Identity>, 
     };
     Store::is_text(properties, "keystore", key)?;
     let certificates =
-        get(chain).ok_or_else(|| Error::new(key, format!("it needs its certificate in {chain}")))?;
+        get(chain).ok_or_else(|| Error::new(key, format!("requires a certificate in {chain}")))?;
     let certificates = pem::certificates(certificates).map_err(|why| Error::new(chain, why))?;
     let text = pem::private_key(text, key_password).map_err(|why| Error::new(key, why))?;
     Ok(Some(Identity { chain: certificates, key: text }))
@@ -70,7 +70,7 @@ fn trusted(properties: &SortedMap<String, String>) -> Result<Option<Vec<Certific
     Ok(Some(pem::certificates(text).map_err(|why| Error::new(key, why))?))
 }
 
-/// A file with keys or certificates.
+/// A keystore or truststore file.
 struct Store<'a> {
     location: String,
     path: &'a str,
@@ -80,37 +80,37 @@ struct Store<'a> {
 }
 
 impl<'a> Store<'a> {
-    /// The file that the settings of a `keystore` or `truststore` name, if they name one.
+    /// Reads the file configured for `kind` (`keystore` or `truststore`), if there is one.
     fn of(properties: &'a SortedMap<String, String>, kind: &str) -> Result<Option<Self>, Error> {
         let [location, password_key] = ["location", "password"].map(|what| format!("ssl.{kind}.{what}"));
         let password = properties.get(&password_key).map(String::as_str);
         let Some(path) = properties.get(&location).map(String::as_str) else {
             let alone =
-                || Error::new(&password_key, format!("it is the password of no store: set {location}"));
+                || Error::new(&password_key, format!("a password is set without a store: set {location}"));
             return if password.is_some() { Err(alone()) } else { Ok(None) };
         };
         let is_pem = is_pem(properties, kind)?;
         if is_pem && password.is_some() {
             return Err(Error::new(
                 &password_key,
-                "a PEM file has none; only ssl.key.password counts for its key",
+                "a PEM file has no store password; use ssl.key.password for an encrypted key",
             ));
         }
         if !is_pem && password.is_none() && kind == "keystore" {
-            return Err(Error::new(&location, format!("{path} needs its password in {password_key}")));
+            return Err(Error::new(&location, format!("{path} requires a password in {password_key}")));
         }
         let bytes = read(path).map_err(|why| Error::new(&location, why))?;
         Ok(Some(Self { location, path, is_pem, password, bytes }))
     }
 
-    /// Checks that nothing else is set where a store is given as text.
+    /// Checks that no conflicting setting accompanies an inline PEM store.
     fn is_text(properties: &SortedMap<String, String>, kind: &str, key: &str) -> Result<(), Error> {
         if !is_pem(properties, kind)? {
-            return Err(Error::new(key, format!("text is PEM: set ssl.{kind}.type=PEM")));
+            return Err(Error::new(key, format!("an inline value requires ssl.{kind}.type=PEM")));
         }
         for other in [format!("ssl.{kind}.location"), format!("ssl.{kind}.password")] {
             if properties.contains_key(&other) {
-                return Err(Error::new(key, format!("it does not go together with {other}: leave one out")));
+                return Err(Error::new(key, format!("conflicts with {other}: set only one of them")));
             }
         }
         Ok(())
@@ -122,7 +122,7 @@ impl<'a> Store<'a> {
 
     fn text(&self) -> Result<&str, String> {
         let text = std::str::from_utf8(&self.bytes);
-        text.map_err(|_| "this is not PEM text; a PKCS12 store has the type PKCS12".to_owned())
+        text.map_err(|_| "not PEM text; for a PKCS12 store, set the type to PKCS12".to_owned())
     }
 
     fn identity(&self, key_password: Option<&str>) -> Result<Identity, String> {
@@ -135,8 +135,8 @@ impl<'a> Store<'a> {
         }
         let password = self.password.unwrap_or_default();
         if key_password.is_some_and(|own| own != password) {
-            return Err("ssl.key.password differs from ssl.keystore.password, and a PKCS12 store has one \
-                        password for both"
+            return Err("ssl.key.password differs from ssl.keystore.password, but a PKCS12 store uses one \
+                 password for both"
                 .to_owned());
         }
         pkcs12::identity(&self.bytes, password)
@@ -150,15 +150,16 @@ impl<'a> Store<'a> {
     }
 }
 
-/// Whether a store is PEM. Kafka's default is JKS, and for Java a PKCS12 file is one, too.
+/// Returns whether a store's type is PEM. Kafka's default is JKS, which in Java also accepts PKCS12
+/// files.
 fn is_pem(properties: &SortedMap<String, String>, kind: &str) -> Result<bool, Error> {
     let key = format!("ssl.{kind}.type");
     let value = properties.get(&key).map_or("JKS", String::as_str);
     match value.to_uppercase().as_str() {
-        // Kafka compares this one letter by letter.
+        // Kafka compares this type case-sensitively.
         "PEM" if value == "PEM" => Ok(true),
         "PKCS12" | "JKS" => Ok(false),
-        _ => Err(Error::new(&key, format!("there is no store of the type {value}; it can be PEM or PKCS12"))),
+        _ => Err(Error::new(&key, format!("unsupported store type {value}: expected PEM or PKCS12"))),
     }
 }
 
@@ -169,7 +170,7 @@ fn read(path: &str) -> Result<Vec<u8>, String> {
     };
     let metadata = std::fs::metadata(path).map_err(|error| about(error.to_string()))?;
     if !metadata.is_file() || metadata.len() > MAX_BYTES {
-        return Err(about("this is no file of keys or certificates".to_owned()));
+        return Err(about("not a regular file, or too large for a keystore or truststore".to_owned()));
     }
     std::fs::read(path).map_err(|error| about(error.to_string()))
 }

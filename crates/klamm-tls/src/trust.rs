@@ -1,4 +1,4 @@
-//! Whose certificate is trusted, as Java decides it.
+//! Certificate verification that follows Java's rules.
 
 use std::sync::Arc;
 
@@ -14,11 +14,11 @@ use rustls::{
 
 use crate::certificate::Subject;
 
-/// Certificates that are trusted: each of them, and whatever they have signed.
+/// A set of trusted certificates. Each is trusted directly and as an issuer.
 #[derive(Debug)]
 pub(crate) struct Trust {
-    /// Java asks nothing else of a certificate that is itself in the store; webpki would refuse one
-    /// that is its own authority.
+    /// Java accepts a certificate that is itself in the truststore without further checks, whereas
+    /// webpki rejects a self-signed one.
     exact: Vec<CertificateDer<'static>>,
     roots: Arc<RootCertStore>,
     provider: Arc<CryptoProvider>,
@@ -33,27 +33,27 @@ impl Trust {
         for (index, certificate) in trusted.iter().enumerate() {
             roots
                 .add(certificate.clone())
-                .map_err(|_| format!("certificate {} of it is damaged", index + 1))?;
+                .map_err(|_| format!("certificate {} in the truststore is malformed", index + 1))?;
         }
         Ok(Self { exact: trusted.to_vec(), roots: Arc::new(roots), provider })
     }
 
-    /// Whom this machine trusts.
+    /// Uses the system's root certificates.
     pub(crate) fn of_machine(provider: Arc<CryptoProvider>) -> Result<Self, String> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         if roots.is_empty() {
-            return Err("it is not set, and this machine trusts no authority either".to_owned());
+            return Err("not set, and the system has no trusted root certificates".to_owned());
         }
         Ok(Self { exact: Vec::new(), roots: Arc::new(roots), provider })
     }
 }
 
-/// A server's view of its clients.
+/// A server's verifier of client certificates.
 #[derive(Debug)]
 pub(crate) struct ClientTrust {
     trust: Trust,
-    /// None where there is no authority at all.
+    /// `None` if there are no trusted CAs.
     inner: Option<Arc<dyn ClientCertVerifier>>,
     is_mandatory: bool,
 }
@@ -114,11 +114,11 @@ impl ClientCertVerifier for ClientTrust {
     }
 }
 
-/// A client's view of a server.
+/// A client's verifier of server certificates.
 #[derive(Debug)]
 pub(crate) struct ServerTrust {
     pub(crate) trust: Trust,
-    /// Whether the server must be called what the client called.
+    /// Whether the certificate must match the host name that the client connected to.
     pub(crate) is_name_checked: bool,
 }
 
@@ -169,8 +169,8 @@ impl ServerCertVerifier for ServerTrust {
     }
 }
 
-/// Java takes the common name of a certificate that has no other name for a host, as `keytool`
-/// makes them.
+/// Returns whether the common name matches the host. Java falls back to it for a certificate
+/// without DNS names, as `keytool` creates them.
 fn is_common_name(certificate: &CertificateDer<'_>, server_name: &ServerName<'_>) -> bool {
     let (ServerName::DnsName(host), Ok(subject)) = (server_name, Subject::of(certificate)) else {
         return false;

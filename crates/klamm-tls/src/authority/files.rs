@@ -1,4 +1,4 @@
-//! Files that others rely on, some of them secret.
+//! Writes files atomically, with permissions suitable for secrets.
 
 use std::fs;
 use std::io::Write as _;
@@ -6,20 +6,21 @@ use std::path::Path;
 
 use super::AuthorityError;
 
-/// Who may read a file.
+/// The read permissions of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Readers {
-    /// Whoever started klamm.
+    /// Only the user that runs klamm.
     Owner,
-    /// Whoever can see the folder.
+    /// Any user with access to the directory.
     Everybody,
 }
 
-/// Writes a whole file, in place of what was there. Nobody sees half of it, nor reads a secret
-/// meanwhile.
+/// Replaces a file atomically. A secret is never readable by others, even while it is being
+/// written.
 ///
 /// # Errors
-/// When it cannot be written.
+///
+/// Returns an error if the file cannot be written.
 pub fn write(path: &Path, bytes: &[u8], readers: Readers) -> Result<(), AuthorityError> {
     let folder = path.parent().unwrap_or_else(|| Path::new("."));
     let mut new = tempfile::Builder::new();

@@ -1,7 +1,6 @@
-//! An authority of a cluster's own, and the certificates that it signs: for the brokers, and for
-//! users.
+//! A certificate authority for a test cluster, which issues broker and client certificates.
 //!
-//! Everything is ECDSA on P-256, which every client knows that speaks TLS 1.2 or 1.3.
+//! All keys are ECDSA P-256, which every TLS 1.2 or 1.3 client supports.
 
 use std::fmt;
 use std::fs;
@@ -21,35 +20,28 @@ mod store;
 pub use files::{Readers, write};
 pub use store::{key_store, trust_store};
 
-/// The authority's certificate, in its folder.
+/// The file name of the CA certificate.
 pub const CERTIFICATE_FILE: &str = "ca.pem";
-/// The authority's key, beside it.
+/// The file name of the CA's private key.
 pub const KEY_FILE: &str = "ca.key";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-/// How long the authority is good for.
+/// The validity period of the CA certificate, in days.
 const AUTHORITY_DAYS: u32 = 3650;
-/// How long what it signs is good for unless said otherwise: a certificate of more than 825 days is
-/// refused by some.
+/// The default validity period of issued certificates, in days. Some clients reject more than 825.
 pub const DAYS: u32 = 365;
 
-/// Why there is no authority, or no certificate.
+/// An error from loading or creating a CA, or from issuing a certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthorityError {
-    /// Its files cannot be used.
+    /// A file cannot be read or written, or is invalid.
     #[error("cannot use {}: {source}", path.display())]
-    File {
-        /// The file.
-        path: PathBuf,
-        /// Why.
-        source: io::Error,
-    },
-    /// A certificate cannot be made.
-    #[error("no certificate can be made for {name:?}: {why}")]
+    File { path: PathBuf, source: io::Error },
+    /// A certificate cannot be created.
+    #[error("cannot create a certificate for {name:?}: {why}")]
     Certificate {
-        /// Whose it was to be.
+        /// The certificate's subject.
         name: String,
-        /// Why.
         why: String,
     },
 }
@@ -60,41 +52,37 @@ impl AuthorityError {
     }
 }
 
-/// A certificate with its key, both as PEM. The key is PKCS#8.
+/// A certificate and its PKCS#8 private key, both in PEM format.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Issued {
-    /// The certificate.
     pub certificate: String,
-    /// Its key.
     pub key: String,
 }
 
-/// Nobody reads a key.
+/// Omits the private key.
 impl fmt::Debug for Issued {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Issued").field("certificate", &self.certificate).finish_non_exhaustive()
     }
 }
 
-/// From when to when a certificate is good.
+/// A certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Validity {
-    /// When it begins.
     pub from: SystemTime,
-    /// When it ends.
     pub until: SystemTime,
 }
 
 impl Validity {
-    /// Valid for a number of days from `now`. It begins a day earlier, because other machines'
-    /// clocks may be late.
+    /// Returns a period that ends `days` days after `now`. It starts a day early, to tolerate clock
+    /// skew.
     #[must_use]
     pub fn days(now: SystemTime, days: u32) -> Self {
         Self { from: now - DAY, until: now + DAY * days }
     }
 }
 
-/// An authority that signs certificates.
+/// A certificate authority.
 #[derive(Debug)]
 pub struct Authority {
     issuer: Issuer<'static, KeyPair>,
@@ -102,36 +90,37 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Makes one that there has never been.
+    /// Generates a new CA.
     ///
     /// # Errors
-    /// When the operating system has no randomness.
+    ///
+    /// Returns an error if the operating system provides no randomness.
     pub fn new(now: SystemTime) -> Result<Self, AuthorityError> {
-        let key = KeyPair::generate().map_err(|error| AuthorityError::of("an authority", &error))?;
+        let key = KeyPair::generate().map_err(|error| AuthorityError::of("the CA", &error))?;
         let mut params = CertificateParams::default();
-        // Clients look for an authority by its name: two of them in one trust store must not share
-        // it.
+        // Clients look up a CA by name, so two CAs in one truststore need different names.
         let id: String =
             params.key_identifier(&key).iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-        params.distinguished_name = called(&format!("klamm test authority {id}"));
+        params.distinguished_name = called(&format!("klamm test CA {id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         set_validity(&mut params, Validity::days(now, AUTHORITY_DAYS));
         let certificate =
-            params.self_signed(&key).map_err(|error| AuthorityError::of("an authority", &error))?.pem();
+            params.self_signed(&key).map_err(|error| AuthorityError::of("the CA", &error))?.pem();
         Ok(Self { issuer: Issuer::new(params, key), certificate })
     }
 
-    /// The authority that a folder has, or a new one, which the folder has from then on.
+    /// Loads the CA stored in `dir`, or generates one and stores it there.
     ///
     /// # Errors
-    /// When its files cannot be read or written, or are no authority.
+    ///
+    /// Returns an error if the files cannot be read or written, or are not a valid CA.
     pub fn keep(folder: &Path, now: SystemTime) -> Result<Self, AuthorityError> {
         let (certificate, key) = (folder.join(CERTIFICATE_FILE), folder.join(KEY_FILE));
         let text = match fs::read_to_string(&key) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let new = Self::new(now)?;
-                // The key comes last: where it is, the certificate is, too.
+                // Write the key last, so that its presence implies that the certificate exists.
                 write(&certificate, new.certificate.as_bytes(), Readers::Everybody)?;
                 write(&key, new.issuer.key().serialize_pem().as_bytes(), Readers::Owner)?;
                 return Ok(new);
@@ -139,31 +128,31 @@ impl Authority {
             read => read.map_err(|source| AuthorityError::File { path: key.clone(), source })?,
         };
         let wrong = |path: &Path, why: &str| {
-            let why = format!("{why}; remove {KEY_FILE} and {CERTIFICATE_FILE} for a new authority");
+            let why = format!("{why}; remove {KEY_FILE} and {CERTIFICATE_FILE} to generate a new CA");
             AuthorityError::File { path: path.to_owned(), source: io::Error::other(why) }
         };
-        let pair = KeyPair::from_pem(&text)
-            .map_err(|_| wrong(&key, "it is no key in PKCS#8 that klamm can sign with"))?;
+        let pair = KeyPair::from_pem(&text).map_err(|_| wrong(&key, "not a supported PKCS#8 signing key"))?;
         let text = fs::read_to_string(&certificate)
             .map_err(|source| AuthorityError::File { path: certificate.clone(), source })?;
-        let der = pem_certificate(&text).ok_or_else(|| wrong(&certificate, "it is no certificate in PEM"))?;
+        let der = pem_certificate(&text).ok_or_else(|| wrong(&certificate, "not a PEM certificate"))?;
         if !der.windows(pair.public_key_raw().len()).any(|part| part == pair.public_key_raw()) {
-            return Err(wrong(&certificate, &format!("{KEY_FILE} is not its key")));
+            return Err(wrong(&certificate, &format!("the certificate does not match {KEY_FILE}")));
         }
         let issuer = Issuer::from_ca_cert_der(&der.into(), pair)
-            .map_err(|_| wrong(&certificate, "it is no certificate that klamm can sign with"))?;
+            .map_err(|_| wrong(&certificate, "not a usable CA certificate"))?;
         Ok(Self { issuer, certificate: text })
     }
 
-    /// Its certificate, as PEM: what clients trust.
+    /// Returns the CA certificate in PEM format, for clients to trust.
     pub fn certificate(&self) -> &str {
         &self.certificate
     }
 
-    /// A certificate for a server that clients reach by these names and addresses.
+    /// Issues a server certificate for these host names and IP addresses.
     ///
     /// # Errors
-    /// When one of them cannot be in a certificate.
+    ///
+    /// Returns an error if a host is not valid in a certificate.
     pub fn server(&self, hosts: &[String], validity: Validity) -> Result<Issued, AuthorityError> {
         let name = hosts.first().map_or("klamm", String::as_str);
         let mut params = CertificateParams::default();
@@ -171,7 +160,7 @@ impl Authority {
             params.subject_alt_names.push(match host.parse::<IpAddr>() {
                 Ok(ip) => SanType::IpAddress(ip),
                 Err(_) => SanType::DnsName(host.as_str().try_into().map_err(|_| {
-                    AuthorityError::of(host, &"names of hosts have ASCII letters there (xn--…)")
+                    AuthorityError::of(host, &"host names must be ASCII (use Punycode: xn--…)")
                 })?),
             });
         }
@@ -179,10 +168,11 @@ impl Authority {
         self.sign(name, params, validity)
     }
 
-    /// A certificate by which a user shows who it is: `CN=alice`.
+    /// Issues a client certificate with a subject such as `CN=alice`.
     ///
     /// # Errors
-    /// When it cannot be made.
+    ///
+    /// Returns an error if key generation or signing fails.
     pub fn client(&self, user: &str, validity: Validity) -> Result<Issued, AuthorityError> {
         let mut params = CertificateParams::default();
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
@@ -208,8 +198,8 @@ impl Authority {
     }
 }
 
-/// A serial number of its own for each key: positive, and no longer than 20 bytes (RFC 5280,
-/// 4.1.2.2).
+/// Derives a unique serial number from a key id. It is positive and at most 20 bytes long (RFC
+/// 5280, section 4.1.2.2).
 fn serial(id: &[u8]) -> SerialNumber {
     let mut serial = id[..id.len().min(16)].to_vec();
     if let Some(first) = serial.first_mut() {
@@ -229,7 +219,7 @@ fn set_validity(params: &mut CertificateParams, validity: Validity) {
     params.not_after = validity.until.into();
 }
 
-/// The first certificate of a text.
+/// Returns the first certificate in PEM text.
 fn pem_certificate(text: &str) -> Option<Vec<u8>> {
     use rustls::pki_types::CertificateDer;
     use rustls::pki_types::pem::PemObject as _;

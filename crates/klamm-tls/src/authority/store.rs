@@ -1,4 +1,4 @@
-//! The same certificates and keys as Java's clients like them: PKCS#12.
+//! Converts certificates and keys to PKCS#12 stores for Java clients.
 
 use p12_keystore::{Certificate, KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
 use rustls::pki_types::pem::PemObject as _;
@@ -6,19 +6,21 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 
 use super::AuthorityError;
 
-/// A store with one certificate that is trusted.
+/// Creates a truststore with one trusted certificate.
 ///
 /// # Errors
-/// When `certificate` is none.
+///
+/// Returns an error if `certificate` is not a valid certificate.
 pub fn trust_store(certificate: &str, password: &str) -> Result<Vec<u8>, AuthorityError> {
     let certificate = read_certificate(certificate)?;
     written("ca", KeyStoreEntry::Certificate(certificate), password)
 }
 
-/// A store with a key and its certificates.
+/// Creates a keystore with a private key and its certificate chain.
 ///
 /// # Errors
-/// When they are not a key and its certificate.
+///
+/// Returns an error if the key or a certificate is invalid.
 pub fn key_store(
     certificate: &str,
     key: &str,
@@ -28,7 +30,7 @@ pub fn key_store(
     let key = PrivatePkcs8KeyDer::from_pem_slice(key.as_bytes()).map_err(wrong)?;
     let key = PrivateKey::from_der(key.secret_pkcs8_der()).map_err(wrong)?;
     let chain = [read_certificate(certificate)?, read_certificate(authority)?];
-    // Java names what is in there by its alias; the users' own names need not be possible ones.
+    // Use a fixed alias: Java identifies entries by alias, and a user name may not be a valid one.
     let chain = PrivateKeyChain::new(vec![1], key, chain);
     written("client", KeyStoreEntry::PrivateKeyChain(chain), password)
 }

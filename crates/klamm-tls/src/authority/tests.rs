@@ -1,4 +1,4 @@
-//! An authority is kept, and what it makes is trusted.
+//! Tests of storing a CA and of the certificates that it issues.
 
 use std::time::SystemTime;
 
@@ -18,10 +18,10 @@ fn a_folder_keeps_its_authority() {
     let other = Authority::new(now).unwrap();
     fs::write(path.join(CERTIFICATE_FILE), other.certificate()).unwrap();
     let error = Authority::keep(&path, now).unwrap_err().to_string();
-    assert!(error.contains("ca.key is not its key; remove ca.key and ca.pem"), "{error}");
+    assert!(error.contains("the certificate does not match ca.key; remove ca.key and ca.pem"), "{error}");
     fs::write(path.join(KEY_FILE), "nonsense").unwrap();
     let error = Authority::keep(&path, now).unwrap_err().to_string();
-    assert!(error.contains("no key in PKCS#8"), "{error}");
+    assert!(error.contains("not a supported PKCS#8 signing key"), "{error}");
 }
 
 #[cfg(unix)]
@@ -30,7 +30,7 @@ fn only_its_owner_reads_a_secret() {
     use std::os::unix::fs::PermissionsExt as _;
     let folder = tempfile::tempdir().unwrap();
     let mode = |name: &str| fs::metadata(folder.path().join(name)).unwrap().permissions().mode() & 0o077;
-    // What was there before does not lend it its own readers.
+    // A file that existed before must not pass on its permissions.
     fs::write(folder.path().join(KEY_FILE), "").unwrap();
     fs::remove_file(folder.path().join(KEY_FILE)).unwrap();
     Authority::keep(folder.path(), SystemTime::now()).unwrap();
@@ -39,7 +39,7 @@ fn only_its_owner_reads_a_secret() {
     write(&folder.path().join("open"), b"secret", Readers::Owner).unwrap();
     assert_eq!(mode("open"), 0);
     let names = fs::read_dir(folder.path()).unwrap().count();
-    assert_eq!(names, 3, "something was left behind");
+    assert_eq!(names, 3, "a temporary file was left behind");
 }
 
 #[test]

@@ -1,15 +1,14 @@
-//! An authority of the test's own, and what it signs.
+//! A CA for tests, and the certificates that it issues.
 
 use klamm_sorted::SortedMap;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 
-/// An authority.
 pub(crate) struct Authority {
     pub(crate) pem: String,
     issuer: Issuer<'static, KeyPair>,
 }
 
-/// A certificate and its key, in PEM.
+/// A certificate and its private key, in PEM format.
 pub(crate) struct Signed {
     pub(crate) pem: String,
     pub(crate) key: String,
@@ -25,7 +24,7 @@ impl Authority {
         Self { pem, issuer: Issuer::new(params, key) }
     }
 
-    /// A certificate for these hosts.
+    /// Issues a certificate for these hosts.
     pub(crate) fn sign(&self, name: &str, hosts: &[&str]) -> Signed {
         let hosts: Vec<String> = hosts.iter().map(|host| (*host).to_owned()).collect();
         let mut params = CertificateParams::new(hosts).unwrap();
@@ -38,7 +37,7 @@ impl Authority {
 }
 
 impl Signed {
-    /// The settings that name this, and whom to trust.
+    /// Returns settings with this certificate as the keystore and `trusted` as the truststore.
     pub(crate) fn settings(&self, trusted: &str) -> SortedMap<String, String> {
         settings(&[
             ("ssl.keystore.type", "PEM"),

@@ -1,4 +1,4 @@
-//! Who speaks with whom, and who does not.
+//! Tests of which handshakes succeed and which fail.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use crate::authority::{Authority, settings};
 
 type Settings = SortedMap<String, String>;
 
-/// Lets a client call a server by a name. Returns the version and suite that they speak.
+/// Runs a handshake in which the client connects to `name`. Returns the negotiated version and
+/// cipher suite.
 fn meet(server: &Settings, client: &Settings, name: &'static str) -> Result<String, String> {
     let server = server_config(server, &Stores::read(server).unwrap()).map_err(|error| error.to_string())?;
     let client = client_config(client, &Stores::read(client).unwrap()).map_err(|error| error.to_string())?;
@@ -53,21 +54,21 @@ fn versions_and_suites_are_those_of_the_settings() {
     assert_eq!(spoken(&[("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256")]).unwrap(), suite);
 
     for (key, value, why) in [
-        ("ssl.enabled.protocols", "TLSv1.1", "TLSv1.1 is not safe any more: use TLSv1.2 or TLSv1.3"),
-        ("ssl.enabled.protocols", "TLSv1.4", "there is no protocol TLSv1.4"),
-        ("ssl.protocol", "TLSv1.4", "there is no protocol TLSv1.4"),
+        ("ssl.enabled.protocols", "TLSv1.1", "TLSv1.1 is insecure and not supported: use TLSv1.2 or TLSv1.3"),
+        ("ssl.enabled.protocols", "TLSv1.4", "unknown protocol TLSv1.4"),
+        ("ssl.protocol", "TLSv1.4", "unknown protocol TLSv1.4"),
         (
             "ssl.cipher.suites",
             "TLS_RSA_WITH_AES_128_CBC_SHA",
-            "klamm has none of TLS_RSA_WITH_AES_128_CBC_SHA",
+            "no supported cipher suite in TLS_RSA_WITH_AES_128_CBC_SHA",
         ),
-        ("ssl.client.auth", "yes", "it can be none, requested or required, and not yes"),
+        ("ssl.client.auth", "yes", "invalid value yes: expected none, requested or required"),
     ] {
         let error = spoken(&[(key, value)]).unwrap_err();
         assert!(error.starts_with(&format!("{key}: {why}")), "{error}");
     }
     let pairs = [("ssl.cipher.suites", "TLS_AES_128_GCM_SHA256"), ("ssl.enabled.protocols", "TLSv1.2")];
-    assert!(spoken(&pairs).unwrap_err().contains("none of them goes with ssl.enabled.protocols"));
+    assert!(spoken(&pairs).unwrap_err().contains("no cipher suite is compatible with ssl.enabled.protocols"));
 }
 
 #[test]
@@ -82,14 +83,14 @@ fn a_server_is_trusted_if_its_authority_and_its_name_are_right() {
     }
     let error = meet(&server, &trusting(&other.pem), "localhost").unwrap_err();
     assert!(error.contains("invalid peer certificate"), "{error}");
-    // Also a certificate that is itself in the store.
+    // A certificate that is itself in the truststore is trusted too.
     meet(&server, &trusting(&named.pem), "localhost").unwrap();
 
     let error = meet(&server, &trusting(&authority.pem), "example.org").unwrap_err();
     assert!(error.contains("not valid for name"), "{error}");
     let unchecked = with(trusting(&authority.pem), &[("ssl.endpoint.identification.algorithm", "")]);
     meet(&server, &unchecked, "example.org").unwrap();
-    // Without names for hosts, the common name is one.
+    // Without DNS names, the common name is used as the host name.
     let server = authority.sign("Localhost", &[]).settings(&authority.pem);
     meet(&server, &trusting(&authority.pem), "localhost").unwrap();
     meet(&server, &trusting(&authority.pem), "example.org").unwrap_err();
@@ -121,5 +122,5 @@ fn clients_show_a_certificate_where_they_have_to() {
     let mut blind = with(server, &[("ssl.client.auth", "required")]);
     blind.retain(|key, _| !key.starts_with("ssl.truststore."));
     let error = meet(&blind, &alice, "localhost").unwrap_err();
-    assert!(error.contains("nothing says whose is trusted"), "{error}");
+    assert!(error.contains("needs a truststore, but none is configured"), "{error}");
 }

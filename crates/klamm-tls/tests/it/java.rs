@@ -1,4 +1,4 @@
-//! Distinguished names, as `X500Principal.getName()` of Java 17 writes them.
+//! Tests that distinguished names are formatted like Java 17's `X500Principal.getName()`.
 
 use klamm_tls::Subject;
 use klamm_tls::rustls::pki_types::CertificateDer;

@@ -1,4 +1,4 @@
-//! Settings, the stores that they name, and who speaks with whom.
+//! Integration tests of TLS settings, stores and handshakes.
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 

@@ -1,4 +1,4 @@
-//! Which stores are read, and what is said of the others.
+//! Tests of the supported store formats, and of the errors for invalid stores.
 
 use std::fs;
 use std::path::Path;
@@ -12,13 +12,13 @@ use pkcs8::pkcs5::pbes2::Parameters;
 
 use crate::authority::{Authority, Signed, settings};
 
-/// The bytes of the one entry of PEM text.
+/// Decodes PEM text that has a single entry.
 fn der(pem: &str) -> Vec<u8> {
     let base64: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
     STANDARD.decode(base64).unwrap()
 }
 
-/// A PKCS12 store with a key, and a certificate that is trusted.
+/// Builds a PKCS12 store with a private key and a trusted certificate.
 fn pkcs12(signed: &Signed, trusted: &str, password: &str) -> Vec<u8> {
     let certificate = |pem| Certificate::from_der(&der(pem)).unwrap();
     let key = PrivateKey::from_der(&der(&signed.key)).unwrap();
@@ -29,7 +29,8 @@ fn pkcs12(signed: &Signed, trusted: &str, password: &str) -> Vec<u8> {
     store.writer(password).write().unwrap()
 }
 
-/// What the settings come to: how many certificates one has, and how many one trusts.
+/// Loads the stores, and returns the length of the certificate chain and the number of trusted
+/// certificates.
 fn read(pairs: &[(&str, &str)]) -> Result<(Option<usize>, Option<usize>), String> {
     let stores = Stores::read(&settings(pairs)).map_err(|error| error.to_string())?;
     Ok((stores.identity.map(|identity| identity.chain.len()), stores.trusted.map(|trusted| trusted.len())))
@@ -58,43 +59,40 @@ fn a_store_is_text_or_a_file() {
     );
     let trusted = [("ssl.truststore.type", "PEM"), ("ssl.truststore.location", &pem)];
     assert_eq!(read(&trusted).unwrap(), (None, Some(2)));
-    // A PKCS12 file is also read as Kafka's default type.
+    // A PKCS12 file also loads with Kafka's default store type.
     for kind in [&[("ssl.keystore.type", "PKCS12")][..], &[]] {
         let store = [kind, &[("ssl.keystore.location", &p12), ("ssl.keystore.password", "secret")]].concat();
         assert_eq!(read(&store).unwrap(), (Some(1), None));
     }
-    // Java trusts what a key's owner shows, too.
+    // Java also trusts the leaf certificate of a private key entry.
     let trusted = [("ssl.truststore.location", &*p12), ("ssl.truststore.password", "secret")];
     assert_eq!(read(&trusted).unwrap(), (None, Some(2)));
 
     let jks = file("old.jks", &[0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
     let keystore = "ssl.keystore.location";
     for (pairs, why) in [
-        (&text[..], "ssl.keystore.key: it needs its certificate in ssl.keystore.certificate.chain"),
-        (&text[1..], "ssl.keystore.key: text is PEM: set ssl.keystore.type=PEM"),
+        (&text[..], "ssl.keystore.key: requires a certificate in ssl.keystore.certificate.chain"),
+        (&text[1..], "ssl.keystore.key: an inline value requires ssl.keystore.type=PEM"),
         (
             &[("ssl.keystore.certificate.chain", &*chain)],
-            "ssl.keystore.certificate.chain: it needs its private key in ssl.keystore.key",
+            "ssl.keystore.certificate.chain: requires a private key in ssl.keystore.key",
         ),
         (
             &[&chained[..], &[(keystore, &pem)]].concat(),
-            "ssl.keystore.key: it does not go together with ssl.keystore.location: leave one out",
+            "ssl.keystore.key: conflicts with ssl.keystore.location: set only one of them",
         ),
-        (&[("ssl.keystore.password", "x")], "ssl.keystore.password: it is the password of no store"),
-        (&[(keystore, "broker.p12")], "broker.p12 needs its password in ssl.keystore.password"),
-        (
-            &[("ssl.keystore.type", "BKS"), (keystore, "x")],
-            "ssl.keystore.type: there is no store of the type BKS",
-        ),
-        (&[(keystore, &p12), ("ssl.keystore.password", "Secret")], "broker.p12: the password is wrong"),
-        (&[(keystore, &pem), ("ssl.keystore.password", "x")], "broker.pem: this is not a PKCS12 store"),
-        (&[(keystore, &jks), ("ssl.keystore.password", "x")], "old.jks: this is a JKS store"),
-        (&[("ssl.keystore.type", "PEM"), (keystore, &p12)], "broker.p12: this is not PEM text"),
+        (&[("ssl.keystore.password", "x")], "ssl.keystore.password: a password is set without a store"),
+        (&[(keystore, "broker.p12")], "broker.p12 requires a password in ssl.keystore.password"),
+        (&[("ssl.keystore.type", "BKS"), (keystore, "x")], "ssl.keystore.type: unsupported store type BKS"),
+        (&[(keystore, &p12), ("ssl.keystore.password", "Secret")], "broker.p12: incorrect password"),
+        (&[(keystore, &pem), ("ssl.keystore.password", "x")], "broker.pem: not a PKCS12 store"),
+        (&[(keystore, &jks), ("ssl.keystore.password", "x")], "old.jks: JKS stores are not supported"),
+        (&[("ssl.keystore.type", "PEM"), (keystore, &p12)], "broker.p12: not PEM text"),
         (
             &[(keystore, &p12), ("ssl.keystore.password", "secret"), ("ssl.key.password", "other")],
             "ssl.key.password differs from ssl.keystore.password",
         ),
-        (&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", "x")], "there is no CERTIFICATE"),
+        (&[("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", "x")], "no CERTIFICATE found"),
     ] {
         let error = read(pairs).unwrap_err();
         assert!(error.contains(why) && !error.contains("ecret"), "{why}: {error}");
@@ -133,10 +131,10 @@ fn a_private_key_is_opened_with_its_password() {
     let old = broker.key.replace("PRIVATE", "EC PRIVATE");
     for (key, password, why) in [
         (&*encrypted, None, "the private key is encrypted: set ssl.key.password"),
-        (&encrypted, Some("wrong"), "ssl.key.password does not open the private key"),
+        (&encrypted, Some("wrong"), "cannot decrypt the private key with ssl.key.password"),
         (&broker.key, Some("secret"), "ssl.key.password is set, but the private key is not encrypted"),
-        (&old, None, "the key is a EC PRIVATE KEY, and Kafka reads PKCS#8 only"),
-        (&broker.key.repeat(2), None, "there are 2 private keys in this PEM text"),
+        (&old, None, "unsupported key format EC PRIVATE KEY: Kafka reads only PKCS#8"),
+        (&broker.key.repeat(2), None, "expected one private key in the PEM data, but found 2"),
     ] {
         let error = with(key, password).unwrap_err();
         assert!(error.starts_with("ssl.keystore.key: ") && error.contains(why), "{error}");

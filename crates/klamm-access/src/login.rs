@@ -166,8 +166,8 @@ fn random_text() -> String {
 }
 
 /// The error for a listener that does not use SASL.
-pub(crate) const NO_LOGIN: &str = "the listener does not use SASL: change security.protocol from SASL_PLAINTEXT to PLAINTEXT, or \
-     from SASL_SSL to SSL";
+pub(crate) const NO_LOGIN: &str = "the listener does not use SASL: change security.protocol from \
+     SASL_PLAINTEXT to PLAINTEXT, or from SASL_SSL to SSL";
 
 /// A probe for the SASL mechanisms that a listener has enabled.
 pub(crate) struct Question;

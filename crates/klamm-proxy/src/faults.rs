@@ -13,8 +13,8 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// The hint appended to errors about unsupported faults.
-const CAN: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or reset links \
-     between clients and brokers";
+const CAN: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or \
+     reset links between clients and brokers";
 
 /// All injected faults, including those that have ended.
 #[derive(Debug)]

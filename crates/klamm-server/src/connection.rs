@@ -516,7 +516,7 @@ impl Connection {
                     self.unsent.extend(slices);
                 }
                 Err(error) => {
-                    tracing::error!(%error, "closing connection: cannot encode a response (this is a bug in klamm)");
+                    tracing::error!(%error, "closing connection: cannot encode a response (a klamm bug)");
                     self.ended = true;
                 }
             }

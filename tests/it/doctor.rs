@@ -90,7 +90,7 @@ fn nothing_is_wrong_with_a_healthy_cluster() {
 
 #[test]
 fn the_manual_tells_the_thresholds() {
-    let page = std::fs::read_to_string(klamm_tests::workspace::root().join("docs/doctor.md")).unwrap();
+    let page = std::fs::read_to_string(klamm_tests::workspace::root().join("docs/guides/doctor.md")).unwrap();
     let (_, rest) = page.split_once("```kdl\n").unwrap();
     let (file, _) = rest.split_once("```").unwrap();
     assert_eq!(Thresholds::parse(file).unwrap(), Thresholds::default());

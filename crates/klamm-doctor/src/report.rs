@@ -8,7 +8,7 @@ use crate::findings::Finding;
 use crate::observed::Observed;
 use crate::score::Score;
 
-/// Returns the report as one JSON object. docs/doctor.md describes its fields.
+/// Returns the report as one JSON object. docs/guides/doctor.md describes its fields.
 pub fn report(seen: &Observed, findings: &[Finding], score: &Score) -> Value {
     let lost: BTreeMap<_, _> = score.lost.iter().map(|(area, lost)| (area.to_string(), lost)).collect();
     let gaps: Vec<_> = seen.gaps.iter().map(|gap| json!({ "what": gap.what, "why": gap.why })).collect();

@@ -1,4 +1,4 @@
-//! Generates `docs/kafka-versions.md` from the release and legacy behavior tables.
+//! Generates `docs/reference/kafka-versions.md` from the release and legacy behavior tables.
 
 use std::fmt::Write as _;
 
@@ -112,7 +112,7 @@ fn apis(page: &mut String) {
 /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node kafka_versions_page`.
 #[test]
 fn the_kafka_versions_page_is_written_from_the_tables() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kafka-versions.md");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/kafka-versions.md");
     #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(file, page()).unwrap();
@@ -121,7 +121,7 @@ fn the_kafka_versions_page_is_written_from_the_tables() {
     let written = std::fs::read(file).unwrap();
     assert!(
         String::from_utf8(written).unwrap() == page(),
-        "docs/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+        "docs/reference/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
          kafka_versions_page"
     );
 }

@@ -1,4 +1,4 @@
-//! A running cluster, for callers that await.
+//! The async API of a running cluster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use crate::clock::Clock;
 use crate::error::Error;
 use crate::live::Live;
 
-/// How long [`Cluster::wait_until`] waits.
+/// The timeout of [`Cluster::wait_until`].
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
 
-/// A running cluster, for tests that await. Dropping it frees everything it holds.
+/// A running cluster with async methods. Dropping it frees all its resources.
 ///
 /// ```
 /// use klamm::Cluster;
@@ -23,7 +23,7 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), klamm::Error> {
 /// let cluster = Cluster::builder().topic("orders", 6, 3).start().await?;
-/// // Any Kafka client connects to `cluster.bootstrap_servers()`.
+/// // Connect any Kafka client to `cluster.bootstrap_servers()`.
 /// let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
 /// cluster.broker(leader)?.stop().await?;
 /// let next = cluster.wait_for_new_leader("orders", 0, leader).await?;
@@ -37,7 +37,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Describes a cluster.
+    /// Returns a builder with the default configuration.
     pub fn builder() -> Builder {
         Builder::default()
     }
@@ -54,34 +54,39 @@ impl Cluster {
         &self.live.server
     }
 
-    /// The addresses of its brokers, as clients want them: `127.0.0.1:40001,127.0.0.1:40002`.
+    /// Returns the brokers' addresses for a client's `bootstrap.servers`, such as
+    /// `127.0.0.1:40001,127.0.0.1:40002`.
     pub fn bootstrap_servers(&self) -> String {
         self.live.bootstrap_servers()
     }
 
-    /// The addresses of its controllers, for clients that ask them directly: Kafka's
-    /// `bootstrap.controllers`.
+    /// Returns the controllers' addresses for `bootstrap.controllers`, which clients use to connect
+    /// to controllers directly.
     pub fn bootstrap_controllers(&self) -> String {
         self.live.bootstrap_controllers()
     }
 
-    /// What a client sets to connect as one of the users of [`Builder::user`], by librdkafka's
-    /// names: `bootstrap.servers`, `security.protocol`; to log in `sasl.mechanism`,
-    /// `sasl.username`, `sasl.password`; for TLS `ssl.ca.pem`, `ssl.certificate.pem`,
-    /// `ssl.key.pem`.
+    /// Returns the client configuration for a user added with [`Builder::user`], with librdkafka's
+    /// property names.
+    ///
+    /// It always contains `bootstrap.servers` and `security.protocol`. With SASL it also contains
+    /// `sasl.mechanism`, `sasl.username` and `sasl.password`, and with TLS `ssl.ca.pem`,
+    /// `ssl.certificate.pem` and `ssl.key.pem`.
     ///
     /// # Errors
-    /// [`Error::NoUser`].
+    ///
+    /// Returns [`Error::NoUser`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let client = self.live.clients.iter().find(|client| client.user.name == user);
         let client = client.ok_or_else(|| Error::NoUser { user: user.to_owned() })?;
         Ok(client.librdkafka(&self.bootstrap_servers()))
     }
 
-    /// One of its brokers.
+    /// Returns the broker with this id.
     ///
     /// # Errors
-    /// [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
         let brokers = self.live.brokers();
@@ -95,10 +100,11 @@ impl Cluster {
         }
     }
 
-    /// One of its controllers. Their ids are 100, 101 and 102.
+    /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
     ///
     /// # Errors
-    /// [`Error::NoController`].
+    ///
+    /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let BrokerId(id) = id.into();
         let all = self.live.controllers();
@@ -109,21 +115,22 @@ impl Cluster {
         }
     }
 
-    /// The controller that decides for the cluster; `None` while none does.
+    /// Returns the id of the active controller, or `None` if there is none.
     pub fn active_controller(&self) -> Option<NodeId> {
         self.live.look(World::active_controller)
     }
 
-    /// Its clock.
+    /// Returns the cluster's clock, to pause, advance or speed up time.
     pub const fn clock(&self) -> Clock<'_> {
         Clock { server: &self.live.server }
     }
 
-    /// A partition: leader, epochs and ISR as the controller has them, logs as each replica has
-    /// them.
+    /// Returns a partition's state: the leader, epochs and ISR according to the controller, and the
+    /// log of each replica.
     ///
     /// # Errors
-    /// [`Error::NoPartition`].
+    ///
+    /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         self.live.look(|world| {
             world.partition(topic, partition).ok_or_else(|| Error::NoPartition {
@@ -134,56 +141,65 @@ impl Cluster {
         })
     }
 
-    /// A metric by Kafka's own name: `UnderReplicatedPartitions`, or with tags
-    /// `MessagesInPerSec,topic=orders`. It is the sum over the nodes; of shares and times it is the
-    /// average. `docs/metrics.md` has all of them.
+    /// Returns the value of a metric by its Kafka name, such as `UnderReplicatedPartitions`,
+    /// optionally with tags, such as `MessagesInPerSec,topic=orders`.
+    ///
+    /// The value is the sum over all nodes, or the average for ratios and times. `docs/reference/metrics.md`
+    /// lists all metrics.
     ///
     /// # Errors
-    /// [`Error::Metric`] says which name is near, or which tags there are.
+    ///
+    /// Returns [`Error::Metric`] if the name or a tag is unknown. The message suggests a similar
+    /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
         Ok(self.live.look(|world| world.metric(name, None))?.value)
     }
 
-    /// Looks at the world: everything there is to know. Nothing happens meanwhile, so be quick.
+    /// Calls `f` with the world, which holds the cluster's entire state. The cluster is locked
+    /// while `f` runs, so keep it short.
     pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
         self.live.look(f)
     }
 
-    /// A consistent cut of the whole cluster: every replica, every node, the quorum, the groups.
-    /// Two of them can be compared with [`Snapshot::diff`].
+    /// Returns a consistent snapshot of all replicas, nodes and groups, and of the quorum. Compare
+    /// two snapshots with [`Snapshot::diff`].
     pub fn snapshot(&self) -> Snapshot {
         self.live.look(World::snapshot)
     }
 
-    /// A simulated world that begins as this cluster is now, and shares no future with it. It is
-    /// stepped in virtual time with [`World::run_until`] and [`World::handle`].
+    /// Returns an independent simulated world that starts from the cluster's current state. Run it
+    /// in virtual time with [`World::run_until`] and [`World::handle`].
     ///
     /// # Errors
-    /// [`Error::CannotFork`] where logs are kept on files.
-    // Inlined for the same reason as what it calls.
+    ///
+    /// Returns [`Error::CannotFork`] if the logs are stored in files.
+    // Inlined for the same reason as `World::fork`.
     #[inline]
     pub fn fork(&self) -> Result<World, Error> {
         Ok(self.live.look(World::fork)?)
     }
 
-    /// Changes the world: a link's latency, a node's wall clock.
+    /// Applies a command to the world, for example to change a link's latency or a node's wall
+    /// clock.
     pub fn command(&self, command: Command) {
         self.live.command(command);
     }
 
-    /// Waits until `condition` is true: it is asked now, and again after everything that happens,
-    /// without polling.
+    /// Waits until `condition` returns `true`. The condition is evaluated immediately and after
+    /// every change to the cluster, without polling.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
         self.wait_until_for(DEFAULT_DEADLINE, condition).await
     }
 
-    /// As [`Cluster::wait_until`], with another deadline in real time.
+    /// Like [`Cluster::wait_until`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// [`Error::Timeout`].
+    ///
+    /// Returns [`Error::Timeout`] if the timeout expires.
     pub async fn wait_until_for(
         &self,
         deadline: Duration,
@@ -196,14 +212,17 @@ impl Cluster {
         })
     }
 
-    /// Waits until another broker than `old` leads a partition and knows it; returns that broker.
+    /// Waits until a broker other than `old` is the partition's leader and has applied the leader
+    /// change. Returns the new leader.
     ///
-    /// After a crash this takes until the session of `old` is over (`broker.session.timeout.ms`).
-    /// [`Clock::advance`] lets that time pass at once.
+    /// After a crash, the election happens only when the session of `old` expires
+    /// (`broker.session.timeout.ms`). Use [`Clock::advance`] to skip that time.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time, with the partition's state;
-    /// [`Error::NoPartition`], [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::Timeout`], with the partition's state, after 30 seconds of real time.
+    /// Returns [`Error::NoPartition`] or [`Error::NoBroker`] if the partition or `old` does not
+    /// exist.
     pub async fn wait_for_new_leader(
         &self,
         topic: &str,
@@ -213,10 +232,11 @@ impl Cluster {
         self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old).await
     }
 
-    /// As [`Cluster::wait_for_new_leader`], with another deadline in real time.
+    /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// As [`Cluster::wait_for_new_leader`].
+    ///
+    /// See [`Cluster::wait_for_new_leader`].
     pub async fn wait_for_new_leader_for(
         &self,
         deadline: Duration,
@@ -236,29 +256,29 @@ impl Cluster {
             let mut status = self.live.look(World::status);
             status.partitions.retain(|it, _| *it.topic == *topic && it.partition == partition);
             status.groups.clear();
-            let state = format!("without another leader of {topic}-{partition} than {old}:\n{status}");
+            let state = format!("{topic}-{partition} has no leader other than {old}\n{status}");
             Error::Timeout { after: deadline, state }
         })
     }
 
-    /// Ends the recording, if there is one; its file is complete then. The cluster goes on.
+    /// Ends the recording, if there is one, and completes its file. The cluster keeps running.
     pub async fn end_recording(&self) {
         self.live.end_recording().await;
     }
 
-    /// Stops every broker in order, then frees everything.
+    /// Shuts down every broker gracefully, then frees the cluster's resources.
     pub async fn stop(self) {
         self.live.stop_nodes().await;
     }
 }
 
-/// What there is, when what was asked for is not.
+/// Describes the existing partitions or topics, for the error about a missing partition.
 fn hint(world: &World, topic: &str) -> String {
     let topics = world.topics();
     match topics.get(&klamm_wire::StrBytes::from(topic.to_owned())) {
-        Some(1) => "the topic has partition 0 only".to_owned(),
+        Some(1) => "the topic has only partition 0".to_owned(),
         Some(count) => format!("the topic has partitions 0 to {}", count - 1),
-        None if topics.is_empty() => "there are no topics".to_owned(),
+        None if topics.is_empty() => "the cluster has no topics".to_owned(),
         None => {
             let names: Vec<_> = topics.keys().take(10).map(|name| &**name).collect();
             format!("the topics are {}", names.join(", "))
@@ -266,7 +286,7 @@ fn hint(world: &World, topic: &str) -> String {
     }
 }
 
-/// A broker's id, however it is at hand.
+/// A broker or controller id. It converts from `i32` and `NodeId`.
 #[derive(Debug, Clone, Copy)]
 pub struct BrokerId(i32);
 
@@ -288,7 +308,7 @@ impl From<NodeId> for BrokerId {
     }
 }
 
-/// One broker of a running cluster.
+/// A broker of a running cluster.
 ///
 /// ```
 /// # #[tokio::main(flavor = "current_thread")]
@@ -314,52 +334,58 @@ impl<'a> Broker<'a> {
         self.live
     }
 
-    /// Its node id.
+    /// Returns the broker's node id.
     pub const fn id(&self) -> i32 {
         self.id
     }
 
-    /// Where clients reach it, `host:port`.
+    /// Returns the broker's advertised address as `host:port`.
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// Whether its process runs.
+    /// Returns `true` if the broker's process is running.
     pub fn is_up(&self) -> bool {
         self.live.look(|world| world.is_up(NodeId(self.id)))
     }
 
-    /// Stops it in order: it hands its leaderships over first.
+    /// Shuts the broker down gracefully. It hands over its leaderships first (controlled shutdown).
     ///
     /// # Errors
-    /// When the cluster is dead; here and below.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn stop(&self) -> Result<(), Error> {
         Ok(self.live.stop_node(self.id).await?)
     }
 
-    /// Kills its process: nothing is handed over, what it had written stays.
+    /// Kills the broker's process without a leadership handover. All written data survives.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn crash(&self) -> Result<(), Error> {
         Ok(self.live.crash_node(self.id).await?)
     }
 
-    /// Cuts its power: what it had flushed stays.
+    /// Simulates a power loss on the broker. Only flushed data is guaranteed to survive.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn power_loss(&self) -> Result<(), Error> {
         Ok(self.live.power_loss(self.id).await?)
     }
 
-    /// Starts it again, on its old disk and port; stops it in order first if it runs. Its port is
-    /// open when this returns, but it closes every connection until the controller has unfenced
-    /// it. After a crash that is when the session of its earlier life is over
-    /// (`broker.session.timeout.ms`).
+    /// Restarts the broker with its existing disk and port. A running broker is shut down
+    /// gracefully first.
+    ///
+    /// The port is open when this returns, but the broker closes every connection until the
+    /// controller has unfenced it. After a crash, that happens once the session of its previous
+    /// incarnation has expired (`broker.session.timeout.ms`).
     ///
     /// # Errors
-    /// When it does not start.
+    ///
+    /// Returns an error if the broker fails to start.
     pub async fn restart(&self) -> Result<(), Error> {
         if self.is_up() {
             self.stop().await?;
@@ -368,7 +394,7 @@ impl<'a> Broker<'a> {
     }
 }
 
-/// One controller of a running cluster.
+/// A controller of a running cluster.
 #[derive(Debug, Clone)]
 pub struct Controller<'a> {
     server: &'a Server,
@@ -376,12 +402,12 @@ pub struct Controller<'a> {
 }
 
 impl Controller<'_> {
-    /// Its node id.
+    /// Returns the controller's node id.
     pub const fn id(&self) -> i32 {
         self.id
     }
 
-    /// Where clients reach it, `host:port`.
+    /// Returns the controller's advertised address as `host:port`.
     pub fn address(&self) -> String {
         let address = |world: &World| {
             world.settings().controller_addresses.get(&NodeId(self.id)).map(ToString::to_string)
@@ -389,44 +415,50 @@ impl Controller<'_> {
         self.server.look(address).unwrap_or_default()
     }
 
-    /// Whether its process runs.
+    /// Returns `true` if the controller's process is running.
     pub fn is_up(&self) -> bool {
         self.server.look(|world| world.is_up(NodeId(self.id)))
     }
 
-    /// Its part in the quorum; `None` while it is down.
+    /// Returns the controller's state in the metadata quorum, or `None` if it is down.
     pub fn quorum(&self) -> Option<QuorumView> {
         self.server.look(|world| world.quorum().get(&NodeId(self.id)).copied())
     }
 
-    /// Stops it in order: one that leads the quorum lets another take over first.
+    /// Shuts the controller down gracefully. If it is the quorum leader, it hands over the
+    /// leadership first.
     ///
     /// # Errors
-    /// When the cluster is dead; here and below.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn stop(&self) -> Result<(), Error> {
         Ok(self.server.stop_node(self.id).await?)
     }
 
-    /// Kills its process: what it had written stays.
+    /// Kills the controller's process. All written data survives.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn crash(&self) -> Result<(), Error> {
         Ok(self.server.crash_node(self.id).await?)
     }
 
-    /// Cuts its power: what it had flushed stays.
+    /// Simulates a power loss on the controller. Only flushed data is guaranteed to survive.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub async fn power_loss(&self) -> Result<(), Error> {
         Ok(self.server.power_loss(self.id).await?)
     }
 
-    /// Starts it again, on its old disk; stops it in order first if it runs.
+    /// Restarts the controller with its existing disk. A running controller is shut down gracefully
+    /// first.
     ///
     /// # Errors
-    /// When it does not start.
+    ///
+    /// Returns an error if the controller fails to start.
     pub async fn restart(&self) -> Result<(), Error> {
         if self.is_up() {
             self.stop().await?;

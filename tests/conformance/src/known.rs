@@ -1,4 +1,4 @@
-//! Differences that are meant: each is told in `docs/differences.md`.
+//! Differences that are meant: each is told in `docs/reference/differences.md`.
 
 use crate::transcript::Difference;
 

@@ -1,4 +1,4 @@
-//! The session in `docs/control-api.md` works as it is typed.
+//! The session in `docs/reference/control-api.md` works as it is typed.
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -11,7 +11,7 @@ fn the_session_of_the_page_works_as_typed() {
     if toolchain::skip("control", &["bash", "curl"]) {
         return;
     }
-    let page = std::fs::read_to_string(workspace::root().join("docs/control-api.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/reference/control-api.md")).unwrap();
     let session = page.split("## A session").nth(1).unwrap().split("```sh\n").nth(1).unwrap();
     let session = session.split("```").next().unwrap();
     // Other tests have clusters, too: this one takes ports that are free.

@@ -58,7 +58,7 @@ struct Arguments {
     /// Measure instead what the gaps are made of, in the rows where klamm does not lead.
     #[arg(long, conflicts_with_all = ["parts", "sim", "layout", "instructions"])]
     gaps: bool,
-    /// Put the table into docs/performance.md.
+    /// Put the table into docs/reference/performance.md.
     #[arg(long)]
     write: bool,
 }
@@ -104,7 +104,7 @@ fn main() -> Result<()> {
         }
         // After each round, so that a run that is cut short has not measured for nothing.
         if arguments.write {
-            write(&root.join("docs/performance.md"), command, &samples.markdown(&targets))?;
+            write(&root.join("docs/reference/performance.md"), command, &samples.markdown(&targets))?;
         }
     }
     println!("{}", samples.table(&targets));
@@ -118,8 +118,8 @@ fn write(path: &Path, command: &str, table: &str) -> Result<()> {
     let path = PathBuf::from(path);
     let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
     let (before, rest) =
-        text.split_once(&begin).context("docs/performance.md has no mark where the table begins")?;
-    let (_, after) = rest.split_once(END).context("docs/performance.md has no mark where the table ends")?;
+        text.split_once(&begin).context("docs/reference/performance.md has no mark where the table begins")?;
+    let (_, after) = rest.split_once(END).context("docs/reference/performance.md has no mark where the table ends")?;
     std::fs::write(&path, format!("{before}{begin}\n{table}\n{END}{after}"))?;
     Ok(())
 }

@@ -69,7 +69,7 @@ impl Samples {
         table
     }
 
-    /// For `docs/performance.md`.
+    /// For `docs/reference/performance.md`.
     pub(crate) fn markdown(&self, targets: &[Target]) -> String {
         let mut out = format!("| {} |\n|---|---|", Self::columns(targets).join(" | "));
         out.push_str(&"--:|".repeat(targets.len()));

@@ -133,7 +133,7 @@ impl Api {
 }
 
 fn rules() -> PathBuf {
-    workspace::root().join("docs/alerts.yml")
+    workspace::root().join("docs/reference/alerts.yml")
 }
 
 /// The series that the rules are about, each with what it was at each scrape.

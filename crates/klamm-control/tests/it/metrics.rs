@@ -13,7 +13,7 @@ const BEGIN: &str =
     "<!-- series: written from the table of metrics; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
 
 fn page() -> (PathBuf, String) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/metrics.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");
     let text = std::fs::read_to_string(&path).unwrap();
     (path, text)
 }
@@ -134,5 +134,5 @@ fn the_page_has_every_series() {
         std::fs::write(&path, &expected).unwrap();
         return;
     }
-    assert!(text == expected, "docs/metrics.md is not the table's: run this test with KLAMM_WRITE_DOCS=1");
+    assert!(text == expected, "docs/reference/metrics.md is not the table's: run this test with KLAMM_WRITE_DOCS=1");
 }

@@ -1,4 +1,4 @@
-//! `docs/control-api.md`: its requests are those of the description.
+//! `docs/reference/control-api.md`: its requests are those of the description.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -69,7 +69,7 @@ fn requests() -> String {
 
 #[test]
 fn the_page_has_the_requests_of_the_description() {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/control-api.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/control-api.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (head, _) = text.split_once(BEGIN).expect("the page has the mark where the requests begin");
     let expected = format!("{head}{BEGIN}{}", requests());
@@ -78,6 +78,6 @@ fn the_page_has_the_requests_of_the_description() {
     }
     assert!(
         text == expected || std::env::var("KLAMM_WRITE_DOCS").is_ok(),
-        "docs/control-api.md is not the description's: run this test with KLAMM_WRITE_DOCS=1"
+        "docs/reference/control-api.md is not the description's: run this test with KLAMM_WRITE_DOCS=1"
     );
 }

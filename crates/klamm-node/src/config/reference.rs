@@ -1,11 +1,11 @@
-//! Generates the configuration reference, `docs/defaults.md`, from the key tables.
+//! Generates the configuration reference, `docs/reference/defaults.md`, from the key tables.
 
 use std::fmt::Write as _;
 
 use super::topic::NO_EFFECT;
 use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid, broker_keys};
 
-/// Returns the contents of `docs/defaults.md`.
+/// Returns the contents of `docs/reference/defaults.md`.
 pub fn reference() -> String {
     let mut page = String::from(
         "# Configuration reference\n\n\
@@ -120,7 +120,7 @@ mod tests {
     /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-node defaults_page`.
     #[test]
     fn the_defaults_page_is_written_from_the_tables() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/defaults.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
         #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
         if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
             std::fs::write(page, reference()).unwrap();
@@ -129,7 +129,7 @@ mod tests {
         let written = std::fs::read(page).unwrap();
         assert!(
             String::from_utf8(written).unwrap() == reference(),
-            "docs/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
+            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-node \
              defaults_page"
         );
     }

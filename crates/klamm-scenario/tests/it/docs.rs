@@ -1,4 +1,4 @@
-//! Checks that the reference in `docs/scenarios.md` matches the grammar table, and that all its
+//! Checks that the reference in `docs/reference/scenarios.md` matches the grammar table, and that all its
 //! examples are valid.
 
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ const BEGIN: &str =
     "<!-- reference: written from the grammar's table; KLAMM_WRITE_DOCS=1 writes it anew -->\n";
 
 fn page() -> (PathBuf, String) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/scenarios.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/scenarios.md");
     let text = read(&path);
     (path, text)
 }
@@ -28,7 +28,7 @@ fn the_reference_is_the_grammar() {
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         crate::replace(&path, &expected);
     } else {
-        assert!(text == expected, "docs/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1");
+        assert!(text == expected, "docs/reference/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1");
     }
 }
 

@@ -3,7 +3,7 @@
 //! The checker is an external observer. It reads the state that brokers and controllers expose,
 //! taps their requests and responses, and keeps its own model of what was committed, acknowledged
 //! and consumed. A world without a checker has no overhead. The definitions follow the TLA+ models
-//! of Kafka's replication protocol and are listed in `docs/simulator.md`.
+//! of Kafka's replication protocol and are listed in `docs/internals/simulator.md`.
 //!
 //! There are three layers, each depending only on the earlier ones: `model` is the checker's state,
 //! `rules` are the invariants, and `checker` tracks the world.

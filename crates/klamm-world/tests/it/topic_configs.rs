@@ -311,11 +311,11 @@ fn a_key_of_replicas_that_is_changed_has_the_effect_of_one_that_was_there_from_t
     assert!(wrong.is_empty(), "{wrong}");
 }
 
-/// Every topic key is in one of the tables, or is documented in `docs/differences.md` as having no
+/// Every topic key is in one of the tables, or is documented in `docs/reference/differences.md` as having no
 /// effect.
 #[test]
 fn every_key_is_played_or_told_to_have_no_effect() {
-    let differences = include_str!("../../../../docs/differences.md");
+    let differences = include_str!("../../../../docs/reference/differences.md");
     let untold: Vec<_> = NO_EFFECT.iter().filter(|key| !differences.contains(&format!("`{key}`"))).collect();
     assert!(untold.is_empty(), "{untold:?}");
     let played = OF_A_LOG.iter().chain(OF_REPLICAS).map(|row| row.key);

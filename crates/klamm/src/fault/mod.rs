@@ -1,4 +1,4 @@
-//! Making things go wrong, on purpose.
+//! Fault injection.
 
 mod breakpoint;
 mod network;
@@ -17,19 +17,19 @@ use crate::cluster::{BrokerId, Cluster};
 use crate::error::Error;
 use crate::live::Live;
 
-/// What can go wrong in a cluster, and what was made to.
+/// The entry point for injecting, listing and healing a cluster's faults.
 ///
 /// ```
 /// use klamm::{ApiKey, Cluster, ErrorCode};
 ///
 /// # fn main() -> Result<(), klamm::Error> {
 /// let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking()?;
-/// // The second produce to "orders" is applied, but its acknowledgement is lost …
+/// // Apply the second produce request to "orders", but drop its response.
 /// let lost = cluster.faults().on(ApiKey::Produce).topic("orders").nth(2).drop_answer()?;
-/// // … and a tenth of all metadata requests fail.
+/// // Fail 10% of all metadata requests.
 /// cluster.faults().on(ApiKey::Metadata).chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
 /// assert_eq!(lost.fired(), 0);
-/// // At the end of a test: was any of them inert?
+/// // No client has connected, so neither fault has fired.
 /// assert_eq!(cluster.faults().inert().len(), 2);
 /// cluster.faults().heal_all();
 /// # Ok(())
@@ -41,85 +41,95 @@ pub struct Faults<'a> {
 }
 
 impl<'a> Faults<'a> {
-    /// A fault of requests of one API; what it does comes at the end of the sentence.
+    /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
+    /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         RequestRule { live: self.live, on: RequestMatch::api(api.into()) }
     }
 
-    /// A fault of requests of any API.
+    /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
         RequestRule { live: self.live, on: RequestMatch::any() }
     }
 
-    /// Injects a fault in the words that scenarios and the simulator use too.
+    /// Injects any fault, using the fault types that scenarios and the simulator also use.
     ///
     /// # Errors
-    /// [`Error::Fault`] when it cannot be; then nothing of it happened. Here and below.
+    ///
+    /// Returns [`Error::Fault`] if the fault is invalid, in which case it has no effect. The same
+    /// applies to the other methods that inject a fault.
     #[track_caller]
     pub fn inject(self, fault: impl Into<Fault>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, fault)
     }
 
-    /// The controller makes another in-sync replica a partition's leader, at once.
+    /// Moves a partition's leadership to another in-sync replica immediately.
     ///
     /// # Errors
-    /// When that replica is not in sync, or leads already.
+    ///
+    /// Returns an error if the replica is not in the ISR or is already the leader.
     pub fn move_leader(self, topic: &str, partition: i32, to: impl Into<BrokerId>) -> Result<(), Error> {
         let partition = crate::topic_partition(topic, partition);
         self.inject(ClusterFault::MoveLeader { partition, to: to.into().node() }).map(drop)
     }
 
-    /// The controller makes another broker a group's coordinator, at once.
+    /// Moves a group's coordinator to another broker immediately.
     ///
     /// # Errors
-    /// When there is no such group, or that broker has no in-sync replica of its partition of
-    /// `__consumer_offsets`.
+    ///
+    /// Returns an error if the group does not exist, or if the broker has no in-sync replica of the
+    /// group's `__consumer_offsets` partition.
     pub fn move_coordinator(self, group: &str, to: impl Into<BrokerId>) -> Result<(), Error> {
         let group = crate::text(group);
         self.inject(ClusterFault::MoveCoordinator { group, to: to.into().node() }).map(drop)
     }
 
-    /// A partition's ISR stays as it is until healed.
+    /// Freezes a partition's ISR until the fault is healed.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     #[track_caller]
     pub fn hold_isr(self, topic: &str, partition: i32) -> Result<FaultHandle<'a>, Error> {
         self.inject(ClusterFault::HoldIsr { partition: crate::topic_partition(topic, partition) })
     }
 
-    /// The controller sets a partition's ISR, whatever the replicas hold.
+    /// Makes the controller set a partition's ISR, regardless of what the replicas contain.
     ///
     /// # Errors
-    /// When one of them is no replica, or the leader is left out.
+    ///
+    /// Returns an error if `isr` includes a broker that is not a replica, or omits the leader.
     pub fn set_isr(self, topic: &str, partition: i32, isr: &[i32]) -> Result<(), Error> {
         let isr = isr.iter().map(|id| klamm_node::NodeId(*id)).collect();
         let partition = crate::topic_partition(topic, partition);
         self.inject(ClusterFault::SetIsr { partition, isr }).map(drop)
     }
 
-    /// Every broker that holds a replica of a partition begins a new segment of its log.
+    /// Rolls a new log segment on every replica of a partition.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     pub fn roll_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.log_work(topic, partition, LogWork::Roll)
     }
 
-    /// Every broker that holds a replica of a partition deletes at once what retention lets go,
-    /// without waiting for `log.retention.check.interval.ms`.
+    /// Applies retention on every replica of a partition immediately, without waiting for
+    /// `log.retention.check.interval.ms`.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     pub fn apply_retention_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.log_work(topic, partition, LogWork::ApplyRetention)
     }
 
-    /// Every broker that holds a replica of a partition compacts all of its log but the last
-    /// segment, however little of it is dirty.
+    /// Compacts all segments except the active one on every replica of a partition, regardless of
+    /// the dirty ratio.
     ///
     /// # Errors
-    /// When there is no such partition, or its topic is not compacted.
+    ///
+    /// Returns an error if the partition does not exist or its topic is not compacted.
     pub fn compact_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.log_work(topic, partition, LogWork::Compact)
     }
@@ -129,84 +139,94 @@ impl<'a> Faults<'a> {
         self.inject(ClusterFault::Log { partition, work }).map(drop)
     }
 
-    /// A controller that was not there starts, with this node id and an empty disk. It follows the
-    /// metadata quorum, and votes once a client has made it a voter, as
+    /// Starts a new controller with this node id and an empty disk.
+    ///
+    /// It follows the metadata quorum as an observer until a client adds it as a voter, as
     /// `kafka-metadata-quorum add-controller` does.
     ///
     /// # Errors
-    /// When there is such a node already, or the cluster has a data directory.
+    ///
+    /// Returns an error if the id is in use or the cluster has a data directory.
     pub fn add_controller(self, id: i32) -> Result<(), Error> {
         self.inject(ClusterFault::AddController { node: klamm_node::NodeId(id) }).map(drop)
     }
 
-    /// A group's coordinator begins a rebalance.
+    /// Makes a group's coordinator start a rebalance.
     ///
     /// # Errors
-    /// When there is no such group, or it has no members.
+    ///
+    /// Returns an error if the group does not exist or has no members.
     pub fn force_rebalance(self, group: &str) -> Result<(), Error> {
         self.inject(ClusterFault::ForceRebalance { group: crate::text(group) }).map(drop)
     }
 
-    /// A group's coordinator finds a member's session expired. The member goes by its id or its
-    /// `client.id`.
+    /// Makes a group's coordinator expire a member's session. `member` is the member id or the
+    /// member's `client.id`.
     ///
     /// # Errors
-    /// When there is no such group or member.
+    ///
+    /// Returns an error if the group or the member does not exist.
     pub fn expire_member(self, group: &str, member: &str) -> Result<(), Error> {
         let (group, member) = (crate::text(group), crate::text(member));
         self.inject(ClusterFault::ExpireMember { group, member }).map(drop)
     }
 
-    /// Every fault that was injected, those that are over among them.
+    /// Returns all injected faults, including those that have ended.
     pub fn list(self) -> Vec<FaultStatus> {
         self.live.look(klamm_world::World::faults)
     }
 
-    /// The faults that have not fired.
+    /// Returns the faults that have not fired.
     pub fn inert(self) -> Vec<FaultStatus> {
         self.live.look(klamm_world::World::inert_faults)
     }
 
-    /// Says that every fault must have fired by now: a test must not pass because its fault was
-    /// inert. [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) has the end of each
-    /// test ask.
+    /// Asserts that every injected fault has fired, so that a test cannot pass because its fault
+    /// had no effect.
+    ///
+    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) runs this check
+    /// automatically at the end of the test.
     ///
     /// # Panics
-    /// When one has not, at the line that asks. The message names the line that injected it.
+    ///
+    /// Panics at the caller's location if a fault has not fired. The message includes the source
+    /// line that injected the fault.
     #[track_caller]
     pub fn assert_all_fired(self) {
         self.live.assert_all_fired();
     }
 
-    /// Ends every fault: whatever they hold goes on.
+    /// Heals all faults and releases everything that they hold.
     pub fn heal_all(self) {
         self.live.command(klamm_world::Command::HealAll);
     }
 }
 
 impl Cluster {
-    /// Its faults.
+    /// Returns the entry point for injecting, listing and healing faults.
     pub const fn faults(&self) -> Faults<'_> {
         Faults { live: self.live() }
     }
 
-    /// The network between its nodes, and between them and their clients.
+    /// Returns the network, to inject faults between nodes or between nodes and clients.
     pub const fn network(&self) -> Network<'_> {
         Network { live: self.live() }
     }
 
-    /// A broker or controller, for its faults. The first controller is 100.
+    /// Returns a broker or controller, to inject node and disk faults. The first controller's id is
+    /// 100 by default.
     pub const fn node(&self, id: i32) -> Node<'_> {
         Node { live: self.live(), id: klamm_node::NodeId(id) }
     }
 
-    /// A named point at which a node is to be held: one of those in `docs/faults.md`.
+    /// Starts configuring a breakpoint, which holds a node at a named point. `docs/guides/faults.md` lists
+    /// the names.
     ///
     /// ```
     /// # fn main() -> Result<(), klamm::Error> {
     /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
     /// let held = cluster.breakpoint("after_append_before_ack").partition("orders", 0).arm()?;
-    /// // … a client produces; `held.reached().await` returns when the batch is in the log.
+    /// // After a client produces, `held.reached().await` returns once the batch is in the log.
     /// assert_eq!(held.held(), 0);
     /// held.release();
     /// # Ok(())
@@ -217,38 +237,39 @@ impl Cluster {
     }
 }
 
-/// A fault that was injected. It stays when this is dropped.
+/// A handle to an injected fault. Dropping the handle does not heal the fault.
 #[derive(Debug, Clone, Copy)]
-#[must_use = "this is how to ask whether it fired, and to heal it; drop it where neither matters"]
+#[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
 pub struct FaultHandle<'a> {
     live: &'a Live,
     id: FaultId,
 }
 
 impl FaultHandle<'_> {
-    /// Its name in the trace.
+    /// Returns the id that identifies the fault in the trace.
     pub const fn id(self) -> FaultId {
         self.id
     }
 
-    /// How often it fired.
+    /// Returns the number of times the fault has fired.
     pub fn fired(self) -> u64 {
         self.live.look(|world| world.fault(self.id).map_or(0, |status| status.fired))
     }
 
-    /// How many messages it holds right now.
+    /// Returns the number of messages that the fault is currently holding.
     pub fn held(self) -> usize {
         self.live.look(|world| world.fault(self.id).map_or(0, |status| status.held))
     }
 
-    /// Whether it may still fire.
+    /// Returns `true` if the fault can still fire.
     pub fn is_armed(self) -> bool {
         self.live.look(|world| world.fault(self.id).is_some_and(|status| status.armed))
     }
 
-    /// Ends it: whatever it holds goes on. Nothing when it is over already.
+    /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
+    /// ended.
     pub fn heal(self) {
-        // The only errors there are say that there is nothing to heal.
+        // The only possible errors mean that there is nothing to heal.
         let _ = self.live.heal(self.id);
     }
 }

@@ -108,7 +108,7 @@ pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Res
     }
     println!("{asked} walks, {found} with a difference");
     for (name, times) in meant {
-        println!("met {times} times, as docs/differences.md says: {name}");
+        println!("met {times} times, as docs/reference/differences.md says: {name}");
     }
     if record {
         std::fs::create_dir_all(recorded())?;

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::plan::Step;
 use crate::transcript::{Difference, Transcript};
 
-/// A difference between klamm and Kafka that `docs/differences.md` tells.
+/// A difference between klamm and Kafka that `docs/reference/differences.md` tells.
 #[derive(Debug, Clone, Copy)]
 pub struct Meant {
     /// What it is called when a walk meets it.
     pub name: &'static str,
-    /// Words of the line in `docs/differences.md` that tells it.
+    /// Words of the line in `docs/reference/differences.md` that tells it.
     pub told: &'static str,
     /// Whether a difference is this one.
     is: fn(&Difference) -> bool,
@@ -247,12 +247,12 @@ mod tests {
 
     #[test]
     fn each_is_told_in_the_docs() {
-        let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/differences.md");
+        let docs = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/differences.md");
         let docs = std::fs::read_to_string(docs).unwrap();
         let docs: Vec<_> = docs.split_whitespace().collect();
         let docs = docs.join(" ");
         for meant in MEANT {
-            assert!(docs.contains(meant.told), "docs/differences.md does not say {:?}", meant.told);
+            assert!(docs.contains(meant.told), "docs/reference/differences.md does not say {:?}", meant.told);
         }
     }
     /// A walk in which a member is given partitions, and heartbeats once more.

@@ -1,4 +1,4 @@
-# Alerts on a Kafka cluster, for Prometheus, by the series of docs/metrics.md. They are tried on
+# Alerts on a Kafka cluster, for Prometheus, by the series of docs/reference/metrics.md. They are tried on
 # klamm: each fires for its fault. A cluster whose brokers are watched by the JMX exporter with the
 # rules of Strimzi's examples, and whose groups are watched by kafka_exporter, has the same series.
 groups:

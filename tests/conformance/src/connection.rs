@@ -1,4 +1,4 @@
-//! One socket to one broker.
+//! A blocking connection to one broker.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream, ToSocketAddrs as _};
@@ -10,20 +10,20 @@ use kafka_protocol::protocol::{Decodable as _, Encodable as _, HeaderVersion, Re
 use klamm_wire::messages::{RequestHeader, ResponseHeader};
 use socket2::{Domain, Socket, Type};
 
-/// What a broker did with a request.
+/// The outcome of a request.
 #[derive(Debug)]
 pub(crate) enum Outcome<T> {
-    /// It answered.
+    /// The broker responded.
     Answer(T),
-    /// It closed the connection.
+    /// The broker closed the connection.
     Closed,
-    /// It did neither for a while.
+    /// The read timed out.
     Silence,
-    /// It answered with bytes that are no such response.
+    /// The response could not be decoded.
     Garbage(String),
 }
 
-/// A connection that tells apart answers, silence and the end.
+/// A connection that distinguishes responses, timeouts and disconnects.
 #[derive(Debug)]
 pub(crate) struct Connection {
     stream: TcpStream,
@@ -36,25 +36,25 @@ impl Connection {
         Self::open_from(Ipv4Addr::LOCALHOST, address)
     }
 
-    /// Connects to `host:port` from an address of this machine.
+    /// Connects to `host:port` from the given local address.
     pub(crate) fn open_from(host: Ipv4Addr, address: &str) -> anyhow::Result<Self> {
         let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
         socket.bind(&SocketAddr::from((host, 0)).into())?;
         let mut to = address.to_socket_addrs()?.filter(SocketAddr::is_ipv4);
-        let to = to.next().with_context(|| format!("{address} is no address"))?;
-        socket.connect(&to.into()).with_context(|| format!("nobody listens on {address}"))?;
+        let to = to.next().with_context(|| format!("{address} does not resolve to an IPv4 address"))?;
+        socket.connect(&to.into()).with_context(|| format!("cannot connect to {address}"))?;
         let stream = TcpStream::from(socket);
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(klamm_tests::PATIENCE))?;
         Ok(Self { stream, correlation_id: 0 })
     }
 
-    /// How long from now on nothing has to come before that counts as silence.
+    /// Sets the read timeout.
     pub(crate) fn wait_at_most(&self, time: Duration) -> io::Result<()> {
         self.stream.set_read_timeout(Some(time))
     }
 
-    /// Sends a request in `version` and waits for what comes of it.
+    /// Sends a request in `version` and waits for the outcome.
     pub(crate) fn ask<R: Request>(
         &mut self,
         version: i16,
@@ -66,7 +66,7 @@ impl Connection {
         Ok(self.hear::<R>(version))
     }
 
-    /// Waits for what comes of the request that was sent last.
+    /// Waits for the outcome of the last request.
     pub(crate) fn hear<R: Request>(&mut self, version: i16) -> Outcome<R::Response> {
         match self.receive() {
             Ok(frame) => match self.decode::<R>(frame, version) {
@@ -77,7 +77,7 @@ impl Connection {
         }
     }
 
-    /// Whether the answer to the request that was sent last, or the end, comes within a while.
+    /// Returns whether a response or a disconnect arrives within the given duration.
     pub(crate) fn is_answered(&self, within: Duration) -> io::Result<bool> {
         self.stream.set_read_timeout(Some(within))?;
         let seen = self.stream.peek(&mut [0]);
@@ -85,15 +85,15 @@ impl Connection {
         Ok(!matches!(seen.as_ref().map_err(silence::<()>), Err(Outcome::Silence)))
     }
 
-    /// Sends a request without waiting for an answer.
+    /// Sends a request without waiting for a response.
     pub(crate) fn tell<R: Request>(&mut self, version: i16, request: &R) -> anyhow::Result<()> {
         let mut body = BytesMut::new();
         request.encode(&mut body, version)?;
         self.send(R::KEY, version, R::header_version(version), &body)
     }
 
-    /// Sends any bytes as the body of a request; the answer's bytes behind the correlation id come
-    /// back.
+    /// Sends arbitrary bytes as a request body. Returns the response bytes after the correlation
+    /// id.
     pub(crate) fn ask_raw(
         &mut self,
         key: i16,
@@ -122,16 +122,20 @@ impl Connection {
         frame.extend_from_slice(body);
         let size = u32::try_from(frame.len() - 4).context("the request is too large")?;
         frame[..4].copy_from_slice(&size.to_be_bytes());
-        // A broker may have closed the connection before it has read everything; reading tells.
+        // The broker may close the connection before it reads the whole request. The next read
+        // detects that.
         let _ = self.stream.write_all(&frame);
         Ok(())
     }
 
     fn decode<R: Request>(&self, mut frame: Bytes, version: i16) -> anyhow::Result<R::Response> {
         let header = ResponseHeader::decode(&mut frame, R::Response::header_version(version))?;
-        ensure!(header.correlation_id == self.correlation_id, "the answer is to another request");
+        ensure!(
+            header.correlation_id == self.correlation_id,
+            "the response has an unexpected correlation id"
+        );
         let response = <R::Response as kafka_protocol::protocol::Decodable>::decode(&mut frame, version)?;
-        ensure!(frame.is_empty(), "{} bytes behind the answer", frame.len());
+        ensure!(frame.is_empty(), "{} trailing bytes after the response", frame.len());
         Ok(response)
     }
 
@@ -140,7 +144,7 @@ impl Connection {
         self.stream.read_exact(&mut size)?;
         let size = u32::from_be_bytes(size);
         if !(4..1 << 28).contains(&size) {
-            return Err(io::Error::other("an answer of a strange size"));
+            return Err(io::Error::other("invalid response size"));
         }
         let mut frame = vec![0; size as usize];
         self.stream.read_exact(&mut frame)?;

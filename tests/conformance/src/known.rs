@@ -1,15 +1,15 @@
-//! Differences that are meant: each is told in `docs/reference/differences.md`.
+//! Intentional differences from Kafka. Each is documented in `docs/reference/differences.md`.
 
 use crate::transcript::Difference;
 
-/// A step in which klamm is meant to answer differently.
+/// A step in which klamm intentionally responds differently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Known {
-    /// The subject.
+    /// The suite's name.
     pub subject: &'static str,
     /// The step's label.
     pub label: &'static str,
-    /// Why.
+    /// The reason for the difference.
     pub reason: &'static str,
 }
 
@@ -29,7 +29,8 @@ const NO_SHARD: &str = "no part of Kafka's cache holds such a session id, and an
 
 const REGEX: &str = "what is wrong with a regular expression is told in the words of another library";
 
-/// Every one of them. One that no longer differs fails the comparison, so that the list stays true.
+/// All known differences. An entry that no longer differs fails the comparison, which keeps the
+/// list current.
 pub const KNOWN: &[Known] = &[
     known("cluster", "the log directory's partitions", NO_SIZE),
     known("cluster", "partitions of no topic", NO_SIZE),
@@ -72,8 +73,8 @@ pub const KNOWN: &[Known] = &[
     ),
 ];
 
-/// What is not meant: the differences that are not known, and those known that are none (their
-/// labels).
+/// Returns the differences that are not in the known list, and the labels of known entries that no
+/// longer differ.
 pub fn unexpected(subject: &str, differences: Vec<Difference>) -> (Vec<Difference>, Vec<&'static str>) {
     let known = || KNOWN.iter().filter(|known| known.subject == subject);
     let stale = known()

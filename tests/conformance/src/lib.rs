@@ -1,10 +1,10 @@
-//! Raw request transcripts that run against Apache Kafka and against klamm, to be compared field by
-//! field.
+//! Conformance tests that send raw requests to Apache Kafka and to klamm, and compare the responses
+//! field by field.
 //!
-//! A *subject* (`subjects/`) sends requests over plain sockets and keeps every answer as text, with
-//! what has to differ masked (ids, ports, times, placement). What Apache Kafka answered is kept in
-//! `tests/golden/conformance`, so that the comparison needs no Java. `cargo xtask
-//! conformance --record` asks Kafka again.
+//! A *suite* sends requests over plain sockets and records each response as text. Values that vary
+//! between runs (ids, ports, timestamps, replica placement) are masked. Kafka's responses are
+//! stored in `tests/golden/conformance`, so the comparison needs no Java.
+//! `cargo xtask conformance --record` records them again.
 
 mod connection;
 mod known;
@@ -22,11 +22,11 @@ pub use transcript::{Difference, Transcript};
 
 use std::path::PathBuf;
 
-/// What both clusters are started with, as server properties.
+/// Server properties that both clusters are started with.
 pub const PROPERTIES: &[(&str, &str)] =
     &[("offsets.topic.num.partitions", "6"), ("group.initial.rebalance.delay.ms", "0")];
 
-/// What `klamm serve` is started with for a subject, besides its port.
+/// Returns the `klamm serve` arguments for a suite, except the port.
 pub fn klamm_arguments(subject: &subjects::Subject) -> Vec<String> {
     let mut arguments = arguments(subject.properties);
     if subject.properties.iter().any(|(key, _)| key.starts_with("listener.name.login.")) {
@@ -42,17 +42,17 @@ fn arguments(own: &[(&str, &str)]) -> Vec<String> {
     given.flat_map(|(key, value)| ["--config".to_owned(), format!("{key}={value}")]).collect()
 }
 
-/// Where the recorded answers of a subject lie.
+/// Returns the path of a suite's golden file.
 pub fn golden(subject: &str) -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../golden/conformance"))
         .join(format!("{subject}.txt"))
 }
 
-/// Runs one subject against a cluster; `login` is where clients have to log in, if it has such a
-/// listener.
+/// Runs one suite against a cluster. `sasl_address` is the cluster's SASL listener, if it has one.
 ///
 /// # Errors
-/// When the cluster cannot be reached, or never gets to where a step needs it to be.
+///
+/// Returns an error if the cluster is unreachable or does not reach the state that a step requires.
 pub fn run(
     subject: &subjects::Subject,
     bootstrap: &str,

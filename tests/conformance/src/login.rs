@@ -1,4 +1,4 @@
-//! Who asks, where one has to log in.
+//! SASL authentication.
 
 use anyhow::{Context as _, bail, ensure};
 use base64::Engine as _;
@@ -9,24 +9,24 @@ use klamm_wire::messages::{SaslAuthenticateRequest, SaslAuthenticateResponse, Sa
 use crate::connection::{Connection, Outcome};
 use crate::session::text;
 
-/// Somebody who can log in.
+/// SASL credentials.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Login {
-    /// A user whose password is their name, with PLAIN.
+    /// A PLAIN user whose password equals the user name.
     User(String),
-    /// Who has a delegation token, with SCRAM-SHA-256.
+    /// A delegation token, used with SCRAM-SHA-256.
     Token { id: String, hmac: Vec<u8> },
 }
 
 impl Login {
-    /// Logs in over a connection, and must be let in.
+    /// Authenticates the connection. Returns an error if authentication fails.
     pub(crate) fn over(&self, connection: &mut Connection) -> anyhow::Result<()> {
         let answer = self.try_over(connection)?;
-        ensure!(answer.error_code == 0, "not let in: {answer:?}");
+        ensure!(answer.error_code == 0, "authentication failed: {answer:?}");
         Ok(())
     }
 
-    /// Tries to log in over a connection; the last answer.
+    /// Attempts to authenticate the connection and returns the last response.
     pub(crate) fn try_over(&self, connection: &mut Connection) -> anyhow::Result<SaslAuthenticateResponse> {
         let (mechanism, id, hmac) = match self {
             Self::User(name) => {
@@ -43,7 +43,7 @@ impl Login {
         }
         let asked = String::from_utf8(answer.auth_bytes.to_vec())?;
         let mut parts = asked.split(',');
-        let mut part = || parts.next().and_then(|part| part.get(2..)).context("no challenge");
+        let mut part = || parts.next().and_then(|part| part.get(2..)).context("incomplete SCRAM challenge");
         let (nonce, salt, iterations) = (part()?, STANDARD.decode(part()?)?, part()?.parse()?);
         let salted = mechanism.salt(&STANDARD.encode(hmac), &salt, iterations);
         let last = format!("c=biws,r={nonce}");
@@ -64,6 +64,6 @@ fn say(connection: &mut Connection, token: &str) -> anyhow::Result<SaslAuthentic
     let request = SaslAuthenticateRequest::default().with_auth_bytes(token.as_bytes().to_vec().into());
     match connection.ask(2, &request)? {
         Outcome::Answer(answer) => Ok(answer),
-        other => bail!("a login is not answered: {other:?}"),
+        other => bail!("no response to SaslAuthenticate: {other:?}"),
     }
 }

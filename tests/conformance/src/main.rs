@@ -1,4 +1,4 @@
-//! `cargo xtask conformance`: klamm beside Apache Kafka, request by request.
+//! `cargo xtask conformance`: compares klamm with Apache Kafka, request by request.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +13,16 @@ use klamm_tests::serve::Serve;
 #[derive(Parser)]
 #[command(name = "cargo xtask conformance", about = "Compare klamm with Apache Kafka, request by request")]
 struct Arguments {
-    /// Write down what Kafka answers, in tests/golden/conformance
+    /// Record Kafka's responses in tests/golden/conformance
     #[arg(long)]
     record: bool,
-    /// Compare with what is written down instead of starting Kafka
+    /// Compare with the recorded responses instead of starting Kafka
     #[arg(long, conflicts_with = "record")]
     recorded: bool,
-    /// Only this subject; may be repeated
+    /// Run only this suite; may be repeated
     #[arg(long, value_name = "SUBJECT", conflicts_with = "walking")]
     only: Vec<String>,
-    /// Print klamm's transcript too
+    /// Also print klamm's transcript
     #[arg(long, conflicts_with = "walking")]
     show: bool,
     #[command(flatten)]
@@ -41,7 +41,7 @@ fn main() -> anyhow::Result<()> {
         .collect();
     if chosen.is_empty() {
         let names: Vec<_> = SUBJECTS.iter().map(|subject| subject.name).collect();
-        bail!("no such subject; there are {}", names.join(", "));
+        bail!("no suite matches --only; available suites: {}", names.join(", "));
     }
     let mut failed = Vec::new();
     let kafka = if arguments.recorded {
@@ -74,12 +74,12 @@ fn main() -> anyhow::Result<()> {
             println!("  {difference}");
         }
         for label in &stale {
-            println!("  {label}: no difference any more; strike it from the known ones");
+            println!("  {label}: no longer differs; remove it from the known differences");
         }
         found += differences.len() + stale.len();
     }
     if !failed.is_empty() {
-        bail!("{found} differences, and not every subject came to its end: {}", failed.join(", "));
+        bail!("{found} differences, and these suites did not finish: {}", failed.join(", "));
     }
     if found > 0 {
         bail!("{found} differences");
@@ -102,9 +102,9 @@ fn ask_klamm(subject: &Subject) -> anyhow::Result<Transcript> {
     Ok(transcript)
 }
 
-/// Starts Kafka once for all subjects with the same properties, and stops it before it is started
-/// again.
-#[expect(clippy::print_stdout, reason = "Kafka takes a while")]
+/// Runs the suites against Kafka. Suites with the same properties share a cluster, and only one
+/// cluster runs at a time.
+#[expect(clippy::print_stdout, reason = "reports progress, because Kafka is slow to start")]
 fn ask_kafka(
     chosen: &[&Subject],
     failed: &mut Vec<&'static str>,

@@ -1,4 +1,4 @@
-//! What has to differ between two clusters, replaced by a word.
+//! Replaces values that vary between clusters with placeholders.
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -7,14 +7,14 @@ use klamm_wire::{BatchIter, ErrorCode};
 
 use crate::value::Value;
 
-/// Words for strings that this run was given: topic ids, member ids.
+/// Placeholders for strings generated in this run, such as topic ids and member ids.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
     words: BTreeMap<String, String>,
 }
 
 impl Names {
-    /// From now on `raw` is written as `<word>`.
+    /// Registers the placeholder to write instead of `raw`.
     pub(crate) fn add(&mut self, raw: &str, word: &str) {
         if !raw.is_empty() {
             self.words.insert(raw.to_owned(), format!("<{word}>"));
@@ -30,15 +30,17 @@ impl Names {
     }
 }
 
-/// Fields that say nothing about behaviour, or that only versions have that Kafka 4 does not speak.
+/// Fields that are irrelevant to behaviour, or exist only in versions that Kafka 4 does not
+/// support.
 const DROPPED: &[&str] = &["throttle_time_ms", "unknown_tagged_fields", "old_style_offsets", "is_default"];
-/// Fields that name a broker: whether there is one is behaviour, which one is placement.
+/// Fields that hold a broker id. Only its presence is compared, because the id depends on
+/// placement.
 const BROKERS: &[&str] = &["controller_id", "leader_id", "node_id", "broker_id"];
-/// Lists of brokers; how many there are is behaviour.
+/// Lists of brokers. Only their length is compared.
 const BROKER_LISTS: &[&str] = &["replica_nodes", "isr_nodes"];
-/// Lists of words that Kafka keeps in hash sets: their order means nothing.
+/// Lists of strings that Kafka keeps in hash sets, so their order is unspecified.
 const SETS: &[&str] = &["subscribed_topic_names"];
-/// Fields whose value belongs to one run. Zero, -1 and empty values stay.
+/// Fields whose value is specific to one run. Zero, -1 and empty values are not masked.
 const OWN: &[&str] = &[
     "cluster_id",
     "port",
@@ -52,7 +54,7 @@ const OWN: &[&str] = &[
     "leader",
 ];
 
-/// Fields of a producer's id, which may be 0.
+/// Fields that hold a producer id, for which 0 is valid.
 const PRODUCER_IDS: &[&str] = &["producer_id", "ongoing_txn_producer_id"];
 
 /// Masks a response in place.
@@ -75,7 +77,7 @@ fn field(name: &str, value: &mut Value, names: &Names) {
             for item in items.iter_mut() {
                 field("", item, names);
             }
-            // Kafka answers from hash maps in many places: the order means nothing.
+            // Kafka builds many responses from hash maps, so the order is unspecified.
             if SETS.contains(&name) || items.iter().any(|item| matches!(item, Value::Struct(_))) {
                 items.sort();
             }
@@ -118,14 +120,14 @@ fn plain(name: &str, text: &mut String) {
     }
 }
 
-/// Whether a number is a time within the last half hour.
+/// Returns whether `number` is a timestamp within 30 minutes of now.
 pub(crate) fn is_now(number: i64) -> bool {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis());
     let now = i64::try_from(now).unwrap_or(i64::MAX);
     number > 0 && now.abs_diff(number) < 1_800_000
 }
 
-/// Replaces the times of this run within a message.
+/// Masks the current timestamps in a message.
 fn times(text: &mut String) {
     const DIGITS: usize = 13;
     let mut from = 0;
@@ -143,7 +145,7 @@ fn time(number: i64) -> Value {
     Value::plain(if is_now(number) { "<now>".to_owned() } else { number.to_string() })
 }
 
-/// The batches in a field of records, or the bytes as they are.
+/// Decodes and masks the batches of a `records` field.
 fn records(bytes: &[u8], names: &Names) -> Value {
     let mut batches = Vec::new();
     for batch in BatchIter::new(bytes.to_vec().into()) {

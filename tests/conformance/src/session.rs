@@ -1,4 +1,4 @@
-//! A subject's conversation with one cluster.
+//! A suite's connections to one cluster, and the transcript of its requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -26,30 +26,27 @@ use crate::mask::{Names, mask};
 use crate::transcript::Transcript;
 use crate::value::Value;
 
-/// Stands for the quorum's leader where brokers are told apart.
+/// The pseudo broker id of the active controller.
 const CONTROLLER: i32 = 0;
 
-/// A string of the protocol.
 pub(crate) fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// A topic's name.
 pub(crate) fn topic(name: &str) -> TopicName {
     TopicName(text(name))
 }
 
-/// A group's name.
 pub(crate) fn group(name: &str) -> GroupId {
     GroupId(text(name))
 }
 
-/// Whole hours of a time that passes while it is looked at, in milliseconds.
+/// Rounds milliseconds to whole hours, so that a running duration compares equal between runs.
 pub(crate) const fn hours(millis: i64) -> i64 {
     (millis + 1_800_000) / 3_600_000
 }
 
-/// A request whose answer nobody has waited for yet.
+/// An in-flight request.
 #[derive(Debug)]
 pub(crate) struct Pending<R> {
     connection: Connection,
@@ -58,24 +55,24 @@ pub(crate) struct Pending<R> {
 }
 
 impl<R> Pending<R> {
-    /// Whether the answer comes within a while.
+    /// Returns whether the response arrives within the given duration.
     pub(crate) fn is_answered(&self, within: Duration) -> anyhow::Result<bool> {
         Ok(self.connection.is_answered(within)?)
     }
 }
 
-/// One cluster, asked step by step; every recorded step goes into the transcript.
+/// A client of one cluster that records each step in a transcript.
 #[derive(Debug)]
 pub struct Session {
     addresses: BTreeMap<i32, String>,
     connections: BTreeMap<(i32, Ipv4Addr, Option<Login>), Connection>,
-    /// A listener where clients have to log in, if there is one beside.
+    /// The address of an additional SASL listener, if any.
     pub(crate) login_address: Option<String>,
-    /// The broker that is asked.
+    /// The broker that receives requests.
     broker: i32,
-    /// The address that it is asked from.
+    /// The source address of requests.
     host: Ipv4Addr,
-    /// Who asks, where one has to log in.
+    /// The credentials, if the listener requires authentication.
     login: Option<Login>,
     names: Names,
     transcript: Transcript,
@@ -83,7 +80,8 @@ pub struct Session {
 }
 
 impl Session {
-    /// Connects to `host:port,…`, one broker each, as somebody where one has to log in.
+    /// Connects to `host:port,…` (one address per broker), and authenticates if credentials are
+    /// given.
     pub(crate) fn open(bootstrap: &str, login: Option<Login>) -> anyhow::Result<Self> {
         let first = bootstrap.split(',').next().unwrap_or(bootstrap);
         let mut connection = Connection::open(first)?;
@@ -93,14 +91,17 @@ impl Session {
         let Outcome::Answer(metadata) =
             connection.ask(1, &MetadataRequest::default().with_topics(Some(vec![])))?
         else {
-            bail!("{first} does not tell its brokers");
+            bail!("{first} did not respond to Metadata");
         };
         let addresses: BTreeMap<_, _> = metadata
             .brokers
             .iter()
             .map(|broker| (broker.node_id.0, format!("{}:{}", &*broker.host, broker.port)))
             .collect();
-        ensure!(addresses.keys().eq(&[1, 2, 3]), "the subjects want brokers 1, 2 and 3, not {addresses:?}");
+        ensure!(
+            addresses.keys().eq(&[1, 2, 3]),
+            "the suites require brokers 1, 2 and 3, found {addresses:?}"
+        );
         Ok(Self {
             addresses,
             connections: BTreeMap::new(),
@@ -118,26 +119,26 @@ impl Session {
         self.transcript
     }
 
-    /// From now on requests go to `broker`.
+    /// Sends subsequent requests to `broker`.
     pub(crate) fn on(&mut self, broker: i32) -> &mut Self {
         self.broker = broker;
         self
     }
 
-    /// From now on requests come from this address of the machine.
+    /// Sends subsequent requests from the given local address.
     pub(crate) fn come_from(&mut self, host: Ipv4Addr) -> &mut Self {
         self.host = host;
         self
     }
 
-    /// From now on requests come from somebody who logs in.
+    /// Authenticates subsequent requests with the given credentials.
     pub(crate) fn log_in(&mut self, login: Login) -> &mut Self {
         self.login = Some(login);
         self
     }
 
-    /// Has somebody try to log in, and records what they hear; requests come from them if they are
-    /// let in.
+    /// Attempts to authenticate and records the response. On success, subsequent requests use these
+    /// credentials.
     pub(crate) fn try_log_in(&mut self, label: &str, login: Login) -> anyhow::Result<()> {
         let address = self.addresses.get(&self.broker).context("no such broker")?;
         let mut connection = Connection::open_from(self.host, address)?;
@@ -152,7 +153,7 @@ impl Session {
         Ok(())
     }
 
-    /// From now on requests go to the quorum's leader, at its own listener; its node id.
+    /// Sends subsequent requests to the active controller's listener. Returns its node id.
     pub(crate) fn ask_controller(&mut self) -> anyhow::Result<i32> {
         let asked = TopicData::default()
             .with_topic_name(topic("__cluster_metadata"))
@@ -160,25 +161,26 @@ impl Session {
         let request = DescribeQuorumRequest::default().with_topics(vec![asked]);
         let answer = self.on(1).quiet(2, &request)?;
         let partition = answer.topics.first().and_then(|topic| topic.partitions.first());
-        let leader = partition.context("no quorum in the answer")?.leader_id;
+        let leader = partition.context("no partition in the DescribeQuorum response")?.leader_id;
         let node = answer.nodes.iter().find(|node| node.node_id == leader);
-        let listener = node.and_then(|node| node.listeners.first()).context("the leader listens nowhere")?;
+        let listener =
+            node.and_then(|node| node.listeners.first()).context("the quorum leader has no listener")?;
         self.addresses.insert(CONTROLLER, format!("{}:{}", &*listener.host, listener.port));
         self.broker = CONTROLLER;
         Ok(leader.0)
     }
 
-    /// The broker that requests go to.
+    /// Returns the broker that receives requests.
     pub(crate) const fn asked(&self) -> i32 {
         self.broker
     }
 
-    /// From now on `raw` is shown as `<word>`.
+    /// Registers the placeholder to record instead of `raw`.
     pub(crate) fn name(&mut self, raw: &str, word: &str) {
         self.names.add(raw, word);
     }
 
-    /// Sends a request in every version that both serve, and records the answers.
+    /// Sends a request in every version that both clusters support, and records the responses.
     pub(crate) fn all<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -188,7 +190,7 @@ impl Session {
         self.each(label, min..=max, build)
     }
 
-    /// Sends a request in each of `versions`, and records the answers.
+    /// Sends a request in each of `versions`, and records the responses.
     pub(crate) fn each<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -205,7 +207,7 @@ impl Session {
         Ok(answers)
     }
 
-    /// Sends a request in one version, and records the answer.
+    /// Sends a request in one version, and records the response.
     pub(crate) fn at<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -217,7 +219,7 @@ impl Session {
         self.record::<R>(&label, version, outcome)
     }
 
-    /// As [`at`](Self::at), with an answer of which not everything is worth recording.
+    /// Like [`at`](Self::at), but lets a closure redact the response before it is recorded.
     pub(crate) fn part<R: Request<Response: std::fmt::Debug + Clone>>(
         &mut self,
         label: &str,
@@ -237,7 +239,7 @@ impl Session {
         }
     }
 
-    /// Whether the broker still answers on the connection that it is asked on.
+    /// Returns whether the broker still responds on the current connection.
     pub(crate) fn is_open(&mut self) -> anyhow::Result<bool> {
         let outcome = self.ask(0, &ApiVersionsRequest::default())?;
         let open = matches!(outcome, Outcome::Answer(_));
@@ -247,7 +249,7 @@ impl Session {
         Ok(open)
     }
 
-    /// Sends a request in the newest version, and records the answer.
+    /// Sends a request in the newest version, and records the response.
     pub(crate) fn newest<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -256,7 +258,7 @@ impl Session {
         self.at(label, versions::<R>()?.1, request)
     }
 
-    /// Sends a request of which the answer is not recorded.
+    /// Sends a request without recording the response.
     pub(crate) fn quiet<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
@@ -268,7 +270,7 @@ impl Session {
         }
     }
 
-    /// Sends a request that gets no answer.
+    /// Sends a request that has no response.
     pub(crate) fn tell<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
@@ -277,8 +279,8 @@ impl Session {
         self.connection(self.broker)?.tell(version, request)
     }
 
-    /// Sends a request on a connection of its own; [`finish_one`](Self::finish_one) waits for its
-    /// answer.
+    /// Sends a request on a new connection. [`finish_one`](Self::finish_one) waits for the
+    /// response.
     pub(crate) fn begin<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         version: i16,
@@ -289,7 +291,7 @@ impl Session {
         Ok(Pending { connection, version, request: std::marker::PhantomData })
     }
 
-    /// Waits for the answer to what was begun, and records it.
+    /// Waits for the response to an in-flight request, and records it.
     pub(crate) fn finish_one<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -300,7 +302,7 @@ impl Session {
         self.record::<R>(&label, pending.version, outcome)
     }
 
-    /// As [`finish_one`](Self::finish_one), where no answer is expected: a second is long enough.
+    /// Like [`finish_one`](Self::finish_one), but expects no response and waits only one second.
     pub(crate) fn finish_silent<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         label: &str,
@@ -310,7 +312,7 @@ impl Session {
         self.finish_one(label, pending).map(drop)
     }
 
-    /// Sends bytes as a request's body, and records what comes back, byte by byte.
+    /// Sends bytes as a request body, and records the raw response.
     pub(crate) fn raw(
         &mut self,
         label: &str,
@@ -330,14 +332,14 @@ impl Session {
         Ok(())
     }
 
-    /// Records an answer that the subject has put together itself.
+    /// Records a value that the suite computed itself.
     pub(crate) fn note(&mut self, label: &str, message: &impl std::fmt::Debug) {
         let label = self.fresh(label);
         let answer = self.written(message);
         self.transcript.push(&label, "", 0, answer);
     }
 
-    /// A label that no step has yet.
+    /// Makes a label unique by appending a counter.
     fn fresh(&mut self, label: &str) -> String {
         let mut fresh = label.to_owned();
         let mut count = 1;
@@ -395,7 +397,7 @@ impl Session {
         lines
     }
 
-    /// The connection is not used again.
+    /// Discards the connection and returns the transcript text for a missing response.
     fn no_answer<T>(&mut self, outcome: Outcome<T>) -> String {
         self.connections.remove(&(self.broker, self.host, self.login.clone()));
         match outcome {
@@ -406,8 +408,8 @@ impl Session {
         }
     }
 
-    /// Creates a topic of which every partition is led by the broker named first, and waits until
-    /// all brokers know. The topic's id is then shown as `<id of NAME>`.
+    /// Creates a topic, with the first replica of each partition as its leader, and waits until all
+    /// brokers have its metadata. The topic id is recorded as `<id of NAME>`.
     pub(crate) fn create(
         &mut self,
         name: &str,
@@ -423,7 +425,8 @@ impl Session {
                     .with_broker_ids(brokers.iter().copied().map(BrokerId).collect())
             })
             .collect();
-        // Records of long ago must not be gone by the time they are asked for.
+        // Disable retention, so that records with old timestamps are not deleted before they are
+        // fetched.
         let kept = configs.iter().all(|(key, _)| *key != "retention.ms").then_some(("retention.ms", "-1"));
         let configs = configs
             .iter()
@@ -440,13 +443,13 @@ impl Session {
             .with_configs(configs);
         let request = CreateTopicsRequest::default().with_topics(vec![created]).with_timeout_ms(30_000);
         let answer = self.quiet(7, &request)?;
-        let result = answer.topics.first().context("no topic in the answer")?;
+        let result = answer.topics.first().context("no topic in the CreateTopics response")?;
         ensure!(result.error_code == 0, "cannot create {name}: {:?}", result.error_message);
         self.settle(name)
     }
 
-    /// Waits until every broker knows the topic and its leaders lead; its id, shown as `<id of
-    /// NAME>` from now on.
+    /// Waits until every broker has the topic's metadata and its leaders are ready. Returns the
+    /// topic id, which is recorded as `<id of NAME>`.
     pub(crate) fn settle(&mut self, name: &str) -> anyhow::Result<Uuid> {
         let before = self.broker;
         let mut id = Uuid::nil();
@@ -477,21 +480,21 @@ impl Session {
                 }
                 Some(topic.topic_id)
             });
-            id = found.with_context(|| format!("broker {broker} does not get to know {name}"))?;
+            id = found.with_context(|| format!("timed out waiting for topic {name} on broker {broker}"))?;
         }
         self.broker = before;
         self.name_id(id, name);
         Ok(id)
     }
 
-    /// Shows a topic's id as `<id of NAME>`, in both of its spellings.
+    /// Masks a topic id as `<id of NAME>`, in both its UUID and base64 forms.
     pub(crate) fn name_id(&mut self, id: Uuid, name: &str) {
         let word = format!("id of {name}");
         self.name(&id.to_string(), &word);
         self.name(&spelling(id), &word);
     }
 
-    /// Waits until no broker knows the topic.
+    /// Waits until the topic is gone from every broker's metadata.
     pub(crate) fn forget(&mut self, name: &str) -> anyhow::Result<()> {
         let before = self.broker;
         for broker in [1, 2, 3] {
@@ -499,13 +502,13 @@ impl Session {
                 let metadata = self.on(broker).metadata(name).ok()?;
                 metadata.topics.first().filter(|topic| topic.error_code == 3).map(drop)
             })
-            .with_context(|| format!("broker {broker} does not forget {name}"))?;
+            .with_context(|| format!("timed out waiting for broker {broker} to delete {name}"))?;
         }
         self.broker = before;
         Ok(())
     }
 
-    /// What the broker says about one topic, which is not created by being asked for.
+    /// Fetches the metadata of one topic, without auto-creating it.
     pub(crate) fn metadata(&mut self, name: &str) -> anyhow::Result<MetadataResponse> {
         let asked = MetadataRequestTopic::default().with_name(Some(topic(name)));
         let request =
@@ -513,43 +516,43 @@ impl Session {
         self.quiet(12, &request)
     }
 
-    /// Goes to a broker that is not the one it is at.
+    /// Switches to another broker.
     pub(crate) fn elsewhere(&mut self) {
         self.broker = self.broker % 3 + 1;
     }
 
-    /// Goes to the group's coordinator, once it is ready.
+    /// Switches to the group's coordinator and waits until it has loaded.
     pub(crate) fn coordinate(&mut self, name: &str) -> anyhow::Result<&mut Self> {
         let request = FindCoordinatorRequest::default().with_key(text(name)).with_key_type(0);
         let coordinator = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
             let answer: FindCoordinatorResponse = self.quiet(3, &request).ok()?;
             (answer.error_code == 0).then_some(answer.node_id.0)
         })
-        .context("there is no coordinator")?;
+        .context("timed out finding the coordinator")?;
         let fetch = OffsetFetchRequest::default().with_group_id(group(name)).with_topics(None);
         self.on(coordinator);
         klamm_tests::wait_until(klamm_tests::PATIENCE, || {
             let answer = self.quiet(5, &fetch).ok()?;
             (answer.error_code == 0).then_some(())
         })
-        .context("the coordinator does not get ready")?;
+        .context("timed out waiting for the coordinator to load")?;
         Ok(self)
     }
 }
 
-/// The line of klamm's API table for a request.
+/// Returns the entry of klamm's API table for a request.
 fn api<R: Request>() -> anyhow::Result<&'static Api> {
-    Api::by_number(R::KEY).context("an API without a line in the table")
+    Api::by_number(R::KEY).context("the API is missing from the API table")
 }
 
-/// The versions that klamm serves as the newest release, which are those of the Kafka that is
-/// asked.
+/// Returns the version range of the newest release that klamm emulates, which is the Kafka release
+/// under comparison.
 fn versions<R: Request>() -> anyhow::Result<(i16, i16)> {
     let api = api::<R>()?;
     Ok(api.versions_in(KafkaVersion::NEWEST).unwrap_or((api.min, api.max)))
 }
 
-/// An id as Kafka writes it in messages: base64, for URLs, without padding.
+/// Formats an id as Kafka does in messages: URL-safe base64 without padding.
 fn spelling(id: Uuid) -> String {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let mut out = String::new();
@@ -563,7 +566,7 @@ fn spelling(id: Uuid) -> String {
     out
 }
 
-/// Bytes that look like a member's subscription or assignment.
+/// Opaque bytes used as a member's subscription or assignment.
 pub(crate) const BLOB: Bytes = Bytes::from_static(b"\0\x01\x02");
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
-//! Answers as text: writing, reading and comparing them.
+//! Writes, parses and compares transcripts of responses.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 
-/// What a cluster answered to a subject's requests.
+/// A cluster's responses to a suite's requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Transcript {
     steps: Vec<Step>,
@@ -17,23 +17,23 @@ struct Step {
     answers: BTreeMap<i16, String>,
 }
 
-/// A step and version in which two transcripts say different things.
+/// A step whose responses differ between two transcripts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Difference {
     /// The step's label.
     pub label: String,
     /// The API and the versions that differ in this way.
     pub request: String,
-    /// What Kafka answered.
+    /// Kafka's response.
     pub kafka: String,
-    /// What klamm answered.
+    /// klamm's response.
     pub klamm: String,
 }
 
-/// How many lines of each side one difference shows.
+/// The maximum number of lines shown for each side of a difference.
 const LINES: usize = 8;
 
-/// What a side says of a step that only the other one has.
+/// The placeholder for a step that is missing from one transcript.
 pub(crate) const NOTHING: &str = "(no such step)";
 
 impl Transcript {
@@ -50,7 +50,7 @@ impl Transcript {
         }
     }
 
-    /// Reads what [`Transcript`]'s `Display` wrote.
+    /// Parses the `Display` output of a [`Transcript`].
     pub fn parse(text: &str) -> Self {
         let mut steps: Vec<Step> = Vec::new();
         let mut versions = Vec::new();
@@ -77,18 +77,18 @@ impl Transcript {
         Self { steps }
     }
 
-    /// What each step is called, in their order.
+    /// Returns the step labels in order.
     pub fn labels(&self) -> impl Iterator<Item = &str> {
         self.steps.iter().map(|step| &step.label[..])
     }
 
-    /// What each step is called, and each answer to it.
+    /// Returns each response with its step's label.
     pub(crate) fn answers(&self) -> impl Iterator<Item = (&str, &str)> {
         let steps = self.steps.iter();
         steps.flat_map(|step| step.answers.values().map(|answer| (&step.label[..], &answer[..])))
     }
 
-    /// The steps with what both answered: once where it is the same.
+    /// Formats each step with Kafka's response, followed by klamm's where it differs.
     pub fn beside(&self, klamm: &Self) -> String {
         let differences = self.compare(klamm);
         let mut out = String::new();
@@ -102,7 +102,7 @@ impl Transcript {
         out
     }
 
-    /// Where `klamm` does not say what this transcript of Kafka says, in the order of the steps.
+    /// Compares this Kafka transcript with klamm's, and returns the differences in step order.
     pub fn compare(&self, klamm: &Self) -> Vec<Difference> {
         let ours: BTreeMap<_, _> = klamm.steps.iter().map(|step| (&step.label, step)).collect();
         let theirs: BTreeMap<_, _> = self.steps.iter().map(|step| (&step.label, step)).collect();
@@ -147,7 +147,7 @@ fn indented(answer: &str) -> String {
     answer.lines().map(|line| format!("    {line}\n")).collect()
 }
 
-/// `3`, or `3-5`.
+/// Formats a version range as `v3` or `v3-5`.
 fn written(versions: &[i16]) -> String {
     match versions {
         [] => String::new(),
@@ -189,7 +189,7 @@ impl fmt::Display for Transcript {
 }
 
 impl fmt::Display for Difference {
-    /// The lines that only one side has, each with the line before it.
+    /// Writes the lines that only one side has.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} ({})", self.label, self.request)?;
         let (kafka, klamm): (Vec<_>, Vec<_>) = (self.kafka.lines().collect(), self.klamm.lines().collect());

@@ -1,5 +1,5 @@
-//! A response as a tree, read from its `Debug` text: every message has that, in every version, and
-//! nothing else that names its fields.
+//! A response as a tree, parsed from its `Debug` output, which is the only representation with
+//! field names that all messages have.
 
 use std::fmt::Debug;
 use std::iter::Peekable;
@@ -16,18 +16,18 @@ pub(crate) enum Value {
     Text(String),
     /// Bytes.
     Bytes(Vec<u8>),
-    /// Anything else, as it is written.
+    /// Any other value, verbatim.
     Plain(String),
 }
 
 impl Value {
-    /// Reads a message.
+    /// Parses a message's `Debug` output.
     pub(crate) fn of(message: &impl Debug) -> Self {
         let text = format!("{message:?}");
         Parser { chars: text.chars().peekable() }.value()
     }
 
-    /// A value as it is written.
+    /// Creates a verbatim value.
     pub(crate) fn plain(text: impl Into<String>) -> Self {
         Self::Plain(text.into())
     }
@@ -48,7 +48,7 @@ impl Value {
         }
     }
 
-    /// The value as lines: what fits is on one.
+    /// Formats the value, breaking only lines that are too long.
     pub(crate) fn lines(&self) -> String {
         let mut out = String::new();
         self.write(&mut out, 0);
@@ -114,7 +114,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A struct, a wrapper around one value, or a plain word.
+    /// Parses a struct, a newtype or a bare token.
     fn named(&mut self) -> Value {
         let mut word = String::new();
         while let Some(&c) = self.chars.peek() {

@@ -1,4 +1,4 @@
-//! ACLs of a cluster with an authorizer, changed and seen by a super user.
+//! Creating, describing and deleting ACLs as a super user.
 
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
@@ -7,7 +7,7 @@ use klamm_wire::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsReq
 use crate::Session;
 use crate::session::text;
 
-/// Brokers and clients are the same user.
+/// Brokers and clients share one principal.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
     ("super.users", "User:ANONYMOUS"),
@@ -80,7 +80,7 @@ fn describe(s: &mut Session) -> anyhow::Result<()> {
             .with_permission_type(ANY)
     };
     let mut ask = |label: &str, request: DescribeAclsRequest| {
-        // Kafka has them in no order.
+        // Kafka's order is unspecified.
         s.part(label, 3, &request, |answer| {
             answer.resources.sort_by_key(|resource| (resource.pattern_type, resource.resource_name.clone()));
         })

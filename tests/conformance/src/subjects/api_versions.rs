@@ -1,4 +1,4 @@
-//! ApiVersions: what is served, versions nobody knows, names of clients.
+//! ApiVersions: supported APIs, unknown versions and client software names.
 
 use klamm_wire::messages::ApiVersionsRequest;
 use klamm_wire::{Api, ApiKey};
@@ -16,7 +16,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     for version in 0..=5 {
         let request = if version < 3 { ApiVersionsRequest::default() } else { named("a", "1") };
         let mut answer = s.quiet(version, &request)?;
-        // klamm serves less, and what Kafka advertises where a plug-in receives client metrics.
+        // klamm supports fewer APIs, but always advertises the telemetry APIs, which Kafka
+        // advertises only with a client metrics plugin.
         let of_metrics = [ApiKey::GetTelemetrySubscriptions as i16, ApiKey::PushTelemetry as i16];
         answer.api_keys.retain(|api| {
             let served = Api::by_number(api.api_key).is_some_and(Api::is_advertised_by_broker);
@@ -40,7 +41,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         }
         s.note(&format!("a client called {name:?} {version:?}"), &last);
     }
-    // A version that nobody knows is answered in version 0 (KIP-511).
+    // An unknown version gets a version 0 response (KIP-511).
     s.raw("version 99 of another request", 3, 99, 2, &[0, 0, 0, 0])?;
     s.raw("an unknown request", 999, 0, 1, &[])?;
     s.raw("a negative version", 3, -1, 1, &[])?;

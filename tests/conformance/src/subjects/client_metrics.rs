@@ -1,5 +1,4 @@
-//! Client metrics (KIP-714): who is to push what, which pushes are refused, and what a subscription
-//! may say.
+//! Client metrics (KIP-714): subscription matching, subscription validation and rejected pushes.
 
 use anyhow::Context as _;
 use klamm_tests::{PATIENCE, wait_until};
@@ -14,7 +13,7 @@ use crate::Session;
 use crate::session::text;
 
 const ALL: Change<'_> = (SET, "metrics", Some("*"));
-/// No test takes so long: whoever has pushed may not push again.
+/// A push interval longer than any test, so a second push is always too early.
 const HOUR: Change<'_> = (SET, "interval.ms", Some("3600000"));
 
 pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
@@ -31,14 +30,14 @@ fn get(id: u128) -> GetTelemetrySubscriptionsRequest {
     GetTelemetrySubscriptionsRequest::default().with_client_instance_id(Uuid::from_u128(id))
 }
 
-/// Asks for a client that nobody has heard of yet.
+/// Gets the subscription of a new client and returns a matching push request.
 fn asked(s: &mut Session, id: u128) -> anyhow::Result<PushTelemetryRequest> {
     let told = s.quiet(0, &get(id))?;
     let push = PushTelemetryRequest::default().with_client_instance_id(Uuid::from_u128(id));
     Ok(push.with_subscription_id(told.subscription_id))
 }
 
-/// Changes a subscription, and waits until the broker has heard of it.
+/// Alters a subscription and waits until the broker has applied the change.
 fn subscribe(s: &mut Session, name: &str, changes: &[Change<'_>]) -> anyhow::Result<()> {
     s.quiet(1, &change(CLIENT_METRICS, name, changes))?;
     until(s, name, true)
@@ -56,11 +55,11 @@ fn until(s: &mut Session, name: &str, there: bool) -> anyhow::Result<()> {
         let found = listed.config_resources.iter().any(|resource| &*resource.resource_name == name);
         (found == there).then_some(())
     });
-    found.with_context(|| format!("the broker does not hear of {name}"))
+    found.with_context(|| format!("timed out waiting for the broker to apply subscription {name}"))
 }
 
 fn nobody_subscribed(s: &mut Session) -> anyhow::Result<()> {
-    // The id of a subscription follows from that of the client, which is a new one.
+    // The subscription id is derived from the client instance id, which is newly generated.
     s.part("a new client, and no subscription", 0, &get(0), |answer| answer.subscription_id = 0)?;
     s.at("no subscription", 0, get(100))?;
     s.at("no subscription: asked again at once", 0, get(100))?;
@@ -70,7 +69,7 @@ fn nobody_subscribed(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What may be said of a subscription.
+/// Tests validation of subscription configs.
 fn configured(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Change<'_>])] = &[
         ("an unknown key", &[(SET, "interval", Some("1000"))]),
@@ -125,7 +124,7 @@ fn configured(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whom a subscription means.
+/// Tests which clients a subscription matches.
 fn matched(s: &mut Session) -> anyhow::Result<()> {
     let cases = [
         "client_id=conformance",
@@ -154,16 +153,16 @@ fn matched(s: &mut Session) -> anyhow::Result<()> {
     matches(s, 232, "a client that said another version", "client_software_version=1\\.3\\..*")
 }
 
-/// Whether a client that is new is told to push.
+/// Records whether a new client matches `pattern`.
 fn matches(s: &mut Session, id: u128, label: &str, pattern: &str) -> anyhow::Result<()> {
     subscribe(s, "metrics-match", &[ALL, HOUR, (SET, "match", Some(pattern))])?;
     s.at(&format!("match: {label}"), 0, get(id))?;
     unsubscribe(s, "metrics-match")
 }
 
-/// What several subscriptions ask for together.
+/// Tests how multiple subscriptions are merged.
 fn several(s: &mut Session) -> anyhow::Result<()> {
-    // Kafka tells them in the order of a hash set, and the id follows from that.
+    // Kafka returns the metrics in hash set order, and the subscription id depends on that order.
     let sorted = |answer: &mut GetTelemetrySubscriptionsResponse| {
         answer.requested_metrics.sort();
         answer.subscription_id = 0;
@@ -180,8 +179,8 @@ fn several(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Which pushes are in order. Kafka has no plug-in that would read them, and so they are empty or
-/// are refused before.
+/// Tests push validation. Kafka has no plugin to read the metrics, so each push is empty or is
+/// rejected before it is read.
 fn pushed(s: &mut Session) -> anyhow::Result<()> {
     subscribe(s, "metrics-push", &[ALL, HOUR])?;
     for id in [0, 1] {
@@ -218,7 +217,7 @@ fn pushed(s: &mut Session) -> anyhow::Result<()> {
     unsubscribe(s, "metrics-push")
 }
 
-/// A subscription that ends while a client pushes.
+/// Tests deleting a subscription while a client pushes.
 fn deleted(s: &mut Session) -> anyhow::Result<()> {
     subscribe(s, "metrics-end", &[ALL, HOUR])?;
     let push = asked(s, 500)?;

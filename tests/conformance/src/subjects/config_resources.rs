@@ -1,4 +1,4 @@
-//! ListConfigResources: what has a configuration.
+//! ListConfigResources.
 
 use klamm_tests::{PATIENCE, wait_until};
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse};
@@ -16,7 +16,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.create("resources-a", &[&[1]], &[("retention.ms", "1000")])?;
     s.create("resources-b", &[&[1]], &[])?;
     s.on(1);
-    // Version 0 has no kinds, and lists this one.
+    // Version 0 has no resource types and lists only client metrics.
     s.all("client metrics", |version| list(if version == 0 { &[] } else { &[CLIENT_METRICS] }))?;
     for (label, kinds) in [
         ("brokers", &[BROKER][..]),
@@ -45,7 +45,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// An answer without the topics and groups of other subjects.
+/// Lists config resources, without the topics and groups of other suites.
 fn own(s: &mut Session, kinds: &[i8]) -> anyhow::Result<ListConfigResourcesResponse> {
     let mut answer = s.quiet(1, &list(kinds))?;
     answer.config_resources.retain(|resource| {
@@ -54,7 +54,7 @@ fn own(s: &mut Session, kinds: &[i8]) -> anyhow::Result<ListConfigResourcesRespo
     Ok(answer)
 }
 
-/// Waits for the broker to have heard of a change.
+/// Waits until the broker has applied a change.
 fn until(s: &mut Session, done: impl Fn(&[String]) -> bool) {
     wait_until(PATIENCE, || {
         let answer = own(s, &[GROUP]).ok()?;

@@ -46,7 +46,7 @@ fn resource(resource_type: i8, name: &str, changes: &[Change<'_>]) -> AlterConfi
         .with_configs(configs)
 }
 
-/// An IncrementalAlterConfigs of one resource.
+/// Builds an IncrementalAlterConfigs request for one resource.
 pub(crate) fn change(
     resource_type: i8,
     name: &str,
@@ -76,7 +76,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         s.at(label, 4, of(kind, name, None))?;
     }
     s.at("brokers of the whole cluster", 4, of(BROKER, "", None).with_include_synonyms(true))?;
-    // Kafka has keys that klamm does not honour; those that both have must look alike.
+    // klamm supports a subset of Kafka's configs. Those in the subset must be described
+    // identically.
     for (label, synonyms) in [("a broker's keys", false), ("a broker's keys, with synonyms", true)] {
         let mut answer = s.quiet(4, &of(BROKER, "1", Some(BROKER_KEYS)).with_include_synonyms(synonyms))?;
         answer.results.iter_mut().for_each(|result| result.configs.sort_by(|a, b| a.name.cmp(&b.name)));
@@ -89,7 +90,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     legacy(s)
 }
 
-/// Keys of a broker whose defaults are Kafka's.
+/// Broker configs that have the same defaults as in Kafka.
 const BROKER_KEYS: &[&str] = &[
     "auto.create.topics.enable",
     "auto.leader.rebalance.enable",
@@ -206,7 +207,7 @@ fn topics(s: &mut Session) -> anyhow::Result<()> {
     shown(s, "what is left", "configs-a", &["segment.ms", "cleanup.policy"], "8000")
 }
 
-/// Records some keys once the broker shows `segment.ms` to be `until`.
+/// Waits until `segment.ms` equals `until`, then records the given configs.
 fn shown(s: &mut Session, label: &str, name: &str, keys: &[&str], until: &str) -> anyhow::Result<()> {
     let request = of(TOPIC, name, Some(keys)).with_include_synonyms(true);
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {
@@ -257,7 +258,7 @@ fn brokers(s: &mut Session) -> anyhow::Result<()> {
     told(s, "told: the default", key, Some("4096"))
 }
 
-/// Keys of a group, of which Kafka has more.
+/// A subset of Kafka's group configs.
 const GROUP_KEYS: &[&str] = &[
     "consumer.heartbeat.interval.ms",
     "consumer.session.timeout.ms",
@@ -308,7 +309,7 @@ fn groups(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Records a key of broker 1 once it has a value.
+/// Waits until a config of broker 1 has the expected value, then records it.
 fn told(s: &mut Session, label: &str, key: &str, until: Option<&str>) -> anyhow::Result<()> {
     let request = of(BROKER, "1", Some(&[key])).with_include_synonyms(true);
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {

@@ -1,5 +1,4 @@
-//! Consumer groups of the new protocol (KIP-848): what is refused, and that it leaves nothing
-//! behind.
+//! Consumer groups (KIP-848): invalid requests are rejected and leave no state behind.
 
 use klamm_wire::Uuid;
 use klamm_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
@@ -26,8 +25,8 @@ pub(crate) fn beat(name: &str, member: &str, epoch: i32) -> ConsumerGroupHeartbe
         .with_topic_partitions(None)
 }
 
-/// A member's first heartbeat. It subscribes to nothing: when an assignment is there is not what
-/// this is about.
+/// Builds a member's first heartbeat. The subscription is empty, so assignment timing has no
+/// effect.
 fn enter(name: &str, member: &str) -> ConsumerGroupHeartbeatRequest {
     beat(name, member, 0)
         .with_rebalance_timeout_ms(30_000)
@@ -92,7 +91,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     described(s, "described when empty")
 }
 
-/// What is no way to enter a group.
+/// Tests invalid joins.
 fn entrances(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let enter = || enter(NAME, "m-1");
     s.coordinate("")?;
@@ -116,7 +115,7 @@ fn entrances(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What may look wrong and is taken.
+/// Tests unusual joins that are accepted.
 fn odd_entrances(s: &mut Session) -> anyhow::Result<()> {
     for timeout in [0, -5, i32::MIN] {
         let name = format!("modern{timeout}");
@@ -128,7 +127,7 @@ fn odd_entrances(s: &mut Session) -> anyhow::Result<()> {
     s.coordinate(NAME).map(drop)
 }
 
-/// What a group with one member does not take.
+/// Tests the requests that a group with one member rejects.
 fn members(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let epoch = s.quiet(1, &enter(NAME, "m-1"))?.member_epoch;
     for by in [1, 100, -1] {

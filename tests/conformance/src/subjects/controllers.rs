@@ -1,4 +1,4 @@
-//! What the quorum's leader answers at its own listener (KIP-919), and what only brokers serve.
+//! Requests to the active controller's listener (KIP-919), including broker-only APIs.
 
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
@@ -54,8 +54,7 @@ fn described(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     for version in 1..=2 {
         let request = DescribeClusterRequest::default().with_endpoint_type(2);
         let mut answer = s.quiet(version, &request)?;
-        // Kafka's three nodes are brokers and controllers at once, klamm's controller is one of its
-        // own.
+        // Kafka's three nodes run in combined mode, whereas klamm has a dedicated controller.
         answer.brokers.retain(|controller| controller.broker_id.0 == leader);
         for controller in &mut answer.brokers {
             controller.broker_id = BrokerId(1);
@@ -153,8 +152,8 @@ fn registrations(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The voters of both are fixed (`kraft.version` 0). The leader itself is not among those that are
-/// named: Kafka's ends when it is.
+/// Tests voter changes on a static quorum (`kraft.version` 0). The requests never name the leader,
+/// because Kafka's leader would exit.
 fn voters(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     let asked =
         TopicData::default().with_topic_name(topic(METADATA)).with_partitions(vec![PartitionData::default()]);
@@ -196,7 +195,7 @@ fn voters(s: &mut Session, leader: i32) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The connection is closed on whoever asks a controller for what brokers do.
+/// Tests that a controller closes the connection on broker-only requests.
 fn of_brokers(s: &mut Session) -> anyhow::Result<()> {
     s.newest("metadata", MetadataRequest::default())?;
     s.newest("produce", ProduceRequest::default().with_acks(1))?;

@@ -1,5 +1,5 @@
-//! Log directories that get no new replicas (KIP-1066): who may cordon which, and what a broker
-//! without any other is still given.
+//! Cordoned log directories (KIP-1066): config validation, and replica placement when a broker's
+//! only directory is cordoned.
 
 use anyhow::Context as _;
 use klamm_wire::StrBytes;
@@ -31,7 +31,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     s.newest("cordon broker 1", change(BROKER, "1", &[(SET, KEY, Some("*"))]))?;
     let path = cordoned(s, true).context("the log directory is not cordoned")?;
     s.newest("its configuration", of(BROKER, "1", Some(&[KEY])).with_include_synonyms(true))?;
-    // The controller hears of it with the next heartbeat.
+    // The next broker heartbeat reports the change to the controller.
     let everywhere = || validate(vec![plain("cordons-b", 1, 3)]);
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {
         let answer = s.quiet(7, &everywhere()).ok()?;
@@ -48,10 +48,10 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         let answer = s.quiet(7, &everywhere()).ok()?;
         (answer.topics.first()?.error_code == 0).then_some(())
     });
-    may.context("a replica on every broker is still refused")
+    may.context("creating a topic with a replica on every broker is still rejected")
 }
 
-/// Waits until broker 1 says that its log directory is cordoned, or is not; the directory's path.
+/// Waits until broker 1 reports the expected cordon state, and returns the log directory's path.
 fn cordoned(s: &mut Session, is: bool) -> Option<StrBytes> {
     let request = DescribeLogDirsRequest::default().with_topics(Some(vec![]));
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {

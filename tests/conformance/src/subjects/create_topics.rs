@@ -1,4 +1,4 @@
-//! CreateTopics: what may be created, and what is said about the rest.
+//! CreateTopics: valid requests and validation errors.
 
 use klamm_wire::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
@@ -15,7 +15,7 @@ pub(crate) fn plain(name: &str, partitions: i32, replicas: i16) -> CreatableTopi
         .with_replication_factor(replicas)
 }
 
-/// A partition and its brokers.
+/// A partition index and its replicas.
 type Assigned<'a> = (i32, &'a [i32]);
 
 fn assigned(name: &str, partitions: &[Assigned<'_>]) -> CreatableTopic {

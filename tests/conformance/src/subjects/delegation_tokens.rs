@@ -1,5 +1,4 @@
-//! Delegation tokens (KIP-48, KIP-373): who gets them, how long they live, and who logs in with
-//! them.
+//! Delegation tokens (KIP-48, KIP-373): creation, lifetime and authentication.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -19,7 +18,7 @@ use crate::Session;
 use crate::login::Login;
 use crate::session::{hours, text};
 
-/// Everybody logs in, the brokers too: they are `node`, who may do everything.
+/// All connections use SASL. The brokers authenticate as the super user `node`.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"),
     ("inter.broker.listener.name", "PLAINTEXT"),
@@ -72,10 +71,10 @@ fn create(
         answer.token_id = text(&format!("{} characters", answer.token_id.len()));
         answer.hmac = format!("{} bytes", answer.hmac.len()).into();
     })?;
-    answer.context("no answer")
+    answer.context("no response")
 }
 
-/// The token that is left for the other steps: alice's, which bob can renew.
+/// Tests token creation. Returns the token for later steps, which alice owns and bob can renew.
 fn created(s: &mut Session) -> anyhow::Result<CreateDelegationTokenResponse> {
     let renewer = |kind, name| {
         CreatableRenewers::default().with_principal_type(text(kind)).with_principal_name(text(name))
@@ -112,9 +111,9 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
             .with_owners(owners.map(|owners| owners.iter().map(owner).collect()))
     };
     s.log_in(user("node"));
-    // Eight of alice's, and two that the node made for others.
+    // Eight tokens of alice, and two that `node` created for other users.
     let all = wait_until(PATIENCE, || (s.quiet(3, &of(None)).ok()?.tokens.len() == 10).then_some(()));
-    all.context("the broker does not get to know all tokens")?;
+    all.context("timed out waiting for the broker to list all tokens")?;
     let mut describe = |label: &str, version: i16, request: DescribeDelegationTokenRequest| {
         s.part(label, version, &request, |answer| {
             for token in &mut answer.tokens {
@@ -174,12 +173,12 @@ fn expire(s: &mut Session, label: &str, version: i16, hmac: &Bytes, period_ms: i
     Ok(())
 }
 
-/// Waits until the controller says this to somebody who cannot renew a token.
+/// Waits until a renewal by a principal that is not a renewer fails with the expected error.
 fn until(s: &mut Session, hmac: &Bytes, said: ErrorCode) -> anyhow::Result<()> {
     s.log_in(user("node"));
     let request = RenewDelegationTokenRequest::default().with_hmac(hmac.clone()).with_renew_period_ms(-1);
     let found = wait_until(PATIENCE, || (s.quiet(2, &request).ok()?.error_code == said.code()).then_some(()));
-    found.with_context(|| format!("the controller does not say {said:?}"))
+    found.with_context(|| format!("timed out waiting for the controller to return {said:?}"))
 }
 
 fn renewed(s: &mut Session, token: &CreateDelegationTokenResponse) -> anyhow::Result<()> {
@@ -204,7 +203,7 @@ fn token(token: &CreateDelegationTokenResponse) -> Login {
     Login::Token { id: token.token_id.to_string(), hmac: token.hmac.to_vec() }
 }
 
-/// Waits until the broker has heard of a change of a token, which whoever asks can see.
+/// Waits until the broker has applied a change to a token that the current principal can describe.
 fn known(
     s: &mut Session,
     token: &CreateDelegationTokenResponse,
@@ -215,7 +214,7 @@ fn known(
         let tokens = s.quiet(3, &all).ok()?.tokens;
         tokens.iter().any(|known| known.hmac == token.hmac && is_so(known)).then_some(())
     });
-    found.context("the broker does not hear of the token's change")
+    found.context("timed out waiting for the broker to apply the token change")
 }
 
 fn used(s: &mut Session, alices: &CreateDelegationTokenResponse) -> anyhow::Result<()> {

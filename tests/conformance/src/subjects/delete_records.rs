@@ -1,4 +1,4 @@
-//! DeleteRecords, and what is there afterwards.
+//! DeleteRecords and its effect on the log.
 
 use klamm_wire::messages::DeleteRecordsRequest;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};

@@ -55,7 +55,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     }
     s.at("cut off in the middle", 2, elect(PREFERRED, Some(&[("elect-a", &[i32::MAX, i32::MIN])])))?;
 
-    // Another order of the same replicas takes effect at once and leaves the leader where it is.
+    // Reordering the same replicas completes immediately and keeps the leader.
     s.quiet(0, &in_earnest(&[("elect-a", 0, Some(&[2, 1, 3])), ("elect-a", 1, Some(&[3, 1, 2]))]))?;
     until(s, "elect-a", 0, "leader 1 epoch 0 replicas [2, 1, 3] isr [1, 2, 3]")?;
     s.at("unclean, where there is a leader", 2, elect(UNCLEAN, Some(&[("elect-a", &[0, 1])])))?;
@@ -63,7 +63,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     until(s, "elect-a", 0, "leader 2 epoch 1 replicas [2, 1, 3] isr [1, 2, 3]")?;
     s.at("in earnest, once more", 2, elect(PREFERRED, Some(&[("elect-a", &[0])])))?;
     let mut everywhere = s.quiet(2, &elect(PREFERRED, None))?;
-    // There are topics of other subjects, and those where nothing was done are named too.
+    // The response also lists the topics of other suites, even where no election took place.
     everywhere.replica_election_results.retain(|topic| &*topic.topic.0 == "elect-a");
     s.note("everywhere", &everywhere);
     until(s, "elect-a", 1, "leader 3 epoch 1 replicas [3, 1, 2] isr [1, 2, 3]")?;

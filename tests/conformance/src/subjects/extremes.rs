@@ -1,5 +1,4 @@
-//! Numbers and texts at the ends of what they can be: times that are negative, ids that nobody was
-//! given, epochs from the future.
+//! Boundary values: negative times, unassigned ids and future epochs.
 
 use klamm_wire::BatchBuilder;
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
@@ -74,7 +73,7 @@ fn fetched(s: &mut Session, to: To<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// ListOffsets and DeleteRecords.
+/// Tests ListOffsets and DeleteRecords.
 fn asked(s: &mut Session) -> anyhow::Result<()> {
     let list = |timestamp: i64, epoch: i32| {
         let asked =
@@ -138,7 +137,7 @@ fn committed(s: &mut Session) -> anyhow::Result<()> {
         }
         request
     };
-    // The bound is one of characters, as Java counts them: the third of these takes two each.
+    // The limit counts UTF-16 code units, as Java does. The third character takes two.
     for (label, part, most) in
         [("one byte", "x", 4096), ("two bytes", "\u{e9}", 4096), ("four", "\u{1F600}", 2048)]
     {

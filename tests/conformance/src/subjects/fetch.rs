@@ -8,7 +8,7 @@ use super::records::{To, batch, build};
 use crate::Session;
 use crate::session::{text, topic};
 
-/// One partition in a request.
+/// Builds one partition of a Fetch request.
 pub(crate) fn partition(index: i32, offset: i64) -> FetchPartition {
     FetchPartition::default()
         .with_partition(index)
@@ -19,7 +19,7 @@ pub(crate) fn partition(index: i32, offset: i64) -> FetchPartition {
         .with_log_start_offset(-1)
 }
 
-/// A consumer's request that does not wait.
+/// Builds a consumer's Fetch request that does not wait.
 pub(crate) fn request(version: i16, to: To<'_>, partitions: Vec<FetchPartition>) -> FetchRequest {
     let asked = FetchTopic::default().with_partitions(partitions);
     let asked = if version < 13 { asked.with_topic(topic(to.0)) } else { asked.with_topic_id(to.1) };

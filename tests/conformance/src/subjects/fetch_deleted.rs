@@ -1,4 +1,4 @@
-//! Fetches from topics that are deleted, and made anew.
+//! Fetching from deleted and recreated topics.
 
 use klamm_wire::Uuid;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
@@ -10,7 +10,7 @@ use crate::Session;
 use crate::session::topic;
 
 const NAME: &str = "fetch-deleted";
-/// Led by the broker that is asked, and by another.
+/// Partitions led by the broker under test, and one led by another broker.
 const PARTITIONS: &[&[i32]] = &[&[1], &[1], &[2]];
 
 fn delete(s: &mut Session) -> anyhow::Result<()> {

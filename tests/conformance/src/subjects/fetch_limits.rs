@@ -1,5 +1,5 @@
-//! Where the answers to fetches end: at their byte limits, in the middle of a batch; and whose turn
-//! it is then.
+//! Fetch byte limits: truncation in the middle of a batch, and the rotation of partitions in a
+//! session.
 
 use klamm_wire::messages::fetch_request::{FetchPartition, ForgottenTopic};
 use klamm_wire::messages::{FetchRequest, FetchResponse};
@@ -9,8 +9,8 @@ use super::fetch::{partition, request};
 use super::records::{To, batch};
 use crate::Session;
 
-/// One partition of an answer: what it says, the offsets of the whole batches, and how many bytes
-/// of another lie behind them.
+/// Summarizes a partition's response: its error, the offsets of complete batches, and the size of a
+/// trailing partial batch.
 pub(super) fn one(index: i32, error: i16, records: Option<bytes::Bytes>) -> String {
     let mut batches = BatchIter::new(records.unwrap_or_default());
     let offsets: Vec<i64> =
@@ -19,13 +19,13 @@ pub(super) fn one(index: i32, error: i16, records: Option<bytes::Bytes>) -> Stri
     format!("partition {index}: {error}, batches at {offsets:?} and {} bytes", batches.rest().len())
 }
 
-/// The partitions of an answer, in its order.
+/// Summarizes the partitions of a response, in order.
 pub(super) fn told(answer: &FetchResponse) -> Vec<String> {
     let partitions = answer.responses.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|p| one(p.partition_index, p.error_code, p.records.clone())).collect()
 }
 
-/// Sends a fetch, and records what its answer holds.
+/// Sends a fetch and records a summary of the response.
 fn note(s: &mut Session, label: &str, version: i16, request: &FetchRequest) -> anyhow::Result<FetchResponse> {
     let answer: FetchResponse = s.quiet(version, request)?;
     s.note(label, &told(&answer));
@@ -68,7 +68,7 @@ fn limits(s: &mut Session, a: To<'_>) -> anyhow::Result<()> {
     note(s, "unknown ones come last", 18, &request(18, a, unknown)).map(drop)
 }
 
-/// A session keeps its order, and moves to its end only what gave records.
+/// Tests that a session moves a partition to the end of its order only when it returned records.
 fn turns(s: &mut Session, a: To<'_>) -> anyhow::Result<()> {
     for version in [12, 18] {
         let in_session = |partitions: Vec<FetchPartition>, id, epoch| {
@@ -103,7 +103,7 @@ fn turns(s: &mut Session, a: To<'_>) -> anyhow::Result<()> {
                 }
             }
         }
-        // One that is forgotten and comes again is the last.
+        // A partition that is forgotten and added again comes last.
         let topic = in_session(vec![partition(2, 0)], id, 10).topics.remove(0);
         let forgotten = ForgottenTopic::default()
             .with_topic(topic.topic)

@@ -1,10 +1,10 @@
-//! Fetch sessions where the cache has fewer slots than parts.
+//! Fetch sessions when the cache has fewer slots than shards.
 
 use super::fetch::{partition, request};
 use super::records::To;
 use crate::Session;
 
-/// Each eighth of the cache has an eighth of the slots.
+/// Each of the cache's eight shards gets an eighth of the slots.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[("max.incremental.fetch.session.cache.slots", "7")];
 
 pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {

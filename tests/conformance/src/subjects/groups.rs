@@ -1,4 +1,4 @@
-//! The life of classic groups: members come, go, are replaced and fenced.
+//! The lifecycle of classic groups: members join, leave, and are replaced and fenced.
 
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
@@ -11,7 +11,7 @@ use klamm_wire::messages::{
 use crate::Session;
 use crate::session::{BLOB, group, text};
 
-/// A consumer's join with one protocol.
+/// Builds a consumer's JoinGroup request with one protocol.
 pub(super) fn join(version: i16, name: &str, member: &str) -> JoinGroupRequest {
     join_with(version, name, member, &["range"])
 }
@@ -61,7 +61,7 @@ pub(crate) fn leave(version: i16, name: &str, member: &str) -> LeaveGroupRequest
     request.with_members(vec![MemberIdentity::default().with_member_id(text(member))])
 }
 
-/// Joins a group of which this is the only member; its id, shown as `<WORD>`.
+/// Joins a group as its only member. Returns the member id, which is masked in the transcript.
 pub(super) fn alone(s: &mut Session, name: &str, word: &str) -> anyhow::Result<String> {
     let answer = s.quiet(3, &join(3, name, ""))?;
     anyhow::ensure!(answer.error_code == 0, "cannot join {name}: {answer:?}");
@@ -87,12 +87,13 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     listings(s)
 }
 
-/// One member joins, syncs, beats and leaves.
+/// Tests one member that joins, syncs, heartbeats and leaves.
 fn life(s: &mut Session, version: i16) -> anyhow::Result<()> {
     let name = &format!("life-{version}")[..];
     s.coordinate(name)?;
     let label = |what: &str| format!("v{version}: {what}");
-    // The member's id is only known once the answer has been recorded: this answer shows it masked.
+    // The member id is not known until the response has been recorded, so this response has the
+    // generic mask.
     let first = s.at(&label("join without a member id"), version, join(version, name, ""))?;
     let mut member = named(s, first.as_ref(), &format!("member {version}"));
     if version >= 4 {
@@ -134,7 +135,7 @@ fn life(s: &mut Session, version: i16) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Requests to a broker that does not coordinate the group.
+/// Tests requests to a broker that is not the group's coordinator.
 fn elsewhere(s: &mut Session) -> anyhow::Result<()> {
     let name = "elsewhere";
     s.coordinate(name)?;
@@ -150,7 +151,7 @@ fn elsewhere(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A second member comes and goes.
+/// Tests a second member that joins and leaves.
 fn two_members(s: &mut Session) -> anyhow::Result<()> {
     let name = "two";
     s.coordinate(name)?;
@@ -282,7 +283,7 @@ fn refusals(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Members with an instance id.
+/// Tests static membership.
 fn fixed_members(s: &mut Session) -> anyhow::Result<()> {
     let name = "fixed";
     s.coordinate(name)?;
@@ -324,8 +325,7 @@ fn fixed_members(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What becomes of the requests that a member has waiting when it is removed, or sends another over
-/// a new connection.
+/// Tests the pending requests of a member that is removed, or that resends on a new connection.
 fn gone_while_waiting(s: &mut Session) -> anyhow::Result<()> {
     let name = "gone";
     s.coordinate(name)?;
@@ -354,7 +354,7 @@ fn gone_while_waiting(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits until a group has another member than `first`, and says which.
+/// Waits until the group has a member other than `first`, and returns its id.
 fn another_member(s: &mut Session, name: &str, first: &str) -> anyhow::Result<String> {
     let describe = DescribeGroupsRequest::default().with_groups(vec![group(name)]);
     let other = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
@@ -365,7 +365,7 @@ fn another_member(s: &mut Session, name: &str, first: &str) -> anyhow::Result<St
 }
 
 fn listings(s: &mut Session) -> anyhow::Result<()> {
-    // All on one broker: the listing of a group does not depend on who coordinates it.
+    // Use one broker throughout: a group is listed the same way by any coordinator.
     let name = "listed";
     s.coordinate(name)?;
     let member = alone(s, name, "listed member")?;
@@ -376,7 +376,7 @@ fn listings(s: &mut Session) -> anyhow::Result<()> {
             s.note(&format!("list: {label}, v{version}"), &answer);
             Ok(())
         };
-    // A coordinator lists what its log has committed.
+    // A coordinator lists only committed state.
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {
         let answer = s.quiet(5, &ListGroupsRequest::default()).ok()?;
         answer.groups.iter().any(|found| &*found.group_id.0 == name).then_some(())

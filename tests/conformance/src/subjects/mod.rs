@@ -1,4 +1,4 @@
-//! What is asked, a file a subject.
+//! The conformance suites, one per file.
 
 mod acls;
 mod api_versions;
@@ -53,18 +53,18 @@ mod transactions;
 
 use crate::Session;
 
-/// A conversation about one thing.
+/// A sequence of requests that tests one feature.
 #[derive(Debug, Clone, Copy)]
 pub struct Subject {
-    /// Its name, which is its file's too.
+    /// The name of the suite and of its golden file.
     pub name: &'static str,
-    /// What its clusters are started with, besides [`crate::PROPERTIES`].
+    /// Server properties in addition to [`crate::PROPERTIES`].
     pub properties: &'static [(&'static str, &'static str)],
     pub(crate) run: fn(&mut Session) -> anyhow::Result<()>,
 }
 
 impl Subject {
-    /// Who begins the conversation, with their password, where one has to log in.
+    /// Returns the initial user name and password, if the client listener requires SASL.
     pub fn user(&self) -> Option<(&'static str, &'static str)> {
         let asks = |(key, value): &(&str, &str)| {
             *key == "listener.security.protocol.map" && value.contains("PLAINTEXT:SASL_PLAINTEXT")
@@ -77,8 +77,7 @@ const fn plain(name: &'static str, run: fn(&mut Session) -> anyhow::Result<()>) 
     Subject { name, properties: &[], run }
 }
 
-/// Every subject. Each has topics and groups of its own, so that they do not disturb one another in
-/// one cluster.
+/// All suites. Each uses its own topics and groups, so that they can share a cluster.
 pub const SUBJECTS: &[Subject] = &[
     plain("api_versions", api_versions::run),
     plain("cluster", cluster::run),

@@ -1,4 +1,4 @@
-//! What is said to clients that log in with tokens that nobody has signed.
+//! SASL/OAUTHBEARER with unsecured JWTs.
 
 use anyhow::{Context as _, bail};
 use base64::Engine as _;
@@ -121,12 +121,14 @@ fn messages(s: &mut Session, good: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Logs in with these messages, and records what is answered to each.
+/// Sends these SASL messages and records the response to each.
 fn say(s: &mut Session, label: &str, messages: &[&str]) -> anyhow::Result<()> {
-    let address = s.login_address.clone().context("there is no listener to log in at")?;
+    let address = s.login_address.clone().context("the cluster has no SASL listener")?;
     let mut connection = Connection::open(&address)?;
     let handshake = SaslHandshakeRequest::default().with_mechanism(text("OAUTHBEARER"));
-    let Outcome::Answer(answer) = connection.ask(1, &handshake)? else { bail!("no answer to SaslHandshake") };
+    let Outcome::Answer(answer) = connection.ask(1, &handshake)? else {
+        bail!("no response to SaslHandshake")
+    };
     anyhow::ensure!(answer.error_code == 0, "OAUTHBEARER is not enabled: {answer:?}");
     let mut said = Vec::new();
     for message in messages {

@@ -142,7 +142,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     deletions(s)
 }
 
-/// Topics that are named by their ids, as from version 10 on.
+/// Tests topic ids, which replace topic names in version 10.
 fn by_id(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let name = "committing-by-id";
     s.coordinate(name)?;

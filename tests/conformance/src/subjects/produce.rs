@@ -1,4 +1,4 @@
-//! Produce: acks, and all that a batch can be.
+//! Produce: acks and batch validation.
 
 use bytes::{Bytes, BytesMut};
 use klamm_wire::{BatchBuilder, Compression, Uuid};
@@ -113,7 +113,7 @@ fn codecs(s: &mut Session, a: To<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Topics of other kinds.
+/// Tests topics with non-default configs.
 fn kinds(s: &mut Session) -> anyhow::Result<()> {
     let compacted =
         To("produce-compacted", s.create("produce-compacted", &[&[1, 2]], &[("cleanup.policy", "compact")])?);

@@ -1,5 +1,5 @@
-//! Records that a topic does not take: too large once they are decompressed, in LZ4 frames of
-//! another kind, without a key and too old.
+//! Rejected records: too large after decompression, in unsupported LZ4 frames, without a key, or
+//! too old.
 
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -13,7 +13,7 @@ use crate::session::{text, topic};
 
 const LIMIT: &str = "max.decompressed.message.bytes";
 
-/// Records with values of these sizes.
+/// Builds a batch with values of the given sizes.
 fn sized(codec: Compression, sizes: &[usize]) -> RecordBatch {
     let mut builder = BatchBuilder::new().compression(codec, None);
     for size in sizes {
@@ -45,7 +45,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     keyless(s)
 }
 
-/// The limit is lowered below what is in the log.
+/// Tests lowering the limit below the size of records already in the log.
 fn lowered(s: &mut Session) -> anyhow::Result<()> {
     const NAME: &str = "fetch-refused-c";
     let c = To(NAME, s.create(NAME, &[&[1]], &[])?);
@@ -62,7 +62,7 @@ fn lowered(s: &mut Session) -> anyhow::Result<()> {
         let answer = s.quiet(13, &request).ok()?;
         (answer.responses[0].partition_responses[0].error_code != 0).then_some(())
     });
-    anyhow::ensure!(refused.is_some(), "the limit is not heeded");
+    anyhow::ensure!(refused.is_some(), "timed out waiting for the new limit to take effect");
     for timestamp in [THEN, THEN + 1, -3] {
         let asked = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);
         let asked = ListOffsetsTopic::default().with_name(topic(NAME)).with_partitions(vec![asked]);
@@ -72,7 +72,7 @@ fn lowered(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// LZ4 frames: the byte of flags lies behind the magic number.
+/// Tests LZ4 frame flags. The flag byte follows the magic number.
 fn frames(s: &mut Session) -> anyhow::Result<()> {
     let d = To("fetch-refused-d", s.create("fetch-refused-d", &[&[1]], &[])?);
     s.on(1);
@@ -85,7 +85,7 @@ fn frames(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A compacted topic gets records that are without a key, or too old, or both.
+/// Tests a compacted topic with records that have no key, are too old, or both.
 fn keyless(s: &mut Session) -> anyhow::Result<()> {
     let limits = [("cleanup.policy", "compact"), ("message.timestamp.before.max.ms", "86400000")];
     let e = To("fetch-refused-e", s.create("fetch-refused-e", &[&[1]], &limits)?);

@@ -31,7 +31,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
             .with_transaction_timeout_ms(60_000)
     })?;
 
-    // Ids nobody else is given: what is recorded does not depend on what was asked before.
+    // Use producer ids that are never allocated, so that earlier requests cannot affect the
+    // transcript.
     let producer = 1_000_000;
     let send = |epoch: i16, sequence: i32, count: usize| {
         build(BatchBuilder::new().producer(producer, epoch, sequence), count).to_bytes()

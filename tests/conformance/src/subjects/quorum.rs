@@ -1,4 +1,4 @@
-//! DescribeQuorum: who votes, as far as that does not depend on how many do.
+//! DescribeQuorum, limited to what does not depend on the number of voters.
 
 use klamm_wire::Uuid;
 use klamm_wire::messages::add_raft_voter_request::Listener;
@@ -21,8 +21,8 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     let metadata = "__cluster_metadata";
     for version in 0..=2 {
         let mut answer = s.quiet(version, &describe(&[(metadata, &[0])]))?;
-        // Kafka's three nodes are brokers and controllers at once, klamm's controller is one of its
-        // own: the leader has to do.
+        // Kafka's three nodes run in combined mode, whereas klamm has a dedicated controller.
+        // Compare only the leader.
         let leader = answer.topics.first().and_then(|topic| topic.partitions.first()).map(|p| p.leader_id);
         for partition in answer.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             partition.current_voters.retain(|voter| Some(voter.replica_id) == leader);
@@ -40,7 +40,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
         answer.nodes.retain(|node| Some(node.node_id) == leader);
         for node in &mut answer.nodes {
             node.node_id = BrokerId(1);
-            // Where it listens is its own.
+            // Listeners differ between clusters.
             node.listeners.clear();
         }
         s.note(&format!("the leader, v{version}"), &answer);
@@ -54,7 +54,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     change(s)
 }
 
-/// The voters of both are fixed (`kraft.version` 0).
+/// Tests voter changes on a static quorum (`kraft.version` 0).
 fn change(s: &mut Session) -> anyhow::Result<()> {
     let directory = Uuid::from_u128(7);
     let listener = |name: &str| Listener::default().with_name(text(name)).with_host(text("h")).with_port(9);

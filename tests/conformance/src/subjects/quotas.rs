@@ -1,4 +1,4 @@
-//! Client quotas: what may be set, how it is described, and what counts against it.
+//! Client quotas: validation, description and enforcement.
 
 use klamm_wire::BatchBuilder;
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
@@ -15,7 +15,7 @@ use crate::session::{text, topic};
 
 type Part<'a> = (&'a str, Option<&'a str>);
 
-/// A type, how it is matched, and the name that it is matched with.
+/// An entity type, a match type and the name to match.
 type Filter<'a> = (&'a str, i8, Option<&'a str>);
 
 /// A key and its value; `None` removes it.
@@ -104,7 +104,7 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     for (at, (label, parts)) in set.iter().enumerate() {
         s.newest(&format!("set: {label}"), alter(parts, &rate(1e6 + at as f64)))?;
     }
-    // What comes behind it in the metadata is known: so is it.
+    // Metadata is applied in order, so the quotas are visible once this topic is.
     s.create("quota-known", &[&[1, 2, 3]], &[])?;
     let filters: &[(&str, &[Filter<'_>])] = &[
         ("everything", &[]),
@@ -135,8 +135,8 @@ fn described(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The first request that is counted is over its quota by what it has beyond ten seconds' worth:
-/// just how long it is tells what is counted.
+/// Tests which bytes count against a quota. The first request exceeds the quota by its size minus
+/// ten seconds' allowance, so the throttle time reveals the counted size.
 fn counted(s: &mut Session) -> anyhow::Result<()> {
     let me: &[Part<'_>] = &[("client-id", Some("conformance"))];
     let id = s.create("quota-fetched", &[&[1]], &[])?;
@@ -178,7 +178,7 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
             ],
         ),
     )?;
-    // The controller knows it too by then.
+    // Once this topic exists, the controller has applied the quota too.
     s.create("quota-debt", &[&[1]], &[])?;
     s.on(1);
     let create = |name: &str, partitions: i32| {
@@ -191,7 +191,7 @@ fn counted(s: &mut Session) -> anyhow::Result<()> {
             .with_timeout_ms(30_000)
             .with_validate_only(true)
     };
-    // The connection that is told to wait is one of its own.
+    // Use a separate connection for the throttled request.
     s.quiet(7, &create("quota-many", 200))?;
     let refused = s.begin(7, &create("quota-one", 1))?;
     s.finish_one("in debt", refused)?;

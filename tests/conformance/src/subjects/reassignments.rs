@@ -1,5 +1,4 @@
-//! AlterPartitionReassignments and ListPartitionReassignments; the throttles that keep a move from
-//! ending.
+//! AlterPartitionReassignments and ListPartitionReassignments, and replication throttles.
 
 use anyhow::Context as _;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
@@ -22,7 +21,7 @@ const BROKER: i8 = 4;
 /// A topic, and some of its partitions.
 pub(super) type Partitions<'a> = (&'a str, &'a [i32]);
 
-/// A topic, a partition, and where its replicas shall be; `None` cancels.
+/// A topic, a partition and its target replicas. `None` cancels the reassignment.
 type Target<'a> = (&'a str, i32, Option<&'a [i32]>);
 
 pub(super) fn in_earnest(targets: &[Target<'_>]) -> AlterPartitionReassignmentsRequest {
@@ -46,8 +45,7 @@ fn list(topics: Option<&[Partitions<'_>]>) -> ListPartitionReassignmentsRequest 
     ListPartitionReassignmentsRequest::default().with_timeout_ms(30_000).with_topics(topics)
 }
 
-/// One partition as a broker's metadata has it: leader, epoch, replicas, and the ISR in order of
-/// ids.
+/// Describes a partition from the broker's metadata: leader, epoch, replicas and sorted ISR.
 pub(super) fn state(s: &mut Session, name: &str, index: i32) -> Option<String> {
     let metadata = s.metadata(name).ok()?;
     let partitions = &metadata.topics.first()?.partitions;
@@ -63,7 +61,7 @@ pub(super) fn state(s: &mut Session, name: &str, index: i32) -> Option<String> {
     ))
 }
 
-/// Waits until every broker's metadata has a partition so.
+/// Waits until every broker reports the expected partition state.
 pub(super) fn until(s: &mut Session, name: &str, index: i32, wanted: &str) -> anyhow::Result<()> {
     for broker in [2, 3, 1] {
         s.on(broker);
@@ -72,7 +70,7 @@ pub(super) fn until(s: &mut Session, name: &str, index: i32, wanted: &str) -> an
             last = state(s, name, index);
             (last.as_deref() == Some(wanted)).then_some(())
         })
-        .with_context(|| format!("{name}-{index} at {broker} is {last:?}, not {wanted}"))?;
+        .with_context(|| format!("{name}-{index} on broker {broker} is {last:?}, expected {wanted}"))?;
     }
     Ok(())
 }
@@ -118,7 +116,7 @@ fn unregister(id: i32) -> UnregisterBrokerRequest {
     UnregisterBrokerRequest::default().with_broker_id(BrokerId(id))
 }
 
-/// What changes nothing.
+/// Tests requests that change nothing.
 fn refused(s: &mut Session) -> anyhow::Result<()> {
     let cases: &[(&str, &[Target<'_>])] = &[
         ("nothing", &[]),
@@ -154,7 +152,7 @@ fn refused(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Moves that have nothing to wait for.
+/// Tests reassignments that complete without throttling.
 fn moved(s: &mut Session) -> anyhow::Result<()> {
     let steps: &[(&[i32], &str)] = &[
         (&[2, 1], "leader 1 epoch 0 replicas [2, 1] isr [1, 2]"),
@@ -172,8 +170,8 @@ fn moved(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A move that cannot end: there is more to send than one fetch holds, and a byte a second to send
-/// it with.
+/// Tests a reassignment that cannot complete: the data exceeds one fetch, and the throttle is one
+/// byte per second.
 fn under_way(s: &mut Session) -> anyhow::Result<()> {
     const LEADER: &str = "leader.replication.throttled.rate";
     const FOLLOWER: &str = "follower.replication.throttled.rate";
@@ -197,7 +195,7 @@ fn under_way(s: &mut Session) -> anyhow::Result<()> {
         let request = set(s, kind, name, key, value);
         s.at(&format!("{key} of {name:?} to {value:?}"), 1, request)?;
     }
-    // Who knows this topic knows what was set before.
+    // A broker that has this topic has also applied the earlier config changes.
     s.create("move-c", &[&[1]], &[])?;
     for name in ["1", ""] {
         let resource = DescribeConfigsResource::default()

@@ -1,4 +1,4 @@
-//! Batches to send, good and bad.
+//! Builders for valid and invalid record batches.
 
 use bytes::{Bytes, BytesMut};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
@@ -8,15 +8,15 @@ use klamm_wire::{BatchBuilder, RecordBatch, Uuid};
 use crate::Session;
 use crate::session::topic;
 
-/// A time long ago.
+/// A fixed timestamp in the past.
 pub(crate) const THEN: i64 = 1_600_000_000_000;
 
-/// `count` small records from [`THEN`] on, a second apart.
+/// Builds `count` small records, one second apart, starting at [`THEN`].
 pub(super) fn batch(count: usize) -> RecordBatch {
     build(BatchBuilder::new(), count)
 }
 
-/// As [`batch`], from a builder that knows more.
+/// Like [`batch`], but uses a preconfigured builder.
 pub(super) fn build(mut builder: BatchBuilder, count: usize) -> RecordBatch {
     for (index, timestamp) in (0..count).zip((THEN..).step_by(1000)) {
         let value = format!("value {index}");
@@ -25,7 +25,7 @@ pub(super) fn build(mut builder: BatchBuilder, count: usize) -> RecordBatch {
     builder.build().expect("the codecs are built in")
 }
 
-/// Changes bytes of a batch and gives it a right CRC again.
+/// Overwrites bytes of a batch and recomputes its CRC.
 pub(super) fn patched(batch: &RecordBatch, at: usize, bytes: &[u8]) -> Bytes {
     let mut out = BytesMut::from(&batch.to_bytes()[..]);
     out[at..at + bytes.len()].copy_from_slice(bytes);
@@ -34,19 +34,19 @@ pub(super) fn patched(batch: &RecordBatch, at: usize, bytes: &[u8]) -> Bytes {
     out.freeze()
 }
 
-/// Changes bytes of a batch and nothing else.
+/// Overwrites bytes of a batch without updating its CRC.
 pub(super) fn damaged(batch: &RecordBatch, at: usize, bytes: &[u8]) -> Bytes {
     let mut out = BytesMut::from(&batch.to_bytes()[..]);
     out[at..at + bytes.len()].copy_from_slice(bytes);
     out.freeze()
 }
 
-/// Where to: a topic by name and by id.
+/// A topic's name and id.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct To<'a>(pub(crate) &'a str, pub(crate) Uuid);
 
 impl To<'_> {
-    /// A request to one partition.
+    /// Builds a Produce request for one partition.
     pub(crate) fn produce(
         self,
         version: i16,
@@ -57,7 +57,7 @@ impl To<'_> {
         self.partitions(version, acks, vec![(partition, records)])
     }
 
-    /// A request to several partitions.
+    /// Builds a Produce request for several partitions.
     pub(crate) fn partitions(
         self,
         version: i16,
@@ -73,7 +73,7 @@ impl To<'_> {
         ProduceRequest::default().with_acks(acks).with_timeout_ms(10_000).with_topic_data(vec![to])
     }
 
-    /// Sends a batch in the newest version and records the answer.
+    /// Produces a batch in the newest version and records the response.
     pub(super) fn send(
         self,
         s: &mut Session,
@@ -83,7 +83,7 @@ impl To<'_> {
         s.at(label, 13, self.produce(13, -1, 0, Some(records)))
     }
 
-    /// Sends a batch whose answer nobody looks at.
+    /// Produces a batch without recording the response.
     pub(super) fn fill(self, s: &mut Session, partition: i32, records: Bytes) -> anyhow::Result<()> {
         s.quiet(13, &self.produce(13, -1, partition, Some(records))).map(drop)
     }

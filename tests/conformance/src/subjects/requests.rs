@@ -1,4 +1,4 @@
-//! The requests that subjects are made of, for walks that ask them in another order.
+//! The suites' request builders, re-exported for random walks.
 
 pub(crate) use super::configs::{Change, DELETE, GROUP, SET, TOPIC, change, of as configs};
 pub(crate) use super::consumer_groups::beat as consumer_beat;

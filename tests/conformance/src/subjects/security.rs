@@ -1,5 +1,5 @@
-//! ACLs, SCRAM credentials and delegation tokens, of a cluster without an authorizer whose
-//! listeners are plain.
+//! ACLs, SCRAM credentials and delegation tokens on a cluster with plaintext listeners and no
+//! authorizer.
 
 use klamm_wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
@@ -31,7 +31,7 @@ const ALLOW: i8 = 3;
 const TOPIC: i8 = 2;
 
 fn acls(s: &mut Session) -> anyhow::Result<()> {
-    // What tools ask for: any resource, pattern, operation and permission.
+    // The filter that tools send: any resource, pattern, operation and permission.
     let any = || {
         DescribeAclsRequest::default()
             .with_resource_type_filter(1)

@@ -1,5 +1,5 @@
-//! Dead-letter queues of share groups (KIP-1191): how they are set up, what they are told of
-//! records that were given up, and what becomes of these where there is no queue to tell.
+//! Dead-letter queues of share groups (KIP-1191): configuration, the records written to them, and
+//! the behaviour when no queue is usable.
 
 use anyhow::Context as _;
 use klamm_tests::{PATIENCE, wait_until};
@@ -47,7 +47,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     made(s, &mut group)
 }
 
-/// What may be set, and what is shown of it.
+/// Tests altering and describing the dead-letter queue configs.
 fn keys(s: &mut Session) -> anyhow::Result<()> {
     let long = "x".repeat(250);
     let cases: &[(&str, i8, &str, Change<'_>)] = &[
@@ -95,8 +95,7 @@ struct Group<'a> {
 }
 
 impl Group<'_> {
-    /// Changes keys of the group, and waits until the leader has heard of it: by the time it has
-    /// waited in vain for records.
+    /// Alters the group's configs. An empty fetch then gives the leader time to apply them.
     fn set(&mut self, s: &mut Session, keys: &[(&str, &str)]) -> anyhow::Result<()> {
         let keys: Vec<Change<'_>> = keys.iter().map(|(key, value)| (SET, *key, Some(*value))).collect();
         s.quiet(1, &change(GROUP, NAME, &keys))?;
@@ -111,7 +110,7 @@ impl Group<'_> {
         Ok(())
     }
 
-    /// Takes what there is in a partition, and says something of it.
+    /// Acquires the available records of a partition and acknowledges them.
     fn take(
         &mut self,
         s: &mut Session,
@@ -124,8 +123,8 @@ impl Group<'_> {
         self.member.send(s, label, request)
     }
 
-    /// Waits until nothing of a partition is left to do, and records how the coordinator tells
-    /// that.
+    /// Waits until a partition has no outstanding records, and records the offsets that the
+    /// coordinator reports.
     fn done(&self, s: &mut Session, label: &str, partition: i32) -> anyhow::Result<()> {
         let asked = DescribeShareGroupOffsetsRequestTopic::default()
             .with_topic_name(topic(TOPIC))
@@ -141,14 +140,15 @@ impl Group<'_> {
             (partition.lag == 0).then_some(partition)
         });
         s.on(1);
-        let done =
-            done.with_context(|| format!("{label}: the group is not done with partition {partition}"))?;
+        let done = done.with_context(|| {
+            format!("{label}: timed out waiting for the group to finish partition {partition}")
+        })?;
         s.note(&format!("{label}: done"), &done);
         Ok(())
     }
 }
 
-/// Records what a queue holds, once that are so many records.
+/// Waits until a queue has `count` records, and records them.
 fn letters(
     s: &mut Session,
     label: &str,
@@ -165,12 +165,12 @@ fn letters(
         (found.len() >= count).then_some(())
     });
     s.on(1);
-    all.with_context(|| format!("{label}: {count} letters are expected, and these are there: {found:?}"))?;
+    all.with_context(|| format!("{label}: expected {count} dead-letter records, found {found:?}"))?;
     s.note(label, &found);
     Ok(())
 }
 
-/// Each record's key, value and headers, and whether it is of now.
+/// Describes each record: its key, value and headers, and whether its timestamp is current.
 fn told(records: bytes::Bytes) -> Vec<String> {
     let text = |bytes: Option<&[u8]>| {
         bytes.map_or_else(|| "null".to_owned(), |bytes| bytes.escape_ascii().to_string())
@@ -191,7 +191,7 @@ fn told(records: bytes::Bytes) -> Vec<String> {
     told
 }
 
-/// Records that were rejected, and some that nobody got through with.
+/// Tests rejected records, and records that reach the delivery count limit.
 fn given_up(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     let id = s.settle(QUEUE)?;
     group.set(s, &[(QUEUE_NAME, QUEUE)])?;
@@ -200,7 +200,8 @@ fn given_up(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     group.take(s, "rejected", 0, &[(0, 5, types)])?;
     group.done(s, "rejected", 0)?;
     letters(s, "rejected: told", (QUEUE, id, 2), 0, 3)?;
-    // One alone: of several that nobody gets through with, some are held back in the end.
+    // Use a single record, because some of several records are throttled near the delivery count
+    // limit.
     group.to.fill(s, 0, batch(1).to_bytes())?;
     for delivery in 1..=3 {
         group.take(s, &format!("released {delivery} times"), 0, &[(6, 6, &[RELEASE])])?;
@@ -213,7 +214,7 @@ fn given_up(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     letters(s, "another partition: told", (QUEUE, id, 3), 1, 2)
 }
 
-/// Records with headers of their own, some of them large.
+/// Builds records with headers, some of them large.
 fn large(compression: Compression) -> bytes::Bytes {
     let mut builder = BatchBuilder::new().compression(compression, None);
     for (at, size) in (0..).zip([1, 100, 1000, 2]) {
@@ -224,7 +225,7 @@ fn large(compression: Compression) -> bytes::Bytes {
     builder.build().expect("the codecs are built in").to_bytes()
 }
 
-/// Queues that are given the records themselves, as far as these fit into a batch.
+/// Tests queues that receive copies of the original records, as far as those fit in a batch.
 fn copied(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     let (id, small) = (s.settle(QUEUE)?, s.settle(SMALL)?);
     group.set(s, &[(COPIES, " true "), (QUEUE_NAME, " dlq.share-dead ")])?;
@@ -245,7 +246,7 @@ fn copied(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Queues that cannot be used. The records are archived, and nobody hears of them.
+/// Tests unusable queues. The records are archived without a dead-letter record.
 fn nowhere(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     const DISABLED: &str = "dlq.share-dead-disabled";
     const OTHER: &str = "share-dead-other";
@@ -271,7 +272,7 @@ fn nowhere(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A queue that is made when it is first needed.
+/// Tests a queue that is auto-created on first use.
 fn made(s: &mut Session, group: &mut Group<'_>) -> anyhow::Result<()> {
     const NEW: &str = "dlq.share-dead-new";
     s.newest("queues are made", change(BROKER, "", &[(SET, MADE, Some("true"))]))?;

@@ -1,5 +1,4 @@
-//! Share groups (KIP-932): who is a member, what is refused, and what administrators do with a
-//! group's offsets.
+//! Share groups (KIP-932): membership, errors and offset administration.
 
 use klamm_wire::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
@@ -19,8 +18,7 @@ use super::groups::join;
 use crate::Session;
 use crate::session::{group, text, topic};
 
-/// What the cluster is started with: nothing that a step waits for may take long, and no lock end
-/// by itself.
+/// Server properties that keep waits short and prevent locks from expiring.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("share.coordinator.state.topic.num.partitions", "3"),
     ("group.share.record.lock.duration.ms", "60000"),
@@ -32,7 +30,7 @@ pub(super) const PROPERTIES: &[(&str, &str)] = &[
 
 const NAME: &str = "shared";
 const TOPIC: &str = "shared-topic";
-/// A topic that is not there: who subscribes to it is assigned nothing, now and later.
+/// A topic that does not exist, so its subscribers never get an assignment.
 const NOWHERE: &str = "shared-nowhere";
 
 pub(crate) fn beat(name: &str, member: &str, epoch: i32) -> ShareGroupHeartbeatRequest {
@@ -43,12 +41,12 @@ pub(crate) fn beat(name: &str, member: &str, epoch: i32) -> ShareGroupHeartbeatR
         .with_subscribed_topic_names(None)
 }
 
-/// A member's first heartbeat.
+/// Builds a member's first heartbeat.
 pub(super) fn enter(name: &str, member: &str, topics: &[&str]) -> ShareGroupHeartbeatRequest {
     beat(name, member, 0).with_subscribed_topic_names(Some(topics.iter().map(|name| topic(name)).collect()))
 }
 
-/// Has a member join, and waits until it is assigned so many partitions; its epoch.
+/// Joins a member and waits until it is assigned `partitions` partitions. Returns its epoch.
 pub(super) fn joined(
     s: &mut Session,
     name: &str,
@@ -104,7 +102,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     described(s, "described after it was deleted", NAME)
 }
 
-/// What is no way to enter a group.
+/// Tests invalid joins.
 fn entrances(s: &mut Session) -> anyhow::Result<()> {
     let enter = || enter(NAME, "m-1", &[NOWHERE]);
     s.coordinate("")?;
@@ -122,7 +120,7 @@ fn entrances(s: &mut Session) -> anyhow::Result<()> {
     s.coordinate(NAME).map(drop)
 }
 
-/// What a group with one member does not take, and two more that it does.
+/// Tests the requests that a group with one member rejects, and two that it accepts.
 fn members(s: &mut Session) -> anyhow::Result<()> {
     let epoch = s.quiet(1, &enter(NAME, "m-1", &[NOWHERE]))?.member_epoch;
     s.at("beat", 1, beat(NAME, "m-1", epoch))?;
@@ -139,7 +137,7 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
     })?;
     described(s, "described after more refusals", NAME)?;
 
-    // Names that no topic may have, one twice, and many.
+    // Invalid topic names, a duplicate, and a very long list.
     let long = "x".repeat(300);
     let mut odd: Vec<String> =
         ["", ".", "..", "a b", "\u{1F600}", NOWHERE, NOWHERE, &long].map(str::to_owned).into();
@@ -154,7 +152,7 @@ fn members(s: &mut Session) -> anyhow::Result<()> {
     s.at("leave: the oversized member id", 1, beat(NAME, &member, -1)).map(drop)
 }
 
-/// Members of other groups, and what asks for those.
+/// Tests requests of other group protocols against a share group.
 fn other_protocols(s: &mut Session) -> anyhow::Result<()> {
     s.at("a classic member joins", 9, join(9, NAME, ""))?;
     s.at("a classic member's heartbeat", 4, {
@@ -223,8 +221,8 @@ pub(crate) fn deleted(name: &str, topics: &[&str]) -> DeleteShareGroupOffsetsReq
     DeleteShareGroupOffsetsRequest::default().with_group_id(group(name)).with_topics(topics.collect())
 }
 
-/// DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets: of groups that
-/// are not there, that have members, and that have none.
+/// Tests DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets on unknown,
+/// non-empty and empty groups.
 fn offsets(s: &mut Session) -> anyhow::Result<()> {
     const GROUP: &str = "shared-moved";
     let both: &[(i32, i64)] = &[(0, 5), (1, 7)];

@@ -1,5 +1,5 @@
-//! What a share group gets of records that were cut at a byte limit: the batches that hold what it
-//! acquired, and where there is but one, also what was cut behind it.
+//! ShareFetch when a byte limit truncates the records. The response has the batches that contain
+//! acquired records. If there is only one, it also has the trailing partial batch.
 
 use klamm_wire::messages::ShareFetchResponse;
 

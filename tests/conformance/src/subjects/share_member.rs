@@ -1,4 +1,4 @@
-//! A member of a share group that asks and says what a subject has it ask and say.
+//! A scripted share group member.
 
 use klamm_wire::Uuid;
 use klamm_wire::messages::share_acknowledge_request::{
@@ -16,14 +16,14 @@ pub(super) const RELEASE: i8 = 2;
 pub(super) const REJECT: i8 = 3;
 pub(super) const RENEW: i8 = 4;
 
-/// What is said of some records: first offset, last offset, types.
+/// An acknowledgement batch: first offset, last offset and acknowledge types.
 pub(super) type Said<'a> = (i64, i64, &'a [i8]);
 
 /// A member of a share group, and its share session.
 pub(super) struct Member {
     pub(super) group: &'static str,
     pub(super) id: &'static str,
-    /// The version in which it speaks.
+    /// The request version.
     pub(super) version: i16,
     pub(super) topic: Uuid,
     pub(super) epoch: i32,
@@ -34,7 +34,7 @@ impl Member {
         Self { group, id, version, topic, epoch: 0 }
     }
 
-    /// A fetch of these partitions of the topic, each with what is said of its records.
+    /// Builds a ShareFetch request for the given partitions, each with its acknowledgements.
     pub(super) fn fetching(&self, partitions: &[(i32, &[Said<'_>])]) -> ShareFetchRequest {
         let partitions = partitions.iter().map(|(partition, said)| {
             let batches = said.iter().map(|(first, last, types)| {
@@ -61,7 +61,7 @@ impl Member {
             .with_topics(topics)
     }
 
-    /// Fetches, and waits until there is something.
+    /// Fetches and waits for records.
     pub(super) fn fetch(
         &mut self,
         s: &mut Session,
@@ -72,7 +72,7 @@ impl Member {
         self.get(s, label, request)
     }
 
-    /// Fetches where there is nothing to be had.
+    /// Fetches when no records are expected.
     pub(super) fn nothing(
         &mut self,
         s: &mut Session,
@@ -111,7 +111,7 @@ impl Member {
             .with_topics(vec![topic])
     }
 
-    /// Says something of records of partition 0.
+    /// Acknowledges records of partition 0.
     pub(super) fn say(&mut self, s: &mut Session, label: &str, said: &[Said<'_>]) -> anyhow::Result<()> {
         let request = self.saying(self.topic, 0, said);
         self.send(s, label, request)
@@ -127,7 +127,7 @@ impl Member {
         Ok(())
     }
 
-    /// The session's epoch moves with every request that it took.
+    /// Advances the session epoch if the request was accepted.
     pub(super) const fn next(&mut self, taken: bool) {
         if taken {
             self.epoch += 1;

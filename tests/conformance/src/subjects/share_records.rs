@@ -1,5 +1,5 @@
-//! Records of share groups (KIP-932): share sessions, who acquires which records how often, and
-//! what may be said of them.
+//! Share consumption (KIP-932): share sessions, record acquisition, delivery counts and
+//! acknowledgements.
 
 use klamm_wire::Uuid;
 use klamm_wire::messages::describe_share_group_offsets_request::{
@@ -24,7 +24,7 @@ const fn member(id: &'static str, topic: Uuid) -> Member {
     Member::new(NAME, id, 1, topic)
 }
 
-/// Gives a group a key of its own.
+/// Sets a group config.
 pub(super) fn configure(
     s: &mut Session,
     label: &str,
@@ -85,7 +85,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     unknown_topic(s, id)
 }
 
-/// Requests of a member that has no session.
+/// Tests requests from a member without a session.
 fn no_sessions(s: &mut Session, one: &Member) -> anyhow::Result<()> {
     let fetching = || one.fetching(&[(0, &[])]);
     s.at("fetch: no group id", 1, fetching().with_group_id(None))?;
@@ -112,7 +112,7 @@ fn no_sessions(s: &mut Session, one: &Member) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Requests in a session that are not the next.
+/// Tests requests with an invalid session epoch.
 fn sessions(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     one.nothing(s, "all are acquired", &[])?;
     let epoch = one.epoch;
@@ -150,7 +150,7 @@ fn sessions(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What may not be said of ten records that are all acquired.
+/// Tests invalid acknowledgements of ten acquired records.
 fn refused(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     let cases: &[(&str, &[Said<'_>])] = &[
         ("never acquired", &[(100, 101, &[ACCEPT])]),
@@ -171,7 +171,7 @@ fn refused(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
         ("an unknown type among others", &[(0, 3, &[ACCEPT, ACCEPT, 9, ACCEPT])]),
         ("a right batch beside a wrong one", &[(0, 3, &[ACCEPT]), (100, 101, &[ACCEPT])]),
         ("nothing", &[]),
-        // The last: these are taken.
+        // This case comes last because it is accepted.
         ("from before the beginning", &[(-1, 3, &[ACCEPT])]),
     ];
     for (label, said) in cases {
@@ -192,7 +192,8 @@ fn refused(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     one.send(s, "acknowledge: no topics", request)
 }
 
-/// What is accepted, released and rejected, and how often what comes again was delivered.
+/// Tests accepting, releasing and rejecting records, and the delivery counts of redelivered
+/// records.
 fn dispositions(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::Result<()> {
     one.say(s, "accepted, with a gap", &[(0, 3, &[ACCEPT, ACCEPT, GAP, ACCEPT])])?;
     one.say(s, "accepted twice", &[(0, 3, &[ACCEPT])])?;
@@ -212,7 +213,7 @@ fn dispositions(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::
     one.say(s, "accepted below the start", &[(5, 6, &[ACCEPT])])
 }
 
-/// Acknowledgements that come with a fetch.
+/// Tests acknowledgements that are piggybacked on a fetch.
 fn piggybacked(s: &mut Session, to: To<'_>, one: &mut Member) -> anyhow::Result<()> {
     to.fill(s, 0, batch(3).to_bytes())?;
     one.fetch(s, "three more", &[])?;
@@ -231,7 +232,7 @@ fn piggybacked(s: &mut Session, to: To<'_>, one: &mut Member) -> anyhow::Result<
     one.send(s, "nothing of one partition, something of another", both.with_topics(topics))
 }
 
-/// Partitions that are forgotten, and sessions that are closed.
+/// Tests forgotten partitions and closed sessions.
 fn endings(s: &mut Session, to: To<'_>, one: &mut Member, two: &mut Member) -> anyhow::Result<()> {
     let forget = ForgottenTopic::default().with_topic_id(one.topic).with_partitions(vec![0]);
     let request = one.fetching(&[]).with_topics(vec![]).with_forgotten_topics_data(vec![forget]);
@@ -253,8 +254,8 @@ fn endings(s: &mut Session, to: To<'_>, one: &mut Member, two: &mut Member) -> a
     one.nothing(s, "replaced by a new one", &[(1, &[])])
 }
 
-/// A topic that nobody knows and a negative size, in a session of its own. It takes the requests,
-/// whatever the answers are.
+/// Tests an unknown topic and a negative size in a separate session. The session epoch advances
+/// whatever the responses are.
 fn unknown_topic(s: &mut Session, id: Uuid) -> anyhow::Result<()> {
     let mut three = member("m-3", id);
     three.nothing(s, "unknown: a session", &[(1, &[])])?;

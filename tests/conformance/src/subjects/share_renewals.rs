@@ -1,5 +1,5 @@
-//! What version 2 of ShareFetch and ShareAcknowledge brought: locks that are renewed (KIP-1222),
-//! and a strict limit of records (KIP-1206).
+//! Version 2 of ShareFetch and ShareAcknowledge: lock renewal (KIP-1222) and strict record limits
+//! (KIP-1206).
 
 use klamm_wire::messages::ShareFetchRequest;
 
@@ -37,7 +37,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     limited(s, to, &mut one, &mut two)
 }
 
-/// As a request that announces renewals has to be.
+/// Sets the fields that a renewal fetch requires.
 fn for_renewals(request: ShareFetchRequest) -> ShareFetchRequest {
     request
         .with_is_renew_ack(true)
@@ -47,8 +47,7 @@ fn for_renewals(request: ShareFetchRequest) -> ShareFetchRequest {
         .with_max_wait_ms(0)
 }
 
-/// Fetches that announce renewals, and ask for records all the same. They come before there is a
-/// session.
+/// Tests renewal fetches that also request records, before a session exists.
 fn announced(s: &mut Session, one: &Member) -> anyhow::Result<()> {
     let fetching = || for_renewals(one.fetching(&[(0, &[])]));
     for (label, request) in [
@@ -69,7 +68,7 @@ fn announced(s: &mut Session, one: &Member) -> anyhow::Result<()> {
     s.at("announced: epoch 1 without a session", 2, fetching().with_share_session_epoch(1)).map(drop)
 }
 
-/// What may be renewed of ten records that the first member has, and what may not.
+/// Tests valid and invalid renewals of ten records that the first member acquired.
 fn renewed(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::Result<()> {
     let all: &[Said<'_>] = &[(0, 3, &[RENEW])];
     one.say(s, "not announced", all)?;
@@ -110,7 +109,7 @@ fn renewed(s: &mut Session, one: &mut Member, two: &mut Member) -> anyhow::Resul
     one.send(s, "renewed: a partition without records", request)
 }
 
-/// Renewals that come with a fetch, which is given nothing for it.
+/// Tests renewals that are piggybacked on a fetch, which then returns no records.
 fn with_a_fetch(s: &mut Session, to: To<'_>, one: &mut Member) -> anyhow::Result<()> {
     to.fill(s, 0, batch(3).to_bytes())?;
     one.nothing_renewed(s, "with a fetch: nothing to renew", &[])?;
@@ -133,14 +132,14 @@ impl Member {
     }
 }
 
-/// A group that has no renewals.
+/// Tests a group with renewals disabled.
 fn refused_by_the_group(s: &mut Session, one: &mut Member) -> anyhow::Result<()> {
     const KEY: &str = "share.renew.acknowledge.enable";
     configure(s, "a value that is none", NAME, KEY, "maybe")?;
     let renewal: &[Said<'_>] = &[(5, 9, &[RENEW])];
     for (value, label) in [("false", "not enabled"), ("TRUE", "enabled again")] {
         configure(s, &format!("configured: {value}"), NAME, KEY, value)?;
-        // The leader knows by the time this has waited in vain.
+        // This empty fetch gives the leader time to apply the config.
         one.nothing(s, &format!("{label}: nothing new"), &[])?;
         for (what, said) in [("a batch", renewal), ("one record", &[(0, 0, &[RENEW])])] {
             let request = one.saying(one.topic, 0, said).with_is_renew_ack(true);
@@ -154,7 +153,7 @@ fn refused_by_the_group(s: &mut Session, one: &mut Member) -> anyhow::Result<()>
     Ok(())
 }
 
-/// Fetches of no more records than they say. Batches of the log are divided.
+/// Tests strict record limits, which split the log's batches.
 fn limited(s: &mut Session, to: To<'_>, one: &mut Member, two: &mut Member) -> anyhow::Result<()> {
     for count in [5, 3, 4] {
         to.fill(s, 1, batch(count).to_bytes())?;

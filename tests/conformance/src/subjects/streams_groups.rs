@@ -1,5 +1,4 @@
-//! Streams groups (KIP-1071): what is refused, what an application is told until its topics are
-//! there, and what administrators see and do.
+//! Streams groups (KIP-1071): errors, the status while topics are missing, and administration.
 
 use klamm_wire::messages::streams_group_heartbeat_request::{
     CopartitionGroup, Endpoint, KeyValue, Subtopology, TaskIds, TaskOffset, TopicInfo, Topology,
@@ -13,8 +12,7 @@ use klamm_wire::messages::{
 use crate::Session;
 use crate::session::{group, text, topic};
 
-/// What the cluster is started with: epochs must not depend on how quickly one step follows
-/// another.
+/// Server properties that make epochs independent of timing.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("group.streams.assignment.interval.ms", "0"),
     ("group.streams.initial.rebalance.delay.ms", "0"),
@@ -25,7 +23,7 @@ const NAME: &str = "application";
 const SOURCE: &str = "streams-lines";
 const REPARTITION: &str = "application-by-word-repartition";
 const CHANGELOG: &str = "application-counts-changelog";
-/// A topic that is not there.
+/// A topic that does not exist.
 const NOWHERE: &str = "streams-nowhere";
 
 fn beat(member: &str, epoch: i32) -> StreamsGroupHeartbeatRequest {
@@ -41,7 +39,7 @@ fn internal(name: &str) -> TopicInfo {
     TopicInfo::default().with_name(topic(name)).with_topic_configs(vec![config])
 }
 
-/// Words are brought together by a topic, and counted behind it.
+/// Builds a word-count topology with a repartition topic.
 fn topology(source: &str) -> Topology {
     let split = Subtopology::default()
         .with_subtopology_id(text("0"))
@@ -61,7 +59,7 @@ fn tasks(numbers: &[(&str, &[i32])]) -> Option<Vec<TaskIds>> {
     Some(ids.collect())
 }
 
-/// A member's first heartbeat.
+/// Builds a member's first heartbeat.
 fn enter(member: &str, source: &str) -> StreamsGroupHeartbeatRequest {
     beat(member, 0)
         .with_rebalance_timeout_ms(30_000)
@@ -101,7 +99,7 @@ pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
     described(s, "described after it was deleted")
 }
 
-/// What is no way to enter a group.
+/// Tests invalid joins.
 fn entrances(s: &mut Session) -> anyhow::Result<()> {
     let enter = || enter("m-1", SOURCE);
     s.at("enter: an empty member id", 1, self::enter("", SOURCE))?;
@@ -121,7 +119,7 @@ fn entrances(s: &mut Session) -> anyhow::Result<()> {
     s.coordinate(NAME).map(drop)
 }
 
-/// Topologies that make no sense.
+/// Tests invalid topologies.
 fn topologies(s: &mut Session) -> anyhow::Result<()> {
     let enter = |change: &dyn Fn(&mut Topology)| {
         let mut topology = topology(SOURCE);
@@ -168,7 +166,7 @@ fn topologies(s: &mut Session) -> anyhow::Result<()> {
     .map(drop)
 }
 
-/// A member comes before its topics, and gets its tasks once they are there.
+/// Tests a member that joins before its topics exist and gets its tasks once they do.
 fn life(s: &mut Session) -> anyhow::Result<()> {
     s.at("enter: a topic is missing", 1, enter("m-1", NOWHERE))?;
     described(s, "described without its topics")?;
@@ -209,7 +207,7 @@ fn life(s: &mut Session) -> anyhow::Result<()> {
     s.at("a description of the topology", 0, update).map(drop)
 }
 
-/// What requests of the other protocols find.
+/// Tests requests of other group protocols against a streams group.
 fn other_protocols(s: &mut Session) -> anyhow::Result<()> {
     s.at("listed", 5, ListGroupsRequest::default().with_types_filter(vec![text("streams")]))?;
     s.all("as a classic group", |_| DescribeGroupsRequest::default().with_groups(vec![group(NAME)]))?;

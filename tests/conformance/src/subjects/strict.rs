@@ -1,4 +1,4 @@
-//! A cluster that creates nothing by itself, deletes nothing, and has other defaults.
+//! A cluster with topic auto-creation and deletion disabled, and with non-default settings.
 
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -12,7 +12,6 @@ use crate::Session;
 use crate::session::{text, topic};
 use klamm_wire::{BatchBuilder, Uuid};
 
-/// What the cluster is started with.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("auto.create.topics.enable", "false"),
     ("delete.topic.enable", "false"),

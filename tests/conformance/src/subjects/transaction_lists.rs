@@ -1,4 +1,4 @@
-//! Which transactions there are: DescribeTransactions and ListTransactions.
+//! DescribeTransactions and ListTransactions.
 
 use klamm_wire::messages::{ListTransactionsRequest, ListTransactionsResponse, ProducerId};
 
@@ -14,8 +14,8 @@ fn list(states: &[&str], producers: &[i64]) -> ListTransactionsRequest {
         .with_producer_id_filters(producers.iter().copied().map(ProducerId).collect())
 }
 
-/// Asks every broker, since each knows those that it coordinates, and records all that they say
-/// together.
+/// Records the merged responses of all brokers, because each lists only the transactions that it
+/// coordinates.
 fn everywhere(
     s: &mut Session,
     label: &str,
@@ -45,7 +45,7 @@ fn everywhere(
 }
 
 pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
-    // So that the offsets' topic is there.
+    // Creates `__consumer_offsets`.
     s.coordinate("transacted-group")?;
     s.create("transacted-listed", &[&[1, 2], &[2, 3]], &[])?;
     let both: &[(&str, &[i32])] = &[("transacted-listed", &[0, 1]), ("__consumer_offsets", &[0])];
@@ -117,7 +117,7 @@ fn descriptions(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Of the empty transactional id nobody can be told to be the coordinator.
+/// Switches to the coordinator, unless the transactional id is empty and so has none.
 fn coordinate_any(s: &mut Session, name: &str) -> anyhow::Result<()> {
     if name.is_empty() { Ok(()) } else { coordinate(s, name).map(drop) }
 }

@@ -1,5 +1,4 @@
-//! The ends of transactions in the partitions' logs: WriteTxnMarkers, and DescribeProducers, which
-//! shows them.
+//! Transaction markers: WriteTxnMarkers, and its effect on DescribeProducers.
 
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
@@ -44,8 +43,7 @@ fn ends(isolation: i8) -> ListOffsetsRequest {
         .with_topics(vec![asked])
 }
 
-/// Who produces to partition 0 (its leader is broker 1), how long it is, and how much of it is
-/// stable.
+/// Records the producers, end offset and last stable offset of partition 0, which broker 1 leads.
 fn shown(s: &mut Session, label: &str) -> anyhow::Result<()> {
     s.on(1);
     s.newest(&format!("{label}, producers"), producers(TOPIC, &[0]))?;
@@ -81,7 +79,7 @@ fn described(s: &mut Session, to: To<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Markers of producers who have nothing open.
+/// Tests markers for producers without an open transaction.
 fn markers(s: &mut Session) -> anyhow::Result<()> {
     let p = Producer { name: "", id: 2_000_000, epoch: 5 };
     let one: &[(&str, &[i32])] = &[(TOPIC, &[0])];
@@ -117,13 +115,13 @@ fn markers(s: &mut Session) -> anyhow::Result<()> {
     shown(s, "write: all written")
 }
 
-/// Markers of a transaction that is open, which its coordinator knows nothing of.
+/// Tests markers for an open transaction that bypass its coordinator.
 fn open(s: &mut Session, to: To<'_>) -> anyhow::Result<()> {
     let one: &[(&str, &[i32])] = &[(TOPIC, &[0])];
     for (name, committed, by) in
         [("txn-marked", true, 0), ("txn-marked-later", false, 1), ("txn-marked-no", true, -1)]
     {
-        // The second one's epoch has one before it.
+        // Initialize twice, so that a lower epoch exists.
         Producer::new(s, name)?;
         let p = Producer::new(s, name)?;
         s.quiet(3, &p.add(3, one))?;
@@ -144,8 +142,8 @@ fn open(s: &mut Session, to: To<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Markers that say under which `transaction.version` they are written: from 2 on the epoch is
-/// above that of the records.
+/// Tests markers that carry a `transaction.version`. From version 2, the marker's epoch is higher
+/// than that of the records.
 fn by_newer_rules(s: &mut Session, to: To<'_>) -> anyhow::Result<()> {
     let one: &[(&str, &[i32])] = &[(TOPIC, &[0])];
     let idle = Producer { name: "", id: 3_000_000, epoch: 5 };

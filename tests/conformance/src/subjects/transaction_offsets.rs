@@ -1,5 +1,4 @@
-//! Offsets that are committed in transactions: AddOffsetsToTxn, TxnOffsetCommit, and what
-//! OffsetFetch shows of them.
+//! Transactional offset commits: AddOffsetsToTxn, TxnOffsetCommit and their effect on OffsetFetch.
 
 use klamm_wire::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
 use klamm_wire::messages::txn_offset_commit_request::{
@@ -44,7 +43,7 @@ fn fetch(name: &str, stable: bool) -> OffsetFetchRequest {
     OffsetFetchRequest::default().with_groups(vec![asked]).with_require_stable(stable)
 }
 
-/// What is committed, and what is about to be.
+/// Records the fetched offsets, with and without `require_stable`.
 fn shown(s: &mut Session, label: &str, name: &str) -> anyhow::Result<()> {
     s.coordinate(name)?;
     s.at(&format!("{label}, fetched"), 9, fetch(name, false))?;
@@ -83,7 +82,7 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A transaction that commits offsets, once committed and once aborted, in every version.
+/// Tests a committed and an aborted offset commit in every version.
 fn lives(s: &mut Session) -> anyhow::Result<()> {
     for version in 0..=5 {
         let name = &format!("txn-offsets-{version}")[..];
@@ -166,7 +165,7 @@ fn refusals(s: &mut Session) -> anyhow::Result<()> {
     shown(s, "commit: ended", of)
 }
 
-/// A group with a member.
+/// Tests a group with a member.
 fn members(s: &mut Session) -> anyhow::Result<()> {
     let name = "txn-offsets-member";
     let of = "txn-offsets-member-group";

@@ -1,4 +1,4 @@
-//! A transactional producer that is spelled out request by request, and where its coordinator is.
+//! Request builders for a transactional producer, and coordinator lookup.
 
 use anyhow::Context as _;
 use bytes::Bytes;
@@ -20,31 +20,30 @@ use crate::session::{group, text, topic};
 /// The newest version of AddPartitionsToTxn that clients send; the others are for brokers.
 pub(super) const OF_CLIENTS: i16 = 3;
 
-/// A transactional id of the protocol.
 pub(crate) fn transactional_id(name: &str) -> TransactionalId {
     TransactionalId(text(name))
 }
 
-/// A new producer of `name`.
+/// Builds an InitProducerId request for a new producer.
 pub(crate) fn init(name: &str) -> InitProducerIdRequest {
     InitProducerIdRequest::default()
         .with_transactional_id(Some(transactional_id(name)))
         .with_transaction_timeout_ms(60_000)
 }
 
-/// Which transactions there are.
+/// Builds a DescribeTransactions request.
 pub(crate) fn described(names: &[&str]) -> DescribeTransactionsRequest {
     let names = names.iter().map(|name| transactional_id(name)).collect();
     DescribeTransactionsRequest::default().with_transactional_ids(names)
 }
 
-/// Who produces to partitions.
+/// Builds a DescribeProducers request.
 pub(crate) fn producers(name: &str, partitions: &[i32]) -> DescribeProducersRequest {
     let asked = TopicRequest::default().with_name(topic(name)).with_partition_indexes(partitions.to_vec());
     DescribeProducersRequest::default().with_topics(vec![asked])
 }
 
-/// Topics and their partitions.
+/// Builds the topic list of an AddPartitionsToTxn request.
 pub(super) fn topics(to: &[(&str, &[i32])]) -> Vec<AddPartitionsToTxnTopic> {
     to.iter()
         .map(|(name, partitions)| {
@@ -53,7 +52,7 @@ pub(super) fn topics(to: &[(&str, &[i32])]) -> Vec<AddPartitionsToTxnTopic> {
         .collect()
 }
 
-/// Who speaks: a transactional id, and the id and the epoch that its producer was given.
+/// A transactional id with its producer id and epoch.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Producer<'a> {
     pub(crate) name: &'a str,
@@ -62,7 +61,7 @@ pub(crate) struct Producer<'a> {
 }
 
 impl<'a> Producer<'a> {
-    /// Goes to the coordinator of `name`, and begins anew there.
+    /// Switches to the coordinator of `name` and initializes a new producer.
     pub(super) fn new(s: &mut Session, name: &'a str) -> anyhow::Result<Self> {
         coordinate(s, name)?;
         let answer = s.quiet(5, &init(name))?;
@@ -70,27 +69,27 @@ impl<'a> Producer<'a> {
         Ok(Self { name, id: answer.producer_id.0, epoch: answer.producer_epoch })
     }
 
-    /// The same with an epoch that is `by` higher.
+    /// Returns a copy with the epoch increased by `by`.
     pub(crate) const fn epoch_by(self, by: i16) -> Self {
         Self { epoch: self.epoch + by, ..self }
     }
 
-    /// The same with an id that nobody was given.
+    /// Returns a copy with an unallocated producer id.
     pub(crate) const fn other_id(self) -> Self {
         Self { id: self.id + 1_000_000, ..self }
     }
 
-    /// The same under another transactional id.
+    /// Returns a copy with another transactional id.
     pub(crate) const fn named(self, name: &'a str) -> Self {
         Self { name, ..self }
     }
 
-    /// InitProducerId that tells who this is.
+    /// Builds an InitProducerId request with the current id and epoch.
     pub(crate) fn init(self) -> InitProducerIdRequest {
         init(self.name).with_producer_id(ProducerId(self.id)).with_producer_epoch(self.epoch)
     }
 
-    /// This transaction, as brokers name it.
+    /// Builds this transaction's entry in an inter-broker AddPartitionsToTxn request.
     pub(super) fn transaction(
         self,
         to: &[(&str, &[i32])],
@@ -104,7 +103,7 @@ impl<'a> Producer<'a> {
             .with_topics(topics(to))
     }
 
-    /// AddPartitionsToTxn, in the form that its version has.
+    /// Builds an AddPartitionsToTxn request in the layout of `version`.
     pub(crate) fn add(self, version: i16, to: &[(&str, &[i32])]) -> AddPartitionsToTxnRequest {
         if version > OF_CLIENTS {
             return AddPartitionsToTxnRequest::default().with_transactions(vec![self.transaction(to, false)]);
@@ -116,12 +115,12 @@ impl<'a> Producer<'a> {
             .with_v3_and_below_topics(topics(to))
     }
 
-    /// A broker's question whether partitions are in the transaction.
+    /// Builds a broker's verify-only AddPartitionsToTxn request.
     pub(crate) fn verify(self, to: &[(&str, &[i32])]) -> AddPartitionsToTxnRequest {
         AddPartitionsToTxnRequest::default().with_transactions(vec![self.transaction(to, true)])
     }
 
-    /// AddOffsetsToTxn.
+    /// Builds an AddOffsetsToTxn request.
     pub(crate) fn add_offsets(self, of: &str) -> AddOffsetsToTxnRequest {
         AddOffsetsToTxnRequest::default()
             .with_transactional_id(transactional_id(self.name))
@@ -130,7 +129,7 @@ impl<'a> Producer<'a> {
             .with_group_id(group(of))
     }
 
-    /// EndTxn.
+    /// Builds an EndTxn request.
     pub(crate) fn end(self, committed: bool) -> EndTxnRequest {
         EndTxnRequest::default()
             .with_transactional_id(transactional_id(self.name))
@@ -139,13 +138,12 @@ impl<'a> Producer<'a> {
             .with_committed(committed)
     }
 
-    /// `count` records of its transaction.
+    /// Builds a transactional batch of `count` records.
     pub(super) fn batch(self, sequence: i32, count: usize) -> Bytes {
         build(BatchBuilder::new().producer(self.id, self.epoch, sequence).transactional(), count).to_bytes()
     }
 
-    /// Waits, at the coordinator, until the markers of its transaction are written, and records how
-    /// it stands then.
+    /// Waits until the coordinator has written the markers, and records the transaction's state.
     pub(crate) fn settled(self, s: &mut Session, label: &str) -> anyhow::Result<Self> {
         let found = settled(s, self.name)?;
         s.at(label, 0, described(&[self.name]))?;
@@ -153,14 +151,14 @@ impl<'a> Producer<'a> {
     }
 }
 
-/// Goes to the coordinator of a transactional id, once it is ready.
+/// Switches to the transaction coordinator and waits until it is ready.
 pub(crate) fn coordinate<'s>(s: &'s mut Session, name: &str) -> anyhow::Result<&'s mut Session> {
     let request = FindCoordinatorRequest::default().with_key(text(name)).with_key_type(1);
     let coordinator = klamm_tests::wait_until(klamm_tests::PATIENCE, || {
         let answer = s.quiet(3, &request).ok()?;
         (answer.error_code == 0).then_some(answer.node_id.0)
     })
-    .context("there is no coordinator")?;
+    .context("timed out finding the transaction coordinator")?;
     s.on(coordinator);
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {
         let known = state(s, name).ok()?.error_code;
@@ -168,29 +166,32 @@ pub(crate) fn coordinate<'s>(s: &'s mut Session, name: &str) -> anyhow::Result<&
         if !ready.contains(&known) {
             return None;
         }
-        // A broker that has no producer ids yet asks the controller for some, and its clients to
-        // come again.
+        // A broker without a producer id block requests one from the controller, and clients must
+        // retry until it arrives.
         let any = InitProducerIdRequest::default().with_transactional_id(None);
         (s.quiet(5, &any).ok()?.error_code == 0).then_some(())
     })
-    .context("the coordinator does not get ready")?;
+    .context("timed out waiting for the transaction coordinator to be ready")?;
     Ok(s)
 }
 
-/// Whether the broker that is asked coordinates a transactional id.
+/// Returns whether the current broker coordinates the transactional id.
 pub(super) fn is_here(s: &mut Session, name: &str) -> anyhow::Result<bool> {
     Ok(state(s, name)?.error_code != ErrorCode::NotCoordinator.code())
 }
 
 fn state(s: &mut Session, name: &str) -> anyhow::Result<TransactionState> {
-    s.quiet(0, &described(&[name]))?.transaction_states.pop().context("no transaction in the answer")
+    s.quiet(0, &described(&[name]))?
+        .transaction_states
+        .pop()
+        .context("no transaction in the DescribeTransactions response")
 }
 
-/// Waits, at the coordinator, until no transaction of `name` is about to end.
+/// Waits until the transaction of `name` is no longer completing.
 pub(crate) fn settled(s: &mut Session, name: &str) -> anyhow::Result<TransactionState> {
     klamm_tests::wait_until(klamm_tests::PATIENCE, || {
         let found = state(s, name).ok()?;
         (found.error_code == 0 && !found.transaction_state.starts_with("Prepare")).then_some(found)
     })
-    .with_context(|| format!("the transaction of {name} does not end"))
+    .with_context(|| format!("timed out waiting for the transaction of {name} to complete"))
 }

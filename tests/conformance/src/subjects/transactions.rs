@@ -1,4 +1,4 @@
-//! The life of transactions: InitProducerId, AddPartitionsToTxn, EndTxn, and records within them.
+//! The transaction lifecycle: InitProducerId, AddPartitionsToTxn, EndTxn and transactional records.
 
 use klamm_wire::messages::AddPartitionsToTxnRequest;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -12,7 +12,7 @@ use crate::Session;
 use crate::session::topic;
 
 pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {
-    // So that the offsets' topic is there.
+    // Creates `__consumer_offsets`.
     s.coordinate("transacted-group")?;
     s.create("transacted", &[&[1, 2], &[2, 3], &[3, 1]], &[])?;
     initial(s)?;
@@ -106,7 +106,8 @@ fn additions(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A transactional id that nobody uses and that this broker coordinates, shown as `<beside>`.
+/// Returns an unused transactional id that the current broker coordinates. It is masked as
+/// `<beside>`.
 fn beside(s: &mut Session) -> anyhow::Result<String> {
     for number in 0..1000 {
         let name = format!("txn-beside-{number}");
@@ -115,10 +116,10 @@ fn beside(s: &mut Session) -> anyhow::Result<String> {
             return Ok(name);
         }
     }
-    anyhow::bail!("the broker coordinates no transaction")
+    anyhow::bail!("found no transactional id that the broker coordinates")
 }
 
-/// What a partition's leader asks the coordinator before it appends.
+/// Tests the verification that a partition leader requests before it appends.
 fn verifications(s: &mut Session) -> anyhow::Result<()> {
     let name = "txn-verify";
     let p = Producer::new(s, name)?;
@@ -162,7 +163,7 @@ fn ends(s: &mut Session) -> anyhow::Result<()> {
             let then = p.settled(s, &label(&format!("{word}: described after")))?;
             s.at(&label(&format!("{word} again, as before")), version, p.end(committed))?;
             s.at(&label(&format!("the opposite of {word}, as before")), version, p.end(!committed))?;
-            // What was put right by the answer: the same request from the producer as it is now.
+            // Repeat the request with the producer id and epoch from the response.
             s.at(&label(&format!("{word} again")), version, then.end(committed))?;
             let then = then.settled(s, &label(&format!("{word} again: described after")))?;
             s.at(&label(&format!("the opposite of {word}")), version, then.end(!committed))?;
@@ -180,7 +181,7 @@ fn ends(s: &mut Session) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A new producer of the same id while a transaction is open.
+/// Tests fencing by a new producer while a transaction is open.
 fn fences(s: &mut Session) -> anyhow::Result<()> {
     let name = "txn-fence";
     let one: &[(&str, &[i32])] = &[("transacted", &[0])];

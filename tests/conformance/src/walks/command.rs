@@ -16,51 +16,58 @@ use super::{GRACE, Meant, PATIENT, Plan, Walked, first_unmeant, klamm_arguments,
 use crate::transcript::NOTHING;
 use crate::{Difference, PROPERTIES, Transcript};
 
-/// What random walks are asked for with.
+/// Command-line options for random walks.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Asked {
-    /// Send the random walks of these seeds to both: `7`, or `1..100`
+    /// Run the random walks of these seeds against both clusters: `7` or `1..100`
     #[arg(long, value_name = "SEEDS", group = "walking")]
     walks: Option<Range>,
-    /// Send the walk in this file to both; may be repeated
+    /// Run the walk in this file against both clusters; may be repeated
     #[arg(long, value_name = "FILE", group = "walking")]
     walk: Vec<PathBuf>,
-    /// How many requests a random walk has
+    /// Number of requests in a random walk
     #[arg(long, value_name = "N", default_value_t = 200, requires = "walks")]
     steps: usize,
-    /// Ask this running Kafka instead of starting one: `host:port`. It has three brokers with the
-    /// ids 1 to 3, and the properties of `PROPERTIES` and `PATIENT`
+    /// Use the Kafka cluster at `host:port` instead of starting one. It must have brokers 1 to 3
+    /// and the server properties in `PROPERTIES` and `WALK_PROPERTIES`
     #[arg(long, value_name = "ADDRESS", requires = "walking")]
     bootstrap: Option<String>,
-    /// How many smaller walks to try, where one differs
+    /// Maximum number of runs to shrink a walk that differs
     #[arg(long, value_name = "N", default_value_t = 200, requires = "walking")]
     tries: u32,
 }
 
 impl Asked {
-    /// Whether walks are asked for, and not subjects.
+    /// Returns whether walks were requested instead of suites.
     pub const fn is_asked(&self) -> bool {
         self.walks.is_some() || !self.walk.is_empty()
     }
 }
 
-/// How many walks are kept for tests that have no Kafka.
+/// The number of walks to record for tests that run without Kafka.
 const KEPT: usize = 20;
-/// How often a walk is asked again that differs in another way each time.
+/// The maximum number of reruns of a walk that differs in a new way each time.
 const TIMES: u32 = 3;
 
-/// Runs the walks; with `record`, keeps the random ones that cover most in `tests/golden/walks`,
-/// and writes Kafka's answers to the others into their files; with `from_files`, compares with the
-/// answers in their files instead of asking Kafka.
+/// Runs the walks.
+///
+/// With `record`, saves the random walks with the best coverage in `tests/golden/walks`, and
+/// updates Kafka's responses in the given walk files. With `from_files`, compares with the
+/// responses in those files instead of running Kafka.
 ///
 /// # Errors
-/// When something differs, or a cluster cannot be asked.
+///
+/// Returns an error if a walk differs or a cluster is unreachable.
 #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
 pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Result<()> {
     let properties = klamm_arguments();
     let klamm = Serve::start(&properties.iter().map(String::as_str).collect::<Vec<_>>())?;
     if from_files {
-        ensure!(arguments.walks.is_none(), "random walks have no recorded answers; those of --walk FILE do");
+        ensure!(
+            arguments.walks.is_none(),
+            "--walks cannot be used with --recorded: random walks have no recorded responses; use \
+             --walk FILE"
+        );
         let mut found = 0;
         for path in &arguments.walk {
             let (plan, kafka) = read(path)?;
@@ -108,20 +115,20 @@ pub fn command(arguments: &Asked, record: bool, from_files: bool) -> anyhow::Res
     }
     println!("{asked} walks, {found} with a difference");
     for (name, times) in meant {
-        println!("met {times} times, as docs/reference/differences.md says: {name}");
+        println!("known difference, seen {times} times (see docs/reference/differences.md): {name}");
     }
     if record {
         std::fs::create_dir_all(recorded())?;
         for kept in best(candidates, KEPT) {
             let path = recorded().join(format!("seed-{}.txt", kept.seed));
             std::fs::write(&path, kept.answers.to_string())?;
-            println!("kept {}", path.display());
+            println!("recorded {}", path.display());
         }
     }
     verdict(found)
 }
 
-/// Where a walk comes from.
+/// The source of a walk.
 enum Source<'a> {
     File(&'a PathBuf),
     Seed(u64),
@@ -134,13 +141,13 @@ fn verdict(found: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A name that no run has had.
+/// Returns a unique run name.
 fn fresh() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros());
     format!("walks-{:x}", now & 0xff_ffff_ffff)
 }
 
-/// Prints the first difference; whether there is none.
+/// Prints the first unexpected difference. Returns `true` if there is none.
 #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
 fn told(name: &str, kafka: &Transcript, klamm: &Transcript) -> bool {
     match first_unmeant(kafka, klamm).0 {
@@ -150,7 +157,7 @@ fn told(name: &str, kafka: &Transcript, klamm: &Transcript) -> bool {
     false
 }
 
-/// What both clusters did with a walk.
+/// The results of a walk on both clusters.
 struct Both {
     kafka: Walked,
     klamm: Walked,
@@ -162,12 +169,12 @@ struct Walker<'a> {
     kafka: &'a str,
     klamm: &'a str,
     tries: u32,
-    /// Differences that were made small, by what they look like, and who showed them first.
+    /// The signature of each difference that was shrunk, and the first walk that showed it.
     seen: BTreeMap<String, String>,
 }
 
 impl Walker<'_> {
-    /// Sends a walk to both at once.
+    /// Runs a walk against both clusters concurrently.
     fn both(&self, plan: &Plan, grace: Duration) -> anyhow::Result<Both> {
         let name = fresh();
         let (kafka, klamm) = std::thread::scope(|scope| {
@@ -180,35 +187,35 @@ impl Walker<'_> {
         let stops = |walked: &Walked, side: &str| walked.stopped.is_some() && side == NOTHING;
         let ends = |first: &Difference| stops(&kafka, &first.kafka) || stops(&klamm, &first.klamm);
         if first.as_ref().is_none_or(ends) && (kafka.stopped.is_some() || klamm.stopped.is_some()) {
-            let why = |walked: &Walked| walked.stopped.clone().unwrap_or_else(|| "(went on)".to_owned());
-            let label = "the walk did not come to its end".to_owned();
+            let why = |walked: &Walked| walked.stopped.clone().unwrap_or_else(|| "(continued)".to_owned());
+            let label = "the walk stopped early".to_owned();
             let (kafka, klamm) = (why(&kafka), why(&klamm));
             first = Some(Difference { label, request: String::new(), kafka, klamm });
         }
         Ok(Both { kafka, klamm, first, meant })
     }
 
-    /// Tells of a walk that differs, made smaller; whether it differs when it is asked again.
+    /// Shrinks and reports a walk that differs. Returns whether a rerun also differs.
     #[expect(clippy::print_stdout, reason = "the differences are this command's result")]
     fn explain(&mut self, name: &str, plan: &Plan, both: &Both, steps: usize) -> anyhow::Result<bool> {
         let Some(mut first) = both.first.clone() else { return Ok(false) };
-        // Whoever waits gets more time: a busy machine is no difference.
+        // Allow blocked requests more time, so that a busy machine does not cause a difference.
         let patient = GRACE * 4;
         let mut asked = 0;
         let (looks, mut again) = loop {
             let looks = look(&first);
             if let Some(other) = self.seen.get(&looks) {
-                println!("{name}: {}: as in {other}", first.label);
+                println!("{name}: {}: same difference as in {other}", first.label);
                 return Ok(true);
             }
             let again = self.both(plan, patient)?;
             if again.first.as_ref().is_some_and(|again| look(again) == looks) {
                 break (looks, again);
             }
-            println!("{name}: once, and not when it was asked again:\n  {first}");
+            println!("{name}: difference did not reproduce on a rerun:\n  {first}");
             asked += 1;
             match again.first {
-                // It may have hidden what comes behind it.
+                // The flaky difference may have hidden a later one.
                 Some(behind) if asked < TIMES => first = behind,
                 other => return Ok(other.is_some()),
             }
@@ -222,7 +229,7 @@ impl Walker<'_> {
             Ok(same)
         })?;
         println!(
-            "{name}: klamm does not answer as Kafka does; {} of {} steps show it (after {tried} tries)",
+            "{name}: klamm's response differs from Kafka's; shrunk to {} of {} steps in {tried} runs",
             small.len(),
             plan.len()
         );
@@ -235,17 +242,17 @@ impl Walker<'_> {
         let file = folder.join(format!("{}.txt", name.replace(' ', "-").replace('/', "_")));
         std::fs::write(&file, again.kafka.answers.to_string())?;
         let shown = file.strip_prefix(workspace::root()).unwrap_or(&file);
-        println!("  again: cargo xtask conformance --walk {}", shown.display());
+        println!("  reproduce: cargo xtask conformance --walk {}", shown.display());
         if let Some(seed) = name.strip_prefix("seed ") {
-            println!("  whole: cargo xtask conformance --walks {seed} --steps {steps}\n");
+            println!("  full walk: cargo xtask conformance --walks {seed} --steps {steps}\n");
         }
         self.seen.insert(looks, name.to_owned());
         Ok(true)
     }
 }
 
-/// What tells one difference from another: the kind of step, and the first line that differs
-/// without its numbers.
+/// Returns a difference's signature: the step kind, and the first differing line without its
+/// digits.
 fn look(difference: &Difference) -> String {
     let kind = difference.label.split(' ').nth(1).unwrap_or_default();
     let text = difference.to_string();

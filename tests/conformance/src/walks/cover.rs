@@ -1,11 +1,11 @@
-//! Which walks are worth keeping: those that together show most.
+//! Selects the walks to record by their combined coverage.
 
 use std::collections::BTreeSet;
 
 use super::plan::Plan;
 use crate::transcript::Transcript;
 
-/// A walk that came to its end in both clusters without a difference.
+/// A walk that finished on both clusters without a difference.
 pub(super) struct Candidate {
     pub(super) seed: u64,
     pub(super) answers: Transcript,
@@ -13,7 +13,7 @@ pub(super) struct Candidate {
 }
 
 impl Candidate {
-    /// Notes what a walk asks, and which errors each kind of step was answered with.
+    /// Computes a walk's coverage: its requests, and the error codes of each step kind.
     pub(super) fn new(seed: u64, plan: &Plan, answers: Transcript) -> Self {
         let mut shows: BTreeSet<String> = plan.steps.iter().flat_map(|(_, step)| step.traits()).collect();
         let mut kind = "";
@@ -31,7 +31,7 @@ impl Candidate {
     }
 }
 
-/// At most `count` of them: each is the one that adds most to those before it.
+/// Greedily selects up to `count` walks, each adding the most coverage.
 pub(super) fn best(mut candidates: Vec<Candidate>, count: usize) -> Vec<Candidate> {
     let mut shown = BTreeSet::new();
     let mut best = Vec::new();

@@ -1,31 +1,31 @@
-//! Differences that are meant, and how a walk knows them.
+//! Recognizes intentional differences in random walks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::plan::Step;
 use crate::transcript::{Difference, Transcript};
 
-/// A difference between klamm and Kafka that `docs/reference/differences.md` tells.
+/// A difference between klamm and Kafka that is documented in `docs/reference/differences.md`.
 #[derive(Debug, Clone, Copy)]
 pub struct Meant {
-    /// What it is called when a walk meets it.
+    /// The name to report when a walk encounters it.
     pub name: &'static str,
-    /// Words of the line in `docs/reference/differences.md` that tells it.
+    /// A phrase from its entry in `docs/reference/differences.md`.
     pub told: &'static str,
-    /// Whether a difference is this one.
+    /// Returns whether a difference is an instance of this one.
     is: fn(&Difference) -> bool,
 }
 
-/// The name of the difference that comes from the order in which assignors go through members.
+/// The difference caused by the order in which assignors iterate over members.
 const SHARES: &str = "an assignor gives more to one member and less to another";
 
-/// The name of the difference that a member gets partitions that it never asked for.
+/// The difference in which a member is assigned partitions that it did not subscribe to.
 const UNSUBSCRIBED: &str = "a member without a subscription is to read what the others subscribe to";
 
-/// The name of the difference that Kafka forgets a group.
+/// The difference in which Kafka drops a group.
 const FORGOTTEN: &str = "a member that nobody knows joined a consumer group without members";
 
-/// Every one that a walk can meet.
+/// All known differences that a walk can encounter.
 pub const MEANT: &[Meant] = &[
     Meant {
         name: "a member that was told its id joins with an instance id that it did not have",
@@ -112,7 +112,7 @@ pub const MEANT: &[Meant] = &[
                 let (kafka, klamm) = (values(&difference.kafka, stable), values(&difference.klamm, stable));
                 let each = kafka.iter().zip(&klamm).zip(&starts);
                 each.into_iter()
-                    // Old versions do not tell where the log begins.
+                    // Old versions do not return the log start offset.
                     .all(|((kafka, klamm), start)| {
                         kafka == klamm || kafka < klamm && (klamm == start || *start == -1)
                     })
@@ -137,8 +137,8 @@ pub const MEANT: &[Meant] = &[
         told: "Server-side assignors go through members in the order of their ids",
         is: |difference| {
             let before = |side: &str| side.split_once("assignment: {").map(|(before, _)| before.to_owned());
-            // A share group's partition may go to several members. Whoever gets one more is told
-            // so, the others nothing.
+            // A share group can assign a partition to several members. Only the member that gains
+            // one receives an assignment.
             let more = |side: &str, other: &str| {
                 is_step(difference, "share-heartbeat")
                     && before(side).is_some()
@@ -160,7 +160,7 @@ const NEW: &[&str] = &[
     "group_state: \"CompletingRebalance\"",
 ];
 
-/// Whether a difference is in a step of this kind.
+/// Returns whether a difference is in a step of this kind.
 fn is_step(difference: &Difference, kind: &str) -> bool {
     difference.label.split(' ').nth(1) == Some(kind)
 }
@@ -171,11 +171,11 @@ impl PartialEq for Meant {
     }
 }
 
-/// The first difference that is not meant, and those before it that are.
+/// Returns the first unexpected difference, and the known differences before it.
 pub fn first_unmeant(kafka: &Transcript, klamm: &Transcript) -> (Option<Difference>, Vec<&'static Meant>) {
     let mut meant = Vec::new();
-    // Groups whose members got other partitions from Kafka than from klamm. Later differences in
-    // such a group may come from that, so they are not counted. Errors do not come from it.
+    // Groups whose assignments have diverged. Later differences in these groups are ignored, unless
+    // the error codes differ.
     let mut apart = BTreeSet::new();
     let odd = odd(kafka);
     for difference in kafka.compare(klamm) {
@@ -198,7 +198,7 @@ pub fn first_unmeant(kafka: &Transcript, klamm: &Transcript) -> (Option<Differen
     (None, meant)
 }
 
-/// Whether both clusters answered with the same error codes.
+/// Returns whether both clusters responded with the same error codes.
 fn same_errors(difference: &Difference) -> bool {
     let errors = |answer: &str| -> Vec<_> {
         let codes = answer.split("error_code: ").skip(1);
@@ -207,9 +207,9 @@ fn same_errors(difference: &Difference) -> bool {
     errors(&difference.kafka) == errors(&difference.klamm)
 }
 
-/// The groups that are not the same in both clusters from a step on, though its answer does not
-/// show it: those that Kafka forgot ([`FORGOTTEN`]), and those with a member that reads nothing
-/// ([`UNSUBSCRIBED`]).
+/// Returns the groups that diverge without a visible difference, each with the step where that
+/// happens: groups that Kafka dropped ([`FORGOTTEN`]), and groups with a member that has no
+/// subscription ([`UNSUBSCRIBED`]).
 fn odd(kafka: &Transcript) -> BTreeMap<&'static str, usize> {
     let mut consumers = BTreeSet::new();
     let mut odd = BTreeMap::new();
@@ -229,12 +229,12 @@ fn odd(kafka: &Transcript) -> BTreeMap<&'static str, usize> {
     odd
 }
 
-/// The number of a step.
+/// Parses the step number from a label.
 fn number_of(label: &str) -> Option<usize> {
     label.split_once(": ")?.0.parse().ok()
 }
 
-/// The word for the group that a step is about.
+/// Returns the symbolic name of a step's group.
 fn group_of(label: &str) -> Option<&'static str> {
     let label = label.split(" | ").next()?;
     let step = Step::parse(label.split_once(": ")?.1).ok()?;
@@ -252,10 +252,14 @@ mod tests {
         let docs: Vec<_> = docs.split_whitespace().collect();
         let docs = docs.join(" ");
         for meant in MEANT {
-            assert!(docs.contains(meant.told), "docs/reference/differences.md does not say {:?}", meant.told);
+            assert!(
+                docs.contains(meant.told),
+                "docs/reference/differences.md does not contain {:?}",
+                meant.told
+            );
         }
     }
-    /// A walk in which a member is given partitions, and heartbeats once more.
+    /// Builds a transcript in which a member is assigned partitions and then heartbeats again.
     fn heartbeats(partitions: &str, error: &str, epoch: i32) -> Transcript {
         Transcript::parse(&format!(
             "== 1: consumer-heartbeat v1 -- ConsumerGroupHeartbeat\nv1\n  error_code: NONE\n  \

@@ -1,13 +1,13 @@
-//! Random walks: requests drawn from a seed, sent to Apache Kafka and to klamm alike, and compared
-//! answer by answer.
+//! Differential testing with random walks: request sequences that are generated from a seed, sent
+//! to both Apache Kafka and klamm, and compared response by response.
 //!
-//! A [`Plan`] is drawn before anything is sent, and its steps name things of small pools
-//! (`steps/`), so that the same seed is the same walk everywhere and a walk that differs can be
-//! made smaller by leaving steps out. Everything a walk makes has the run's name in front: one
-//! Kafka serves a thousand walks.
+//! A [`Plan`] is generated before anything is sent, and its steps refer to small pools of resources
+//! (`steps/`). A seed therefore always gives the same walk, and a failing walk can be shrunk by
+//! removing steps. Resource names are prefixed with the run's name, so one Kafka cluster can serve
+//! a thousand walks.
 //!
-//! What has to differ between two clusters is masked where every transcript is (`mask.rs`). A
-//! difference that is meant is known by name ([`Meant`]).
+//! Values that vary between clusters are masked as in every transcript (`mask.rs`). Intentional
+//! differences are recognized by name ([`Meant`]).
 
 mod command;
 mod cover;
@@ -28,30 +28,30 @@ pub use plan::{Plan, Step};
 
 use crate::{Session, Transcript};
 
-/// How long an answer may take that may wait for another member of a group, before it is taken to
-/// wait.
+/// How long to wait for a response before the request counts as blocked on another group member.
 pub const GRACE: Duration = Duration::from_millis(200);
 
-/// What came of a walk in one cluster.
+/// The result of a walk on one cluster.
 #[derive(Debug, Clone)]
 pub struct Walked {
-    /// The answers, step by step.
+    /// The responses, in step order.
     pub answers: Transcript,
-    /// Why it did not come to its end.
+    /// The error that stopped the walk early, if any.
     pub stopped: Option<String>,
 }
 
-/// Where recorded walks lie.
+/// Returns the directory of the recorded walks.
 pub fn recorded() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../golden/walks"))
 }
 
-/// Sends a walk to a cluster. Whatever it makes is called `NAME-…`, which no other walk there may
-/// be.
+/// Runs a walk against a cluster. Its resources are named `NAME-…`, so `name` must be unique in the
+/// cluster.
 ///
 /// # Errors
-/// When the cluster cannot be reached. A walk that ends in the middle is none: [`Walked::stopped`]
-/// says why.
+///
+/// Returns an error if the cluster is unreachable. A failing step is reported in
+/// [`Walked::stopped`] instead.
 pub fn walk(plan: &Plan, bootstrap: &str, name: &str, grace: Duration) -> anyhow::Result<Walked> {
     let mut walk = walk::Walk::new(Session::open(bootstrap, None)?, name, grace);
     walk.prepare(plan)?;
@@ -60,9 +60,8 @@ pub fn walk(plan: &Plan, bootstrap: &str, name: &str, grace: Duration) -> anyhow
     Ok(Walked { answers: walk.leave()?, stopped })
 }
 
-/// What both clusters are started with for walks, besides what every subject has. Nothing happens
-/// because a walk takes its time: nobody is thrown out, no records are deleted or compacted, and no
-/// empty group is forgotten.
+/// Additional server properties for walks. They make the results independent of timing: no member
+/// is evicted, no records are deleted or compacted, and no empty group expires.
 const PATIENT: &[(&str, &str)] = &[
     ("log.cleaner.backoff.ms", DAY_MS),
     ("log.retention.check.interval.ms", DAY_MS),
@@ -74,15 +73,16 @@ const PATIENT: &[(&str, &str)] = &[
 const HOUR_MS: &str = "3600000";
 const DAY_MS: &str = "86400000";
 
-/// What `klamm serve` is started with for walks, besides its port.
+/// Returns the `klamm serve` arguments for walks, except the port.
 pub fn klamm_arguments() -> Vec<String> {
     crate::arguments(PATIENT)
 }
 
-/// A walk and what Kafka answered to it.
+/// Reads a walk and Kafka's recorded responses.
 ///
 /// # Errors
-/// When the file cannot be read, or holds no walk.
+///
+/// Returns an error if the file cannot be read or parsed.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Transcript)> {
     let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
     let answers = Transcript::parse(&text);

@@ -1,8 +1,8 @@
-//! A walk's plan: what is asked, step by step, in words that mean the same in every cluster.
+//! A walk's plan: a list of steps with symbolic values that are valid on any cluster.
 //!
-//! A word names a place in a small pool (`topic=b`), or what is to be made of an earlier answer
-//! (`epoch=stale`), so that a plan is known before it begins, and still makes sense when steps are
-//! left out. The first word of each field is the plain one: it is not written.
+//! A value names an entry in a small pool (`topic=b`) or is relative to an earlier response
+//! (`epoch=stale`). A plan can therefore be generated in advance, and stays valid when steps are
+//! removed. The first value of each field is the default, and is omitted from the text form.
 
 use std::fmt;
 
@@ -13,29 +13,29 @@ use klamm_wire::{Api, ApiKey, KafkaVersion};
 use super::steps::KINDS;
 use super::walk::Walk;
 
-/// What may be said of one thing in a step: its name, and its words with how often each is drawn.
+/// A step's field: its name, and its possible values with their weights.
 pub(super) type Field = (&'static str, &'static [(&'static str, u64)]);
 
-/// How often a word is drawn that only walks in files say.
+/// The weight of a value that is used only in walk files and never sampled.
 pub(super) const NOT_DRAWN: u64 = 0;
 
 /// A kind of step.
 pub(super) struct Kind {
-    /// What it is called in a plan.
+    /// The name used in plans.
     pub(super) name: &'static str,
-    /// What it belongs to: a walk is mostly about some of them.
+    /// The feature area. Each walk focuses on a few areas.
     pub(super) area: Area,
     /// The request that it sends.
     pub(super) api: ApiKey,
-    /// The oldest and the newest version that it is sent in, where those are not the API's.
+    /// The version range, if it differs from the API's.
     pub(super) versions: Option<(i16, i16)>,
-    /// How often it is drawn, compared with the others of its area.
+    /// The sampling weight within its area.
     pub(super) often: u64,
     pub(super) fields: &'static [Field],
     pub(super) run: fn(&mut Walk, &Step) -> anyhow::Result<()>,
 }
 
-/// What kinds of steps belong to.
+/// A feature area that groups step kinds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Area {
     Records,
@@ -59,7 +59,7 @@ impl Kind {
         self.versions.unwrap_or((api.min, api.max))
     }
 
-    /// The versions that it is drawn in: the newest Kafka answers them.
+    /// Returns the version range to sample from, which the newest Kafka release supports.
     fn served(&self) -> (i16, i16) {
         let (oldest, newest) = self.versions();
         let served = Api::of(self.api).versions_in(KafkaVersion::NEWEST);
@@ -68,7 +68,7 @@ impl Kind {
 
     fn draw(&self, rng: &mut Rng) -> Step {
         let (oldest, newest) = self.served();
-        // Mostly what today's clients send.
+        // Prefer the newest version, which current clients send.
         let back = if rng.chance(0.6) { 0 } else { rng.below((newest - oldest) as u64 + 1) as i16 };
         let words = self.fields.iter().map(|(_, words)| one_of(rng, words)).collect();
         Step { kind: self.name, version: newest - back, words }
@@ -86,41 +86,41 @@ fn one_of<T: Copy>(rng: &mut Rng, from: &[(T, u64)]) -> T {
     from[0].0
 }
 
-/// One request of a walk, in words.
+/// One request of a walk, in symbolic form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
     kind: &'static str,
-    /// The version in which it is asked.
+    /// The request version.
     pub(super) version: i16,
-    /// A word for each field of its kind.
+    /// One value for each field of its kind.
     words: Vec<&'static str>,
 }
 
 impl Step {
     pub(super) fn kind(&self) -> &'static Kind {
-        Kind::named(self.kind).expect("a step is made from a kind")
+        Kind::named(self.kind).expect("every step has a known kind")
     }
 
-    /// What it says in a field.
+    /// Returns the value of a field.
     pub(super) fn word(&self, field: &str) -> &'static str {
         let at = self.kind().fields.iter().position(|(name, _)| *name == field);
-        at.and_then(|at| self.words.get(at)).copied().expect("a kind reads the fields that it has")
+        at.and_then(|at| self.words.get(at)).copied().expect("a step kind reads only its own fields")
     }
 
-    /// Whether one of its words names a topic, alone (`a`), with others (`a+b`) or with a partition
-    /// (`a-0`).
+    /// Returns whether a value names the topic: alone (`a`), with others (`a+b`) or with a
+    /// partition (`a-0`).
     pub(super) fn names(&self, topic: &str) -> bool {
         self.words.iter().any(|word| word.split(['+', '-']).any(|part| part == topic))
     }
 
-    /// What it says in a field of numbers.
+    /// Parses the value of a numeric field.
     pub(super) fn number<T: std::str::FromStr>(&self, field: &str) -> anyhow::Result<T> {
         let word = self.word(field);
-        word.parse().ok().with_context(|| format!("{field}={word} is no number"))
+        word.parse().ok().with_context(|| format!("{field}={word} is not a number"))
     }
 
-    /// The same with the plain word in its field of this number, and with the newest version behind
-    /// the last; `None` behind that.
+    /// Returns a copy with the field at this index reset to its default. The index after the last
+    /// field selects the newest version, and higher indexes return `None`.
     pub(super) fn plainer(&self, field: usize) -> Option<Self> {
         let kind = self.kind();
         let mut step = self.clone();
@@ -134,20 +134,20 @@ impl Step {
         Some(step)
     }
 
-    /// What it is made of, to tell which walks cover most.
+    /// Returns the features that the step covers.
     pub(super) fn traits(&self) -> impl Iterator<Item = String> {
         let said = self.kind().fields.iter().zip(&self.words);
         let said = said.map(|((field, _), word)| format!("{} {field}={word}", self.kind));
         said.chain([format!("{} v{}", self.kind, self.version)]).collect::<Vec<_>>().into_iter()
     }
 
-    /// Reads what `Display` wrote.
+    /// Parses the `Display` output.
     pub(super) fn parse(line: &str) -> anyhow::Result<Self> {
         let mut parts = line.split_whitespace();
-        let name = parts.next().context("a step without a name")?;
+        let name = parts.next().context("the step has no name")?;
         let kind = Kind::named(name).with_context(|| {
             let names: Vec<_> = KINDS.iter().map(|kind| kind.name).collect();
-            format!("no step is called {name:?}; there are {}", names.join(", "))
+            format!("unknown step {name:?}; expected one of {}", names.join(", "))
         })?;
         let (oldest, newest) = kind.versions();
         let mut step = Self {
@@ -159,13 +159,13 @@ impl Step {
             if let Some(version) = part.strip_prefix('v').and_then(|version| version.parse().ok()) {
                 ensure!(
                     (oldest..=newest).contains(&version),
-                    "{name} is asked in versions {oldest} to {newest}, not {version}"
+                    "{name} supports versions {oldest} to {newest}, not {version}"
                 );
                 step.version = version;
                 continue;
             }
             let (field, word) =
-                part.split_once('=').with_context(|| format!("{part:?} is not FIELD=WORD"))?;
+                part.split_once('=').with_context(|| format!("{part:?} is not FIELD=VALUE"))?;
             let at = kind.fields.iter().position(|(name, _)| *name == field).with_context(|| {
                 let names: Vec<_> = kind.fields.iter().map(|(name, _)| *name).collect();
                 format!("{name} has no field {field:?}; it has {}", names.join(", "))
@@ -173,7 +173,7 @@ impl Step {
             let words = kind.fields[at].1;
             let known = words.iter().find(|(known, _)| *known == word).with_context(|| {
                 let words: Vec<_> = words.iter().map(|(word, _)| *word).collect();
-                format!("{field} of {name} is not {word:?} but one of {}", words.join(", "))
+                format!("{field} of {name} cannot be {word:?}; expected one of {}", words.join(", "))
             })?;
             step.words[at] = known.0;
         }
@@ -193,18 +193,18 @@ impl fmt::Display for Step {
     }
 }
 
-/// Everything that a walk asks, in order.
+/// The steps of a walk, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
-    /// Each with its number, which it keeps when others are left out.
+    /// The steps and their numbers, which stay the same when other steps are removed.
     pub(super) steps: Vec<(usize, Step)>,
 }
 
 impl Plan {
-    /// The walk of a seed, with so many steps: the same everywhere.
+    /// Generates a walk of `steps` steps deterministically from a seed.
     pub fn draw(seed: u64, steps: usize) -> Self {
         let mut rng = Rng::stream(seed, "walk");
-        // Mostly about two or three things, so that it gets somewhere with each.
+        // Focus on two or three areas, so that the walk reaches deep states in each.
         let mut share = [0; AREAS.len()];
         while !share.contains(&8) {
             share = share.map(|_| one_of(&mut rng, &[(0, 2), (1, 2), (8, 3)]));
@@ -219,10 +219,11 @@ impl Plan {
         Self { steps: (1..=steps).map(|number| (number, one_of(&mut rng, &kinds).draw(&mut rng))).collect() }
     }
 
-    /// The walk whose answers a transcript has.
+    /// Parses a plan from a transcript's labels.
     ///
     /// # Errors
-    /// When a step is none: what it has is wrong, and what would be right.
+    ///
+    /// Returns an error if a label is not a valid step.
     pub fn of(labels: impl Iterator<Item = String>) -> anyhow::Result<Self> {
         let mut steps: Vec<(usize, Step)> = Vec::new();
         for label in labels {
@@ -238,12 +239,12 @@ impl Plan {
         Ok(Self { steps })
     }
 
-    /// How many steps it has.
+    /// Returns the number of steps.
     pub fn len(&self) -> usize {
         self.steps.len()
     }
 
-    /// Whether nothing is asked.
+    /// Returns whether the plan has no steps.
     pub fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }
@@ -296,10 +297,12 @@ mod tests {
     #[test]
     fn what_is_wrong_with_a_step_is_told() {
         let told = |line: &str| format!("{:#}", Plan::of([line.to_owned()].into_iter()).unwrap_err());
-        assert!(told("1: prodduce").contains("no step is called \"prodduce\"; there are produce"));
+        assert!(told("1: prodduce").contains("unknown step \"prodduce\"; expected one of produce"));
         assert!(told("1: produce v99").contains("versions 3 to 13, not 99"));
         assert!(told("1: produce colour=red").contains("produce has no field \"colour\"; it has topic"));
-        assert!(told("1: produce topic=red").contains("topic of produce is not \"red\" but one of a"));
+        assert!(
+            told("1: produce topic=red").contains("topic of produce cannot be \"red\"; expected one of a")
+        );
         assert!(told("produce").contains("has no number"));
     }
 }

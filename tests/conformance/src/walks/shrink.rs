@@ -1,9 +1,9 @@
-//! Making a walk small that shows a difference: fewer steps first, then plainer ones.
+//! Shrinks a walk that shows a difference: removes steps, then simplifies the remaining ones.
 
 use super::plan::Plan;
 
-/// Makes a plan small for which `differs` holds, in at most `tries` calls of it; the plan, and how
-/// many calls there were.
+/// Shrinks a plan while `differs` returns `true`, calling it at most `tries` times. Returns the
+/// plan and the number of calls.
 pub(super) fn shrink(
     plan: &Plan,
     tries: u32,
@@ -26,7 +26,7 @@ pub(super) fn shrink(
         let before = best.clone();
         let mut size = best.len().div_ceil(2);
         while size > 0 {
-            // From the end, so that what a step needs goes after it.
+            // Work backwards, so that a step is removed before the steps that it depends on.
             let mut end = best.len();
             while end > 0 {
                 let start = end.saturating_sub(size);
@@ -57,7 +57,7 @@ pub(super) fn shrink(
 mod tests {
     use super::*;
 
-    /// Sixty steps, of which every third is a Produce.
+    /// Builds sixty steps, of which every third is a Produce.
     fn plan() -> Plan {
         let kinds = ["metadata topic=d", "produce codec=gzip acks=1", "fetch v12 of=b-0"];
         let lines = (1..=60).zip(kinds.iter().cycle()).map(|(number, step)| format!("{number}: {step}"));

@@ -1,4 +1,4 @@
-//! A walk on its way through one cluster: what it was told, and where everything is.
+//! The state of a walk that is running against one cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::subjects::requests::{
 /// A topic's name, the replicas of each partition, and its configuration.
 type Topic = (&'static str, &'static [&'static [i32]], &'static [(&'static str, &'static str)]);
 
-/// The topics that a walk makes before it begins.
+/// The topics that a walk creates before it starts.
 const TOPICS: &[Topic] = &[
     ("a", &[&[1], &[1]], &[]),
     ("b", &[&[1], &[2]], &[("message.timestamp.type", "LogAppendTime"), ("compression.type", "gzip")]),
@@ -26,7 +26,7 @@ const TOPICS: &[Topic] = &[
     ("mark", &[&[1]], &[]),
 ];
 
-/// What each group is configured with.
+/// The configs of every group.
 const GROUP_KEYS: &[Change<'_>] = &[
     (SET, "consumer.assignment.interval.ms", Some("0")),
     (SET, "consumer.session.timeout.ms", Some(HOUR_MS)),
@@ -35,7 +35,7 @@ const GROUP_KEYS: &[Change<'_>] = &[
     (SET, "share.record.lock.duration.ms", Some(HOUR_MS)),
     (SET, "share.session.timeout.ms", Some(HOUR_MS)),
 ];
-/// The same for what klamm does not know: it always assigns within the heartbeat.
+/// Group configs that only Kafka has. klamm always assigns within the heartbeat.
 const KAFKA_KEYS: &[Change<'_>] = &[
     (SET, "consumer.assignor.offload.enable", Some("false")),
     (SET, "share.assignor.offload.enable", Some("false")),
@@ -48,18 +48,18 @@ pub(super) struct Place {
     pub(super) partition: i32,
 }
 
-/// A walk on its way.
+/// A running walk.
 pub(super) struct Walk {
     pub(super) s: Session,
-    /// What every name begins with.
+    /// The prefix of all resource names.
     run: String,
-    /// What the step that is being asked is called in the transcript.
+    /// The transcript label of the current step.
     label: String,
-    /// How long an answer may take that may wait for something else.
+    /// How long to wait before a request counts as blocked.
     grace: Duration,
-    /// Those that were made, to be deleted in the end.
+    /// The created topics, which are deleted at the end.
     pub(super) topics: BTreeMap<&'static str, Uuid>,
-    /// How many changes were waited for.
+    /// The number of metadata barriers so far.
     marks: u32,
     coordinators: BTreeMap<(bool, String), i32>,
     configured: BTreeSet<String>,
@@ -71,7 +71,7 @@ pub(super) struct Walk {
 }
 
 impl Walk {
-    /// A walk that calls everything `RUN-…`.
+    /// Creates a walk whose resources are named `RUN-…`.
     pub(super) fn new(mut s: Session, run: &str, grace: Duration) -> Self {
         s.name(run, "run");
         Self {
@@ -91,13 +91,13 @@ impl Walk {
         }
     }
 
-    /// Asks what a step says.
+    /// Runs a step.
     pub(super) fn step(&mut self, number: usize, step: &Step) -> anyhow::Result<()> {
         self.label = format!("{number}: {step}");
         (step.kind().run)(self, step).with_context(|| self.label.clone())
     }
 
-    /// Leaves nothing in the cluster that would be in the way of later walks.
+    /// Closes sessions and deletes topics, so that they do not affect later walks.
     pub(super) fn leave(mut self) -> anyhow::Result<crate::Transcript> {
         fetch::close(&mut self)?;
         share::close(&mut self)?;
@@ -107,12 +107,12 @@ impl Walk {
         Ok(self.s.finish())
     }
 
-    /// What a word of a plan is called in this run.
+    /// Returns the resource name for a symbolic name.
     pub(super) fn called(&self, word: &str) -> String {
         format!("{}-{word}", self.run)
     }
 
-    /// Sends a request in the step's version, and records the answer.
+    /// Sends a request in the step's version, and records the response.
     pub(super) fn ask<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         step: &Step,
@@ -121,7 +121,7 @@ impl Walk {
         self.s.at(&self.label, step.version, request)
     }
 
-    /// As [`ask`](Self::ask), with an answer of which not everything is worth recording.
+    /// Like [`ask`](Self::ask), but lets a closure redact the response before it is recorded.
     pub(super) fn ask_part<R: Request<Response: std::fmt::Debug + Clone>>(
         &mut self,
         step: &Step,
@@ -131,12 +131,12 @@ impl Walk {
         self.s.part(&self.label, step.version, request, forget)
     }
 
-    /// Records what is not the whole answer, or none.
+    /// Records a value in place of the full response.
     pub(super) fn note(&mut self, message: &impl std::fmt::Debug) {
         self.s.note(&self.label, message);
     }
 
-    /// Sends a request whose answer may wait for another member; whether it is here already.
+    /// Sends a request that may block on another member, and polls it once.
     pub(super) fn may_wait<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         step: &Step,
@@ -146,12 +146,12 @@ impl Walk {
         self.look(pending, "")
     }
 
-    /// Gives a cluster time for what it does after it has answered, and nothing shows.
+    /// Gives the cluster time for unobservable work that follows a response.
     pub(super) fn pause(&self) {
         std::thread::sleep(self.grace);
     }
 
-    /// Looks again whether an answer is here; `whose` tells it apart in the transcript.
+    /// Polls a pending request. `whose` is appended to its transcript label.
     pub(super) fn look<R: Request<Response: std::fmt::Debug>>(
         &mut self,
         pending: Pending<R>,
@@ -164,8 +164,8 @@ impl Walk {
         Ok(Waiting::Over(self.s.finish_one(&label, pending)?))
     }
 
-    /// Makes the topics that a plan names: some time before they are asked for, since not every
-    /// part of a broker hears of them at once.
+    /// Creates the plan's topics in advance, because a broker's components do not all apply new
+    /// metadata at the same time.
     pub(super) fn prepare(&mut self, plan: &Plan) -> anyhow::Result<()> {
         let named = |word: &str| plan.steps.iter().any(|(_, step)| step.names(word));
         for (word, ..) in TOPICS.iter().filter(|(word, ..)| named(word)) {
@@ -174,8 +174,7 @@ impl Walk {
         Ok(())
     }
 
-    /// A topic by the word for it, which is made if it is not there yet; but for `none`, which is
-    /// never there.
+    /// Returns a topic by its symbolic name, and creates it if needed. `none` never exists.
     pub(super) fn topic(&mut self, word: &'static str) -> anyhow::Result<(String, Uuid)> {
         let name = self.called(word);
         if let Some(id) = self.topics.get(word) {
@@ -191,8 +190,8 @@ impl Walk {
         Ok((name, id))
     }
 
-    /// Waits until every broker has the metadata that there is so far: each gets it in order, so
-    /// the newest change shows.
+    /// Waits until every broker has caught up with the metadata log, by writing a config change and
+    /// waiting for it to appear.
     pub(super) fn caught_up(&mut self) -> anyhow::Result<()> {
         let (mark, _) = self.topic("mark")?;
         self.marks += 1;
@@ -208,13 +207,15 @@ impl Walk {
                 let shown = answer.results.first()?.configs.first()?.value.clone()?;
                 (*shown == *value).then_some(())
             });
-            here.with_context(|| format!("broker {broker} does not get to know a change"))?;
+            here.with_context(|| {
+                format!("timed out waiting for broker {broker} to catch up with the metadata log")
+            })?;
         }
         Ok(())
     }
 
-    /// The partition that a step names, and goes to its leader, or, where the step says so, to
-    /// another broker.
+    /// Returns a step's partition and switches to its leader, or to another broker if the step
+    /// requires that.
     pub(super) fn place(&mut self, step: &Step) -> anyhow::Result<Place> {
         let word = step.word("topic");
         let (name, id) = self.topic(word)?;
@@ -226,7 +227,7 @@ impl Walk {
         Ok(Place { name, id, partition })
     }
 
-    /// Goes to the coordinator of a group, or, where the step says so, to another broker.
+    /// Switches to a group's coordinator, or to another broker if the step requires that.
     pub(super) fn at_group(&mut self, step: &Step, name: &str) -> anyhow::Result<()> {
         self.at_coordinator(false, name)?;
         if step.word("broker") == "other" {
@@ -235,7 +236,8 @@ impl Walk {
         Ok(())
     }
 
-    /// Has a group assign at once, so that no answer hangs on time, and begin at the first record.
+    /// Configures a group to assign immediately, so that no response depends on timing, and to
+    /// start at the earliest offset.
     pub(super) fn configure(&mut self, name: &str) -> anyhow::Result<()> {
         if !self.configured.insert(name.to_owned()) {
             return Ok(());
@@ -252,7 +254,7 @@ impl Walk {
         Ok(())
     }
 
-    /// Goes to the coordinator of a transactional id, or of a group.
+    /// Switches to the coordinator of a transactional id or group.
     pub(super) fn at_coordinator(&mut self, transactional: bool, name: &str) -> anyhow::Result<()> {
         let key = (transactional, name.to_owned());
         if let Some(broker) = self.coordinators.get(&key) {
@@ -270,35 +272,35 @@ impl Walk {
     }
 }
 
-/// How many partitions a topic has that a walk makes before it begins.
+/// Returns the partition count of a predefined topic.
 pub(super) fn partitions(word: &str) -> Option<usize> {
     TOPICS.iter().find(|(known, ..)| *known == word).map(|(_, partitions, _)| partitions.len())
 }
 
-/// The broker that leads a partition, or would.
+/// Returns a partition's leader, or broker 1 for an unknown partition.
 fn leader(word: &str, partition: i32) -> i32 {
     let topic = TOPICS.iter().find(|(known, ..)| *known == word);
     let brokers = topic.and_then(|(_, partitions, _)| partitions.get(usize::try_from(partition).ok()?));
     brokers.map_or(1, |brokers| brokers[0])
 }
 
-/// What became of an answer that may wait.
+/// The state of a request that may block.
 pub(super) enum Waiting<R: Request> {
-    /// It came (or the connection ended).
+    /// The response arrived, or the connection closed.
     Over(Option<R::Response>),
-    /// It waits.
+    /// The request is still blocked.
     Still(Pending<R>),
 }
 
-/// Tells how many partitions of a topic a member has, and not which: assignors go through members
-/// and partitions in the order of Kafka's hash tables.
+/// Renumbers partitions from 0, so that only their count is compared. Kafka's assignors iterate
+/// over members and partitions in hash order.
 pub(super) fn count(partitions: &mut [i32]) {
     partitions.iter_mut().zip(0..).for_each(|(partition, number)| *partition = number);
 }
 
-/// The words for a topic, mostly those that are there.
+/// Topic values, weighted towards existing topics.
 pub(super) const TOPIC: &[(&str, u64)] = &[("a", 10), ("b", 3), ("c", 3), ("none", 1)];
-/// The words for a partition.
+/// Partition values.
 pub(super) const PARTITION: &[(&str, u64)] = &[("0", 12), ("1", 5), ("2", 2), ("9", 1), ("-1", 1)];
-/// Whom to ask.
+/// The target broker: the correct one or another.
 pub(super) const BROKER: &[(&str, u64)] = &[("right", 30), ("other", 1)];

@@ -1,4 +1,4 @@
-//! Requests that look at the cluster or change it.
+//! Authorization of requests that describe or alter the cluster.
 
 use klamm_wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use klamm_wire::messages::describe_topic_partitions_request::TopicRequest;
@@ -17,7 +17,7 @@ use crate::Session;
 use crate::session::{text, topic};
 use crate::subjects::configs;
 
-/// A topic that is not there.
+/// A topic that does not exist.
 const NEW: &str = "rights-new";
 
 fn metadata(names: &[&str], version: i16) -> MetadataRequest {

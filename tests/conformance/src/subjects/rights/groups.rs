@@ -1,4 +1,4 @@
-//! Requests about groups of consumers and of streams.
+//! Authorization of consumer group and streams group requests.
 
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use klamm_wire::messages::streams_group_heartbeat_request::{Subtopology, TopicInfo, Topology};
@@ -20,7 +20,7 @@ use crate::subjects::offsets;
 
 /// A group that has committed offsets in both topics.
 const NAME: &str = "rights-g";
-/// Another, which no step denies.
+/// A group that no step denies.
 const OTHER: &str = "rights-other";
 
 pub(super) fn run(s: &mut Session) -> anyhow::Result<()> {

@@ -1,5 +1,5 @@
-//! What each API says to somebody who lacks a right: a stranger, known by the address that they
-//! come from, may do everything but what a step denies them.
+//! Authorization errors of each API. The restricted client is identified by its source address, and
+//! is allowed everything that a step does not deny.
 
 mod cluster;
 mod groups;
@@ -20,7 +20,7 @@ use super::records::To;
 use crate::Session;
 use crate::session::text;
 
-/// What the cluster is started with. Without an ACL everybody may do everything, the brokers too.
+/// Server properties. A resource without ACLs is open to all principals, including the brokers.
 pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
     ("allow.everyone.if.no.acl.found", "true"),
@@ -29,17 +29,17 @@ pub(super) const PROPERTIES: &[(&str, &str)] = &[
     ("group.streams.initial.rebalance.delay.ms", "0"),
 ];
 
-/// From where the stranger comes.
+/// The source address of the restricted client.
 const STRANGER: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 /// A topic that a step may deny.
 const CLOSED: &str = "rights-closed";
-/// One that no step does.
+/// A topic that no step denies.
 const OPEN: &str = "rights-open";
-/// What is the name of the cluster.
+/// The name of the cluster resource.
 const CLUSTER: &str = "kafka-cluster";
 
-/// An operation, a type of resource, and the name of one.
+/// An operation, a resource type and a resource name.
 type Right<'a> = (Operation, Resource, &'a str);
 
 #[derive(Debug, Clone, Copy)]
@@ -96,7 +96,7 @@ const DENY: i8 = 2;
 const ALLOW: i8 = 3;
 const LITERAL: i8 = 3;
 
-/// Denies the stranger a right.
+/// Builds an ACL that denies the restricted client a permission.
 fn acl((operation, resource, name): Right<'_>) -> AclCreation {
     AclCreation::default()
         .with_resource_type(resource as i8)
@@ -110,11 +110,11 @@ fn acl((operation, resource, name): Right<'_>) -> AclCreation {
 
 fn create(s: &mut Session, acls: Vec<AclCreation>) -> anyhow::Result<()> {
     let answer = s.quiet(3, &CreateAclsRequest::default().with_creations(acls))?;
-    ensure!(answer.results.iter().all(|result| result.error_code == 0), "no ACLs: {answer:?}");
+    ensure!(answer.results.iter().all(|result| result.error_code == 0), "cannot create ACLs: {answer:?}");
     Ok(())
 }
 
-/// Waits until the broker that is asked knows of so many ACLs that deny something.
+/// Waits until the current broker has `count` DENY ACLs.
 fn known(s: &mut Session, count: usize) -> anyhow::Result<()> {
     let denials = DescribeAclsRequest::default()
         .with_resource_type_filter(ANY)
@@ -128,13 +128,13 @@ fn known(s: &mut Session, count: usize) -> anyhow::Result<()> {
         let answer = s.quiet(3, &denials).ok()?;
         (answer.resources.iter().map(|resource| resource.acls.len()).sum::<usize>() == count).then_some(())
     });
-    found.with_context(|| format!("the broker does not get to know of {count} denials"))
+    found.with_context(|| format!("timed out waiting for the broker to have {count} DENY ACLs"))
 }
 
 /// Matches everything.
 const ANY: i8 = 1;
 
-/// Records what the stranger hears in every version, who may do everything but this.
+/// Records the restricted client's response in every version, with the given permissions denied.
 fn without<R: Request<Response: std::fmt::Debug>>(
     s: &mut Session,
     label: &str,
@@ -144,7 +144,7 @@ fn without<R: Request<Response: std::fmt::Debug>>(
     as_stranger(s, denied, |s| s.all(label, build).map(drop))
 }
 
-/// Has the stranger do something, who may do everything but this.
+/// Runs `steps` as the restricted client, with the given permissions denied.
 fn as_stranger(
     s: &mut Session,
     denied: &[Right<'_>],
@@ -167,7 +167,7 @@ fn as_stranger(
     done
 }
 
-/// Of a topic's id and its name, the one that a request has in its version.
+/// Returns the name and id fields of a request, with only one of them set.
 fn named(to: To<'_>, by_id: bool) -> (klamm_wire::messages::TopicName, Uuid) {
     match by_id {
         true => (Default::default(), to.1),

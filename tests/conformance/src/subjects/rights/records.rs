@@ -1,4 +1,4 @@
-//! Requests about records and where they are.
+//! Authorization of requests for records and offsets.
 
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::{BrokerId, OffsetForLeaderEpochRequest, ProduceRequest};
@@ -77,7 +77,7 @@ fn transactional(to: To<'_>, version: i16) -> ProduceRequest {
     request.with_transactional_id(Some(transactional_id(nobody.name)))
 }
 
-/// Rights that change while a session lasts.
+/// Tests ACL changes during a fetch session.
 fn session(s: &mut Session, both: impl Fn(i16) -> klamm_wire::messages::FetchRequest) -> anyhow::Result<()> {
     const VERSION: i16 = 17;
     let begin = both(VERSION).with_session_epoch(0);

@@ -1,4 +1,4 @@
-//! Requests about share groups, and about the state that brokers keep of them.
+//! Authorization of share group and share state requests.
 
 use klamm_wire::messages::{
     DeleteShareGroupStateRequest, InitializeShareGroupStateRequest, ReadShareGroupStateRequest,
@@ -77,7 +77,7 @@ fn offsets(s: &mut Session, unread: &[Right<'_>], hidden: &[Right<'_>]) -> anyho
     without(s, "share offsets: deleted in a topic", &unread_topic, |_| deleted(NAME, &[OPEN, CLOSED]))
 }
 
-/// What only brokers ask of each other.
+/// Tests the inter-broker share state APIs.
 fn state(s: &mut Session, topics: Topics) -> anyhow::Result<()> {
     let id = topics.open.1;
     let denied = [(ClusterAction, Cluster, CLUSTER)];

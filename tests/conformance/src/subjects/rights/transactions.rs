@@ -1,4 +1,4 @@
-//! Requests about transactions and their producers.
+//! Authorization of transaction and producer requests.
 
 use klamm_wire::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
@@ -74,7 +74,7 @@ fn markers(s: &mut Session, p: Producer<'_>) -> anyhow::Result<()> {
     without(s, "markers", &neither, |_| WriteTxnMarkersRequest::default().with_markers(vec![marker.clone()]))
 }
 
-/// What is told of a transaction that is open in both topics.
+/// Tests describing a transaction that is open in both topics.
 fn told(s: &mut Session, p: Producer<'_>) -> anyhow::Result<()> {
     s.quiet(3, &p.add(3, &[(OPEN, &[0]), (CLOSED, &[0])]))?;
     without(s, "described", &[(Describe, TransactionalId, NAME)], |_| described(&[NAME]))?;

@@ -1,4 +1,5 @@
-//! Classic groups: members join, sync, beat and leave, and wait for one another.
+//! Classic group steps: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, including requests that
+//! block on other members.
 
 use std::collections::BTreeMap;
 
@@ -19,32 +20,31 @@ const MEMBERS: &[(&str, u64)] = &[("m1", 6), ("m2", 4), ("m3", 1), ("nobody", 1)
 const GENERATION: &[(&str, u64)] = &[("right", 15), ("older", 1), ("newer", 1), ("-1", 1)];
 const INSTANCE: &[(&str, u64)] = &[("none", 10), ("i1", 2)];
 
-/// A subscription of version 0 to a topic that is not there (`t`), which consumer groups can read
-/// too.
+/// A version 0 subscription to the nonexistent topic `t`, which consumer groups can also parse.
 const SUBSCRIPTION: Bytes = Bytes::from_static(b"\0\0\0\0\0\x01\0\x01t\xff\xff\xff\xff");
 
-/// Nobody's session ends within a walk.
+/// A session timeout longer than any walk.
 const SESSION_MS: i32 = 300_000;
 
-/// What members were told last, and who waits.
+/// The state of classic group members, and their pending requests.
 #[derive(Default)]
 pub(crate) struct Groups {
     members: BTreeMap<(&'static str, &'static str), Member>,
     waiting: Vec<Parked>,
 }
 
-/// What a member was told when it joined last.
+/// A member's state from its last JoinGroup response.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Member {
     pub(crate) id: String,
     pub(crate) generation: i32,
     protocol: Option<String>,
-    /// Whom it is to assign to, if it leads.
+    /// The members to assign partitions to, if this member is the leader.
     others: Vec<String>,
 }
 
 impl Member {
-    /// The generation that a step says.
+    /// Returns the generation that a step selects.
     pub(crate) fn generation(&self, step: &Step) -> i32 {
         match step.word("generation") {
             "older" => self.generation - 1,
@@ -56,7 +56,7 @@ impl Member {
 }
 
 impl Groups {
-    /// A member by the words for it; `nobody` is never one.
+    /// Returns a member by its symbolic name. `nobody` is always an unknown member.
     pub(crate) fn member(&self, of: &'static str, word: &'static str) -> Member {
         if word == "nobody" {
             return Member { id: word.to_owned(), generation: 1, ..Member::default() };
@@ -262,7 +262,7 @@ pub(crate) const LIST: Kind = Kind {
             request.types_filter = said("types");
         }
         let mut answer = w.s.quiet(step.version, &request)?;
-        // Other groups are other walks', or lie elsewhere in this cluster.
+        // Other groups belong to other walks, or have a different coordinator in each cluster.
         answer.groups.retain(|found| *found.group_id.0 == *name);
         w.note(&answer);
         Ok(())
@@ -282,7 +282,7 @@ pub(crate) const DELETE: Kind = Kind {
     },
 };
 
-/// Goes where a step's group is coordinated; the group's name.
+/// Switches to the coordinator of a step's group, and returns the group id.
 fn at(w: &mut Walk, step: &Step) -> anyhow::Result<String> {
     let name = w.called(step.word("group"));
     w.at_group(step, &name)?;
@@ -293,7 +293,7 @@ fn instance(step: &Step) -> Option<klamm_wire::StrBytes> {
     Some(step.word("instance")).filter(|word| *word != "none").map(text)
 }
 
-/// Remembers what a member was told.
+/// Updates a member from its JoinGroup response.
 fn joined(w: &mut Walk, of: &'static str, word: &'static str, answer: Option<JoinGroupResponse>) {
     let Some(answer) = answer.filter(|_| word != "nobody") else { return };
     let given = answer.error_code == 0 || answer.error_code == ErrorCode::MemberIdRequired.code();
@@ -310,9 +310,9 @@ fn joined(w: &mut Walk, of: &'static str, word: &'static str, answer: Option<Joi
     }
 }
 
-/// A member that hears that it is none begins anew when it joins next, as clients do. Kafka answers
-/// a join with an instance id that a member did not have before with `UNKNOWN_SERVER_ERROR`, which
-/// is known as [`Meant`](super::super::Meant).
+/// Clears the id of an unknown or fenced member, as clients do before they rejoin. Kafka returns
+/// `UNKNOWN_SERVER_ERROR` when a member joins with an instance id that it did not have before,
+/// which is a [known difference](super::super::Meant).
 fn gone(w: &mut Walk, of: &'static str, word: &'static str, error: Option<i16>) {
     let over = [ErrorCode::UnknownMemberId, ErrorCode::FencedInstanceId, ErrorCode::UnknownServerError];
     let over = over.map(ErrorCode::code);
@@ -323,7 +323,7 @@ fn gone(w: &mut Walk, of: &'static str, word: &'static str, error: Option<i16>) 
     }
 }
 
-/// Looks who need not wait any more.
+/// Polls the group's pending requests.
 fn look(w: &mut Walk, of: &'static str) -> anyhow::Result<()> {
     for parked in std::mem::take(&mut w.classic.waiting) {
         if parked.group != of {

@@ -1,4 +1,4 @@
-//! The configuration of topics and groups.
+//! Topic and group config steps.
 
 use klamm_wire::ApiKey;
 use klamm_wire::messages::AlterConfigsRequest;
@@ -8,8 +8,8 @@ use super::{Area, Kind, Step, Walk};
 use crate::session::text;
 use crate::subjects::requests::{DELETE, GROUP, SET, TOPIC, change, configs};
 
-/// What is configured (no other step names group `g9`), and a key and a value for it: some fit,
-/// some do not.
+/// The resources to configure (no other step uses group `g9`), followed by valid and invalid keys
+/// and values.
 const OF: &[(&str, u64)] = &[("a", 3), ("b", 2), ("c", 2), ("d", 2), ("none", 1), ("g9", 3)];
 const KEYS: &[(&str, u64)] = &[
     ("retention.ms", 3),
@@ -90,7 +90,7 @@ fn value(step: &Step) -> Option<&'static str> {
     Some(step.word("value")).filter(|value| *value != "null")
 }
 
-/// What a step configures: the resource's type and name.
+/// Returns the type and name of the resource that a step configures.
 fn resource(w: &mut Walk, step: &Step) -> anyhow::Result<(i8, String)> {
     let word = step.word("of");
     let resource = if word.starts_with('g') { (GROUP, w.called(word)) } else { (TOPIC, w.topic(word)?.0) };

@@ -1,4 +1,4 @@
-//! Consumer groups of KIP-848: heartbeats that join, go on, own partitions and leave.
+//! Consumer group steps (KIP-848): heartbeats that join, report owned partitions and leave.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +12,19 @@ use crate::subjects::requests::consumer_beat;
 
 const GROUPS: &[(&str, u64)] = &[("g2", 12), ("g1", 2), ("g3", 1), ("g4", 1)];
 
-/// What members subscribe to: one topic each. Which member of a group gets more of the second of
-/// two topics hangs on the order of the topics' random ids in Kafka's hash tables.
+/// Subscriptions, with one topic each. With two topics, Kafka's assignment depends on the hash
+/// order of their random ids.
 const TOPICS: &[(&str, u64)] =
     &[("same", 8), ("a", 2), ("b", 2), ("none", 1), ("nothing", 1), ("a+b", NOT_DRAWN)];
-/// The assignors that members prefer. Votes for `uniform` and `range` could be equal: Kafka's hash
-/// tables give now one and now the other then, and every heartbeat begins a new epoch.
+/// Preferred assignors. `uniform` is never sampled: if it ties with `range`, Kafka alternates
+/// between them by hash order, and every heartbeat starts a new epoch.
 const ASSIGNORS: &[(&str, u64)] = &[("any", 12), ("range", 2), ("nobody", 1), ("uniform", NOT_DRAWN)];
 
-/// What members were told last, by their groups and the words for them.
+/// Member state by group and symbolic name.
 #[derive(Debug, Default)]
 pub(crate) struct Members(BTreeMap<(&'static str, &'static str), Member>);
 
-/// A member: its epoch, and what it owns.
+/// A member's epoch and owned partitions.
 #[derive(Debug, Clone, Default)]
 struct Member {
     epoch: i32,
@@ -32,7 +32,7 @@ struct Member {
 }
 
 impl Members {
-    /// A member's id and its epoch.
+    /// Returns a member's id and epoch.
     pub(super) fn who(&self, of: &'static str, word: &'static str) -> (String, i32) {
         (word.to_owned(), self.0.get(&(of, word)).map_or(0, |member| member.epoch))
     }

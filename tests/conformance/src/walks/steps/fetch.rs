@@ -1,4 +1,4 @@
-//! Fetch: alone, and in sessions (KIP-227).
+//! Fetch steps, with and without sessions (KIP-227).
 
 use klamm_wire::ApiKey;
 use klamm_wire::messages::fetch_request::ForgottenTopic;
@@ -26,7 +26,7 @@ pub(crate) const FETCH: Kind = Kind {
     run: fetch,
 };
 
-/// Partitions of one request, which broker 1 leads; but for `b-1` and what is not there.
+/// The partitions of one request. Broker 1 leads all that exist, except `b-1`.
 const PARTITIONS: &[(&str, u64)] = &[
     ("a-0", 6),
     ("a-0+a-1", 3),
@@ -45,7 +45,7 @@ pub(crate) struct InSession {
     epoch: i32,
 }
 
-/// The topics and partitions that a word like `a-0+a-1` names.
+/// Parses a value such as `a-0+a-1` into topics and partitions.
 fn places(word: &'static str) -> Vec<(&'static str, i32)> {
     let places = word.split('+').filter_map(|place| place.split_once('-'));
     places.filter_map(|(topic, partition)| Some((topic, partition.parse().ok()?))).collect()
@@ -104,7 +104,7 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Closes the sessions that are open: a broker has room for a thousand.
+/// Closes the open sessions, because a broker has only 1,000 slots.
 pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
     for session in std::mem::take(&mut w.sessions).into_values().filter(|session| session.id != 0) {
         let request: FetchRequest = request(12, To("", klamm_wire::Uuid::nil()), vec![]).with_topics(vec![]);

@@ -1,4 +1,4 @@
-//! What a partition's leader tells of its log, and the records that it is to delete.
+//! Steps that query a partition's log or delete its records.
 
 use klamm_wire::ApiKey;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};

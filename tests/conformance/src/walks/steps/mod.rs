@@ -1,4 +1,4 @@
-//! The kinds of steps, a file for what belongs together.
+//! The step kinds, one file per feature.
 
 pub(super) mod classic;
 mod configs;
@@ -15,7 +15,7 @@ mod transactions;
 use super::plan::{Area, Kind, NOT_DRAWN, Step};
 use super::walk::{BROKER, PARTITION, TOPIC, Waiting, Walk, count, partitions};
 
-/// Every kind. The order counts: a seed's walk is drawn from it.
+/// All step kinds. Reordering them changes the walk of every seed.
 pub(super) const KINDS: &[Kind] = &[
     produce::PRODUCE,
     fetch::FETCH,

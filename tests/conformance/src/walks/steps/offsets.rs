@@ -1,4 +1,4 @@
-//! Offsets that groups commit, ask for and delete.
+//! Steps that commit, fetch and delete group offsets.
 
 use klamm_wire::ApiKey;
 
@@ -8,7 +8,7 @@ use crate::subjects::requests::{commit, committed, delete_offsets};
 
 const GROUPS: &[(&str, u64)] = &[("g1", 6), ("g2", 5), ("g3", 1), ("g4", 2)];
 const PARTITION: &[(&str, u64)] = &[("0", 6), ("1", 4), ("9", 1), ("-1", 1)];
-/// Members of classic groups, of consumer groups, and those that are none.
+/// Classic group members, consumer group members and non-members.
 const MEMBER: &[(&str, u64)] = &[("none", 5), ("m1", 4), ("m2", 2), ("n1", 4), ("n2", 2), ("nobody", 1)];
 
 pub(crate) const COMMIT: Kind = Kind {
@@ -57,7 +57,7 @@ pub(crate) const FETCH: Kind = Kind {
     ],
     run: |w, step| {
         let word = step.word("topic");
-        // Version 1 cannot ask for all.
+        // Version 1 cannot fetch all topics.
         let word = if word == "all" && step.version < 2 { "a" } else { word };
         let topic = if word == "all" { None } else { Some(w.topic(word)?) };
         let name = w.called(step.word("group"));
@@ -98,7 +98,7 @@ pub(crate) const DELETE: Kind = Kind {
     },
 };
 
-/// The id, and the generation or the epoch, of the member that a step names.
+/// Returns the id and the generation or epoch of a step's member.
 pub(super) fn member(w: &Walk, step: &Step) -> (String, i32) {
     let (group, word) = (step.word("group"), step.word("member"));
     let (id, right) = match word {

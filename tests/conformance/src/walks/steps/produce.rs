@@ -1,5 +1,4 @@
-//! Produce: with every codec, by nobody in particular, by idempotent and by transactional
-//! producers.
+//! Produce steps with every codec, from plain, idempotent and transactional producers.
 
 use std::collections::BTreeMap;
 
@@ -30,13 +29,12 @@ pub(crate) const PRODUCE: Kind = Kind {
     run: produce,
 };
 
-/// Who produces with sequences: an id and an epoch that it was given, and how far it got in each
-/// partition.
+/// An idempotent producer: its id, epoch and per-partition sequences.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Producer {
     pub(crate) id: i64,
     pub(crate) epoch: i16,
-    /// The first sequence of its last batch, and the one behind it.
+    /// The base sequence of the last batch, and the next sequence.
     sent: BTreeMap<(String, i32), (i32, i32)>,
 }
 
@@ -45,7 +43,7 @@ impl Producer {
         Self { id, epoch, sent: BTreeMap::new() }
     }
 
-    /// The epoch that a step says; none is older than 0.
+    /// Returns the epoch that a step selects, which is at least 0.
     pub(crate) fn epoch(&self, step: &Step) -> i16 {
         match step.word("epoch") {
             "older" => (self.epoch - 1).max(0),
@@ -55,7 +53,7 @@ impl Producer {
     }
 }
 
-/// A producer by the word for it, which gets its id when it is first named.
+/// Returns a producer by its symbolic name, and initializes it on first use.
 pub(super) fn producer(w: &mut Walk, word: &'static str) -> anyhow::Result<Producer> {
     if let Some(known) = w.producers.get(word) {
         return Ok(known.clone());
@@ -65,7 +63,7 @@ pub(super) fn producer(w: &mut Walk, word: &'static str) -> anyhow::Result<Produ
     w.at_coordinator(true, &name)?;
     let request = if transactional(word) { init(&name) } else { init(&name).with_transactional_id(None) };
     let answer = w.s.quiet(5, &request)?;
-    anyhow::ensure!(answer.error_code == 0, "{word} is given no producer id: {answer:?}");
+    anyhow::ensure!(answer.error_code == 0, "InitProducerId failed for {word}: {answer:?}");
     w.s.on(before);
     let new = Producer::new(answer.producer_id.0, answer.producer_epoch);
     w.producers.insert(word, new.clone());

@@ -1,4 +1,4 @@
-//! Share groups (KIP-932): members, what they fetch, and what they say of it.
+//! Share group steps (KIP-932): heartbeats, fetches and acknowledgements.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -20,25 +20,24 @@ const EPOCH: &[(&str, u64)] = &[("right", 20), ("0", 2), ("-1", 2), ("older", 1)
 const SAID: &[(&str, u64)] =
     &[("nothing", 4), ("accept", 6), ("release", 3), ("reject", 2), ("gap", 1), ("renew", 1), ("9", 1)];
 
-/// What is fetched: one partition that is there. Kafka loads what it knows of each partition behind
-/// the first fetch, and answers as soon as any of them has records: with two, which comes first
-/// hangs on time.
+/// The partitions to fetch, with at most one that exists. Kafka loads each partition's state after
+/// the first fetch and responds as soon as any has records, so with two the result depends on
+/// timing.
 const PARTITIONS: &[(&str, u64)] =
     &[("0", 9), ("nothing", 3), ("2", 1), ("9", 1), ("1", NOT_DRAWN), ("0+1", NOT_DRAWN)];
 
-/// How long an assignment does not change before a partition that is missing is taken to be left
-/// out.
+/// How long an assignment must be stable before a missing partition counts as unassigned.
 const LEFT_OUT: Duration = Duration::from_secs(5);
 
-/// How long a fetch waits where there is nothing to be had.
+/// The maximum wait of a fetch when no records are available.
 const WAIT_MS: i32 = 300;
 
-/// Members by their groups and the words for them.
+/// Member state by group and symbolic name.
 #[derive(Debug, Default)]
 pub(crate) struct Members(BTreeMap<(&'static str, &'static str), Member>);
 
-/// A member: its epoch, the topics that it reads with how many partitions they have, the epoch of
-/// its share session, and the records that it has been given last.
+/// A member's epoch, subscribed topics with their partition counts, share session epoch and last
+/// acquired records.
 #[derive(Debug, Clone, Default)]
 struct Member {
     epoch: i32,
@@ -47,7 +46,7 @@ struct Member {
     given: Vec<Given>,
 }
 
-/// Records of a partition of topic `a`: the first and the last.
+/// A range of acquired records in a partition of topic `a`.
 #[derive(Debug, Clone, Copy)]
 struct Given {
     topic: Uuid,
@@ -115,7 +114,7 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     } else if answer.error_code == 0 {
         member.epoch = answer.member_epoch;
         member.topics = there.unwrap_or(member.topics);
-        // Somebody may have had the group forget its offsets, too: then they are made anew.
+        // An earlier step may have deleted the group's offsets, which are then initialized again.
         if !member.topics.is_empty() {
             member.epoch = assigned(w, &name, word, member.epoch, &member.topics)?;
         }
@@ -124,9 +123,9 @@ fn beat(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits until a group has assigned all partitions of some topics, of which the share coordinator
-/// is told before; the member's epoch then. The assignor can leave a partition out, in Kafka too:
-/// when nothing has changed for a while, that is how it stays.
+/// Waits until the group has assigned all partitions of the topics, which the share coordinator
+/// must initialize first. Returns the member epoch. The assignor can omit a partition, in Kafka
+/// too, so an assignment that stays unchanged counts as final.
 fn assigned(
     w: &mut Walk,
     name: &str,
@@ -153,7 +152,7 @@ fn assigned(
         let stays = !since.1.is_empty() && since.0.elapsed() > LEFT_OUT;
         ((all || stays) && described.group_epoch == epoch).then_some(epoch)
     });
-    settled.ok_or_else(|| anyhow::anyhow!("{name} does not assign {topics:?}"))
+    settled.ok_or_else(|| anyhow::anyhow!("timed out waiting for group {name} to assign {topics:?}"))
 }
 
 pub(crate) const FETCH: Kind = Kind {
@@ -239,8 +238,8 @@ fn fetch(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The epoch that a session has after a request with this one. A session that ends gives its
-/// records back, in Kafka only after the answer is sent.
+/// Returns the session epoch that follows `epoch`. Pauses when the session closes, because Kafka
+/// releases its records only after it responds.
 fn followed_by(w: &Walk, epoch: i32) -> i32 {
     if epoch == -1 {
         w.pause();
@@ -249,7 +248,7 @@ fn followed_by(w: &Walk, epoch: i32) -> i32 {
     epoch + 1
 }
 
-/// Closes the sessions that are open: a broker has room for two thousand.
+/// Closes the open sessions, because a broker has only 2,000 slots.
 pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
     for ((of, word), member) in std::mem::take(&mut w.sharers).0 {
         if member.session != 0 {
@@ -263,12 +262,12 @@ pub(crate) fn close(w: &mut Walk) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether a request says that it keeps records for longer, which the oldest version cannot.
+/// Returns whether a request renews locks, which requires version 2.
 fn renews(step: &Step) -> bool {
     step.word("say") == "renew" && step.version >= 2
 }
 
-/// What a step says of the records that were given last: one type for each batch.
+/// Returns a step's acknowledgements of the last acquired records, with one type per batch.
 fn said_of(given: &[Given], step: &Step) -> Vec<(Given, Vec<i8>)> {
     let kind = match step.word("say") {
         "accept" => 1,

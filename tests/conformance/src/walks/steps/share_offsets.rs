@@ -1,4 +1,4 @@
-//! The offsets of share groups, as administrators see and set them.
+//! Steps that describe, alter and delete share group offsets.
 
 use klamm_wire::ApiKey;
 

@@ -1,4 +1,4 @@
-//! Topics that come, grow and go, and what brokers tell of them.
+//! Steps that create, expand, describe and delete topics.
 
 use klamm_wire::ApiKey;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
@@ -10,7 +10,7 @@ use super::{Area, Kind, Step, Walk};
 use crate::session::topic;
 use crate::subjects::requests;
 
-/// Topics that come and go: no step of another kind names them.
+/// Topics that these steps create and delete. No other steps use them.
 const MADE: &[(&str, u64)] = &[("d", 4), ("e", 2)];
 
 pub(crate) const METADATA: Kind = Kind {
@@ -34,7 +34,7 @@ pub(crate) const METADATA: Kind = Kind {
         if step.version >= 4 {
             return w.ask(step, request.with_allow_auto_topic_creation(false)).map(drop);
         }
-        // In these versions a topic that is asked for is made.
+        // These versions always auto-create the requested topic.
         if !w.topics.contains_key(step.word("topic")) {
             w.note(&"not asked");
             return Ok(());
@@ -81,7 +81,7 @@ pub(crate) const CREATE: Kind = Kind {
         let new = requests::new_topic(&name, step.number("partitions")?, step.number("replicas")?);
         let request = requests::create_topics(vec![new]).with_validate_only(step.word("validate") == "yes");
         w.s.on(1);
-        // Subjects look at the configuration.
+        // The suites cover the configs.
         let answer = w.ask_part(step, &request, |answer| {
             answer.topics.iter_mut().for_each(|topic| topic.configs = None);
         })?;
@@ -125,7 +125,7 @@ pub(crate) const CREATE_PARTITIONS: Kind = Kind {
     },
 };
 
-/// Waits until every broker knows as many partitions as a step made.
+/// Waits until every broker reports the step's partition count.
 fn grown_to(w: &mut Walk, name: &str, step: &Step) -> anyhow::Result<()> {
     let count: usize = step.number("count")?;
     for broker in [1, 2, 3] {
@@ -133,7 +133,10 @@ fn grown_to(w: &mut Walk, name: &str, step: &Step) -> anyhow::Result<()> {
             let metadata = w.s.on(broker).metadata(name).ok()?;
             (metadata.topics.first()?.partitions.len() == count).then_some(())
         });
-        anyhow::ensure!(known.is_some(), "broker {broker} does not get to know {count} partitions of {name}");
+        anyhow::ensure!(
+            known.is_some(),
+            "timed out waiting for broker {broker} to report {count} partitions of {name}"
+        );
     }
     w.s.settle(name).map(drop)
 }

@@ -1,4 +1,4 @@
-//! Transactions: what their producers ask the coordinators of transactions and of groups.
+//! Transaction steps, sent to the transaction and group coordinators.
 
 use klamm_wire::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
@@ -17,13 +17,12 @@ const BY: &[(&str, u64)] = &[("t1", 8), ("t2", 4)];
 const EPOCH: &[(&str, u64)] = &[("right", 20), ("older", 1), ("newer", 1)];
 const GROUPS: &[(&str, u64)] = &[("g1", 6), ("g2", 5), ("g3", 1), ("g4", 2)];
 
-/// Whether the word for a producer is that of a transactional one.
+/// Returns whether a symbolic producer name is transactional.
 pub(super) fn transactional(word: &str) -> bool {
     word.starts_with('t')
 }
 
-/// Goes to the coordinator of the producer that a step names; its transactional id, and what it was
-/// given.
+/// Switches to the coordinator of a step's producer. Returns its transactional id and state.
 fn at(w: &mut Walk, step: &Step) -> anyhow::Result<(String, Producer)> {
     let word = step.word("by");
     let producer = producer(w, word)?;
@@ -35,8 +34,8 @@ fn at(w: &mut Walk, step: &Step) -> anyhow::Result<(String, Producer)> {
     Ok((name, producer))
 }
 
-/// Waits until a transaction that is about to end has ended, and takes over the epoch that its
-/// producer has then.
+/// Waits for a transaction to complete and, if `adopt` is set, adopts the new producer id and
+/// epoch.
 fn ended(w: &mut Walk, word: &'static str, name: &str, adopt: bool) -> anyhow::Result<()> {
     let found = settled(&mut w.s, name)?;
     if adopt
@@ -86,7 +85,7 @@ pub(crate) const INIT: Kind = Kind {
     },
 };
 
-/// Who asks, as the requests of subjects name it.
+/// Converts a producer to the type that the suites' request builders use.
 fn who<'a>(name: &'a str, producer: &Producer, step: &Step) -> Who<'a> {
     Who { name, id: producer.id, epoch: producer.epoch(step) }
 }
@@ -95,7 +94,7 @@ pub(crate) const ADD: Kind = Kind {
     name: "add-partitions",
     area: Area::Transactions,
     api: ApiKey::AddPartitionsToTxn,
-    // Newer ones are for brokers.
+    // Newer versions are for brokers.
     versions: Some((0, 3)),
     often: 4,
     fields: &[("by", BY), ("epoch", EPOCH), ("topic", TOPIC), ("partition", PARTITION), ("broker", BROKER)],
@@ -112,7 +111,7 @@ pub(crate) const VERIFY: Kind = Kind {
     name: "verify-partitions",
     area: Area::Transactions,
     api: ApiKey::AddPartitionsToTxn,
-    // Brokers ask so.
+    // The inter-broker versions.
     versions: Some((4, 5)),
     often: 1,
     fields: &[
@@ -223,8 +222,8 @@ pub(crate) const DESCRIBE: Kind = Kind {
         let (name, _) = at(w, step)?;
         w.ask_part(step, &transactions(&[&name]), |answer| {
             for topic in answer.transaction_states.iter_mut().flat_map(|state| &mut state.topics) {
-                // Kafka's order is that of a hash table; where a group's offsets are hangs on the
-                // run's name.
+                // Kafka returns hash order, and a group's offsets partition depends on the run
+                // name.
                 topic.partitions.sort_unstable();
                 if topic.topic.starts_with("__") {
                     count(&mut topic.partitions);

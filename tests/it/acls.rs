@@ -1,4 +1,4 @@
-//! ACLs by Kafka's own tool, and after a restart of everything.
+//! Manages ACLs with `kafka-acls`, and checks that they survive a cluster restart.
 
 use klamm_node::config::STANDARD_AUTHORIZER;
 use klamm_tests::serve::Serve;
@@ -36,7 +36,7 @@ fn acls_of_kafkas_tool_outlive_the_cluster() {
         .unwrap();
     assert!(serve.stop().unwrap().success());
 
-    // Now the tool's user may only see.
+    // The tool's principal now has only `Describe` permission.
     let serve = start("User:root");
     let mut tools = Tools::start(serve.bootstrap()).unwrap();
     tools.until(Tool::Acls, &["--list"], has_all).unwrap();

@@ -1,5 +1,6 @@
-//! Kafka's own tools for elections, reassignments, throttles, transactions, share groups and what
-//! is wrong with partitions, against klamm; what needs no broker to die also against Apache Kafka.
+//! Runs Kafka's admin tools against klamm: elections, reassignments, throttles, transactions, share
+//! groups and partition health filters. Checks that need no broker failure also run against Apache
+//! Kafka.
 
 use anyhow::Result;
 use klamm::blocking::Cluster;
@@ -7,7 +8,7 @@ use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{PATIENCE, java, toolchain};
 
-/// The tools, and a folder for the files that they want.
+/// Kafka's tools, with a temporary directory for their input files.
 struct Desk {
     tools: Tools,
     dir: tempfile::TempDir,
@@ -27,7 +28,7 @@ impl Desk {
         self.tools.ok(Tool::Configs, &[&entity[..], arguments].concat())
     }
 
-    /// A topic of one partition with these replicas (`1:2:3`), which its leader serves.
+    /// Creates a single-partition topic with the given replicas (`1:2:3`) and waits for a full ISR.
     fn create(&mut self, topic: &str, replicas: &str, configs: &[&str]) -> Result<()> {
         let mut arguments = vec!["--create", "--topic", topic, "--replica-assignment", replicas];
         for config in configs {
@@ -60,7 +61,7 @@ impl Desk {
     }
 }
 
-/// Panics unless `text` holds every one of `parts`.
+/// Panics unless `text` contains all of `parts`.
 #[track_caller]
 fn says(text: &str, parts: &[&str]) {
     for part in parts {
@@ -68,7 +69,7 @@ fn says(text: &str, parts: &[&str]) {
     }
 }
 
-/// What holds for any cluster of brokers 1, 2 and 3 that are all up.
+/// Runs the checks that apply to any healthy cluster of brokers 1, 2 and 3.
 fn everything_that_needs_no_failure(bootstrap: &str) -> Result<()> {
     let desk = &mut Desk::open(bootstrap)?;
     versions(desk)?;
@@ -137,11 +138,11 @@ fn a_plan_is_generated_executed_and_verified(desk: &mut Desk) -> Result<()> {
     let moved = ["Leader: 3", "Replicas: 3,2"];
     let describe = ["--describe", "--topic", "plan"];
     desk.tools.until(Tool::Topics, &describe, |text| moved.iter().all(|part| text.contains(part)))?;
-    // The broker that is asked hears of it a moment later.
+    // The broker that serves the request receives the metadata update slightly later.
     let describe = ["--entity-type", "topics", "--entity-name", "plan", "--describe"];
     desk.tools.until(Tool::Configs, &describe, |text| !text.contains("throttled"))?;
 
-    // Throttles can be set by hand, and a wrong one cannot.
+    // Throttles can be set manually, and an invalid one is rejected.
     let rate = "leader.replication.throttled.rate";
     desk.configs("brokers", "1", &["--alter", "--add-config", &format!("{rate}=12345")])?;
     let describe = ["--entity-type", "brokers", "--entity-name", "1", "--describe"];
@@ -160,7 +161,8 @@ fn a_plan_is_generated_executed_and_verified(desk: &mut Desk) -> Result<()> {
 
 fn a_move_is_listed_and_cancelled(desk: &mut Desk) -> Result<()> {
     desk.create("slow", "1:2", &[])?;
-    // More than one fetch takes, so that a byte a second keeps the move from ending.
+    // Write more than one fetch can return, so that a throttle of 1 B/s keeps the reassignment in
+    // progress.
     let load = ["--topic", "slow", "--num-records", "40", "--record-size", "100000", "--throughput", "-1"];
     desk.tools.ok(Tool::ProducerPerfTest, &[&load[..], &["--command-property", "acks=all"]].concat())?;
     let plan = desk.plan("slow", &[3, 2])?;
@@ -170,7 +172,7 @@ fn a_move_is_listed_and_cancelled(desk: &mut Desk) -> Result<()> {
     says(&text, &["Current partition reassignments:", "slow-0: replicas: 3,2,1. adding: 3. removing: 1."]);
     let text = desk.reassign(&plan, &["--verify", "--preserve-throttles"])?;
     says(&text, &["Reassignment of partition slow-0 is still in progress."]);
-    // A replica that is being added is not missed yet.
+    // A replica that is being added does not make the partition under-replicated.
     let text = desk.topics(&["--describe", "--under-replicated-partitions"])?;
     assert!(!text.contains("slow"), "{text}");
     let text = desk.reassign(&plan, &["--cancel"])?;
@@ -198,7 +200,8 @@ fn leadership_is_given_back(desk: &mut Desk) -> Result<()> {
     let text = desk.elect("preferred", &lead)?;
     says(&text, &["Successfully completed leader election (PREFERRED) for partitions lead-0"]);
     desk.tools.until(Tool::Topics, &describe, |text| text.contains("Leader: 2"))?;
-    // Everywhere: what was cancelled before is led by 1 and prefers 2.
+    // Elect for all partitions: the cancelled reassignment left slow-0 with leader 1 and preferred
+    // leader 2.
     let text = desk.elect("preferred", &["--all-topic-partitions"])?;
     says(&text, &["Successfully completed leader election (PREFERRED) for partitions slow-0"]);
     let file = desk.file("elect.json", r#"{"partitions":[{"topic":"lead","partition":0}]}"#)?;
@@ -219,7 +222,7 @@ fn leadership_is_given_back(desk: &mut Desk) -> Result<()> {
     Ok(())
 }
 
-/// Quotas are set, shown, felt by a producer, and removed.
+/// Sets and describes quotas, checks that a producer is throttled, and removes the quota.
 fn clients_get_quotas(desk: &mut Desk) -> Result<()> {
     let slow = ["--entity-type", "clients", "--entity-name", "slow"];
     let rates = "producer_byte_rate=100000,controller_mutation_rate=5";
@@ -240,7 +243,7 @@ fn clients_get_quotas(desk: &mut Desk) -> Result<()> {
     let answer = desk.tools.run(Tool::Configs, &[&slow[..], &wrong].concat())?;
     assert!(answer.code == 1 && answer.text.contains("must be greater than 0"), "{answer:?}");
 
-    // Ten seconds' worth is free: what is a tenth above it costs a second.
+    // The quota allows a burst of ten seconds' worth. Exceeding it by 10% throttles for one second.
     desk.create("metered", "1", &[])?;
     let load = ["--topic", "metered", "--num-records", "1100", "--record-size", "1000", "--throughput", "-1"];
     let client = ["--command-property", "client.id=slow", "--print-metrics"];
@@ -257,7 +260,7 @@ fn clients_get_quotas(desk: &mut Desk) -> Result<()> {
     Ok(())
 }
 
-/// How far a share group is behind is shown: first all that there is, then what one consumer left.
+/// Checks the reported share group lag, before and after a consumer reads some of the records.
 fn a_share_group_catches_up(desk: &mut Desk) -> Result<()> {
     desk.create("shared", "1", &[])?;
     let load = ["--topic", "shared", "--num-records", "30", "--record-size", "10", "--throughput", "-1"];
@@ -279,7 +282,7 @@ fn a_share_group_catches_up(desk: &mut Desk) -> Result<()> {
     Ok(())
 }
 
-/// The tool describes every group, of which it asks ListGroups and ListConfigResources.
+/// The tool describes all groups, which it finds with ListGroups and ListConfigResources.
 fn a_group_is_configured_before_anybody_joins(desk: &mut Desk) -> Result<()> {
     let (key, every) = ("share.isolation.level", ["--entity-type", "groups", "--describe"]);
     desk.configs("groups", "later", &["--alter", "--add-config", &format!("{key}=read_committed")])?;
@@ -288,7 +291,7 @@ fn a_group_is_configured_before_anybody_joins(desk: &mut Desk) -> Result<()> {
     desk.configs("groups", "later", &["--alter", "--delete-config", key])?;
     desk.tools.until(Tool::Configs, &every, |text| !text.contains("group later"))?;
     let text = desk.tools.ok(Tool::Configs, &["--entity-type", "client-metrics", "--describe"])?;
-    assert_eq!(text, "", "nobody subscribed to metrics");
+    assert_eq!(text, "", "there are no client metrics subscriptions");
     Ok(())
 }
 
@@ -299,7 +302,7 @@ fn clients_are_told_what_to_measure(desk: &mut Desk) -> Result<()> {
         .tools
         .ok(tool, &[&["--alter", "--name", "mine", "--match", "client_id=web-.*"], &set[..]].concat())?;
     says(&text, &["Altered client metrics config for mine."]);
-    // Any broker may answer, one that has not heard of it too.
+    // Any broker may respond, including one that does not have the update yet.
     desk.tools.until(tool, &["--list"], |text| text.trim() == "mine")?;
     let described = [
         "Client metrics configs for mine are:",
@@ -316,7 +319,8 @@ fn clients_are_told_what_to_measure(desk: &mut Desk) -> Result<()> {
     Ok(())
 }
 
-/// What tools, MirrorMaker and web consoles ask of any cluster, of one that has no security.
+/// Checks the security requests that tools, MirrorMaker and web consoles send to any cluster, on a
+/// cluster without security.
 fn nobody_has_to_say_who_they_are(desk: &mut Desk) -> Result<()> {
     let acl = ["--allow-principal", "User:u", "--operation", "Read", "--topic", "t"];
     for asked in
@@ -375,7 +379,7 @@ fn replicas_move_between_log_directories() {
     between_directories(&cluster.bootstrap_servers(), |_| true).unwrap();
 }
 
-/// The same on files, where one can see that it moves, and that it stays whole.
+/// Repeats the move with a data directory, to check that the files move and that no record is lost.
 #[test]
 fn replicas_move_between_log_directories_of_files() {
     if missing() {
@@ -390,19 +394,19 @@ fn replicas_move_between_log_directories_of_files() {
     let lies = |log_dir: &str| dir.path().join("node-1").join(&log_dir[1..]).join("dirs-0").exists();
     let moved = |to: &str| ["/one", "/two"].iter().all(|log_dir| lies(log_dir) == (*log_dir == to));
     between_directories(&cluster.bootstrap_servers(), moved).unwrap();
-    // Another run finds each replica where it was left, and each by itself has every record.
+    // After a restart, each replica is in the same directory and has every record.
     cluster.stop();
     for leader in [1, 2] {
         let cluster = start();
-        assert!(moved("/one"), "dirs-0 does not lie in /one alone");
-        // The broker that stopped last is alone in the ISR at first.
+        assert!(moved("/one"), "dirs-0 must be only in /one");
+        // Initially, the ISR contains only the broker that stopped last.
         let whole = |world: &klamm::World| world.partition("dirs", 0).is_some_and(|it| it.isr.len() == 2);
         cluster.wait_until_for(PATIENCE, whole).unwrap();
         cluster.broker(3 - leader).unwrap().stop().unwrap();
         let mut tools = Tools::start(cluster.broker(leader).unwrap().address()).unwrap();
         let timeout = PATIENCE.as_millis().to_string();
-        // Of a partition that is named, for which no group is asked: its coordinator may be the one
-        // that is gone.
+        // Assign the partition without a group, because the stopped broker may be the group
+        // coordinator.
         let all = ["--topic", "dirs", "--partition", "0", "--offset", "earliest", "--max-messages", "3000"];
         let all = [&all[..], &["--timeout-ms", &timeout]].concat();
         let text = tools.ok(Tool::ConsoleConsumer, &all).unwrap();
@@ -411,8 +415,8 @@ fn replicas_move_between_log_directories_of_files() {
     }
 }
 
-/// Moves broker 1's replica to the second directory and back to the first; `moved` says whether it
-/// is where it should be, and there alone.
+/// Moves broker 1's replica to the second log directory and back. `moved` returns whether the
+/// replica is in the given directory and no other.
 fn between_directories(bootstrap: &str, moved: impl Fn(&str) -> bool) -> Result<()> {
     let desk = &mut Desk::open(bootstrap)?;
     desk.create("dirs", "1:2", &[])?;
@@ -429,17 +433,17 @@ fn between_directories(bootstrap: &str, moved: impl Fn(&str) -> bool) -> Result<
         let done = "Reassignment of replica dirs-0-1 completed successfully.";
         desk.tools.until(Tool::ReassignPartitions, &verify, |text| text.contains(done))?;
         let text = desk.tools.ok(Tool::LogDirs, &describe)?;
-        let at = text.find("dirs-0").expect("the partition is somewhere");
-        // A directory's name comes behind its partitions.
+        let at = text.find("dirs-0").expect("the partition is listed");
+        // In the JSON output, a directory's name follows its partitions.
         let dir = at + text[at..].find("\"logDir\":\"").expect("in a directory");
         assert!(text[dir..].starts_with(&format!("\"logDir\":\"{to}\"")), "{text}");
         assert!(text[at..].contains("\"isFuture\":false"), "{text}");
-        assert!(moved(to), "dirs-0 does not lie in {to} alone");
+        assert!(moved(to), "dirs-0 must be only in {to}");
     }
     Ok(())
 }
 
-/// Crashes a broker and waits until the controller has noticed.
+/// Crashes a broker and waits until the controller fences it.
 fn crash(cluster: &Cluster, broker: i32) {
     cluster.broker(broker).unwrap().crash().unwrap();
     cluster
@@ -467,7 +471,7 @@ fn brokers_die_one_by_one() {
 }
 
 fn one_by_one(cluster: &Cluster) -> Result<()> {
-    // Broker 4 is never stopped: the tools speak to it.
+    // The tools connect to broker 4, which is never stopped.
     let desk = &mut Desk::open(cluster.broker(4)?.address())?;
     desk.create("t", "1:2:3", &["min.insync.replicas=2"])?;
     desk.create("safe", "4", &[])?;
@@ -498,7 +502,7 @@ fn one_by_one(cluster: &Cluster) -> Result<()> {
     let t = ["--topic", "t", "--partition", "0"];
     let nobody = desk.tools.run(Tool::LeaderElection, &[&["--election-type", "unclean"], &t[..]].concat())?;
     assert!(nobody.code == 1 && nobody.text.contains("ligible"), "{nobody:?}");
-    // Broker 3 was not in the ISR for long: only an unclean election makes it lead.
+    // Broker 3 left the ISR first, so only an unclean election can make it the leader.
     cluster.broker(3)?.restart()?;
     shows(desk, &["Leader: none"])?;
     let preferred =
@@ -512,7 +516,7 @@ fn one_by_one(cluster: &Cluster) -> Result<()> {
     shows(desk, &["Leader: 3", "Isr: 3", "Elr: \t"])?;
     assert_eq!(found(desk)?, [true, false, true, false]);
 
-    // A broker that will not come back is moved away from, and taken out of the cluster.
+    // Reassign the partition away from the dead broker, and unregister the broker.
     let plan = desk.plan("t", &[3, 4])?;
     desk.reassign(&plan, &["--execute"])?;
     shows(desk, &["Replicas: 3,4", "Isr: 3,4"])?;
@@ -530,7 +534,7 @@ fn transactions_hang_and_are_aborted() {
     if missing() {
         return;
     }
-    // As before 3.6: leaders ask nobody whether a transaction is one.
+    // As before Kafka 3.6, leaders do not verify transactions with the coordinator.
     let cluster = Cluster::builder()
         .brokers(3)
         .config("transaction.partition.verification.enable", "false")
@@ -540,8 +544,7 @@ fn transactions_hang_and_are_aborted() {
     an_open_transaction(&leader).unwrap();
 }
 
-/// The words of each line of a table, without its head and without what a client may warn of
-/// (`[thread] WARN …`).
+/// Splits a table into rows of cells, skipping the header and client warnings (`[thread] WARN …`).
 fn rows(text: &str) -> Vec<Vec<&str>> {
     let lines = text.lines().filter(|line| !line.starts_with('[')).skip(1);
     lines.map(|line| line.split_whitespace().collect()).collect()
@@ -573,11 +576,11 @@ fn an_open_transaction(leader: &str) -> Result<()> {
     let text = desk.tools.ok(Tool::Transactions, &producers)?;
     let active = rows(&text).swap_remove(0);
     assert_eq!((&active[..4], active[5]), (&[producer, "0", "-1", "0"][..], "0"), "{text}");
-    // A follower tells the same.
+    // A follower reports the same producers.
     let of_a_follower =
         desk.tools.ok(Tool::Transactions, &[&producers[..], &["--broker-id", "2"]].concat())?;
     assert_eq!(rows(&of_a_follower), rows(&text));
-    // Its coordinator knows of it: it does not hang.
+    // The coordinator knows the transaction, so it is not hanging.
     let text = desk.tools.ok(Tool::Transactions, &hanging)?;
     assert!(rows(&text).is_empty(), "{text}");
 

@@ -1,4 +1,5 @@
-//! The yardstick itself works: Apache Kafka starts from its Maven jars, answers and stops.
+//! Checks the reference implementation: Apache Kafka starts from its Maven jars, responds and
+//! stops.
 
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::toolchain;
@@ -13,6 +14,6 @@ fn one_broker_starts_and_stops() {
     let pids = kafka.pids();
     kafka.stop().unwrap();
     for pid in pids {
-        assert!(!klamm_tests::process::is_alive(pid), "process {pid} is still there");
+        assert!(!klamm_tests::process::is_alive(pid), "process {pid} is still running");
     }
 }

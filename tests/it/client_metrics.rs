@@ -1,5 +1,5 @@
-//! Real clients push what they measure (KIP-714) once somebody subscribes to it with Kafka's tool,
-//! and it is seen in `/metrics` and in the trace.
+//! Real clients push metrics (KIP-714) once Kafka's tool has created a subscription. The metrics
+//! appear in `/metrics` and in the trace.
 
 use std::time::Instant;
 
@@ -8,8 +8,8 @@ use klamm_tests::{PATIENCE, clients, java, toolchain, wait_until};
 
 use crate::control::Api;
 
-/// Runs a program that produces until a file exists, and waits until its client's metrics are
-/// shown.
+/// Runs a program that produces until a stop file exists, and waits for its client metrics to
+/// appear.
 fn pushes(neighbour: &str, program: &'static str, software: &str) {
     let toolchain = [clients::find(neighbour).unwrap().toolchain(), &java::PROGRAMS].concat();
     if toolchain::skip(program, &toolchain) {
@@ -35,7 +35,7 @@ fn pushes(neighbour: &str, program: &'static str, software: &str) {
         created.rsplit(' ').next()?.parse::<f64>().ok().filter(|count| *count >= 1.0)
     });
     let told = api.text("/v1/trace?kind=ClientMetricsPushed");
-    assert!(shown.is_some(), "nothing of {software} is shown\n{told}\n{}", running.stderr());
+    assert!(shown.is_some(), "no metrics from {software}\n{told}\n{}", running.stderr());
     assert!(told.contains(" metrics: org.apache.kafka.producer."), "{told}");
 
     std::fs::write(&stop, "").unwrap();

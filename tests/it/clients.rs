@@ -1,10 +1,10 @@
-//! Other people's clients, unmodified, against three klamm brokers: a test a client, so that a
-//! failure has its name.
+//! Runs unmodified third-party clients against three klamm brokers. Each client has its own test,
+//! so that a failure names the client.
 
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
-/// Runs the program called `name` against a cluster of its own.
+/// Runs the client program `name` against a new cluster.
 fn passes(name: &str) {
     let client = clients::find(name).unwrap();
     if toolchain::skip(name, client.toolchain()) {

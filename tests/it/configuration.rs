@@ -1,5 +1,5 @@
-//! `klamm serve` with the configuration that people have: a `server.properties` that was written
-//! for Kafka, brokers that count from 0, racks.
+//! Runs `klamm serve` with real-world configuration: a `server.properties` written for Kafka,
+//! broker ids from 0, and racks.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -19,7 +19,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::Input;
 use klamm_world::recording::RecordingReader;
 
-/// A file as it is on many disks, saved on Windows. `PORT` stands for a free one.
+/// A typical properties file, saved on Windows. `PORT` is replaced with a free port.
 const SERVER_PROPERTIES: &str = "\u{FEFF}# The broker of the staging environment, Zürich
 process.roles = broker,controller
 node.id = 0
@@ -41,18 +41,19 @@ confluent.license.topic.replication.factor = 1
 zookeeper.connect = localhost:2181
 ";
 
-/// Starts `klamm serve --json` and waits for its line.
+/// Starts `klamm serve --json` and waits for its ready line.
 fn serve(arguments: &[&str]) -> (Running, serde_json::Value) {
     let mut command = Command::new(binary().unwrap());
     command.args(["serve", "--json"]).args(arguments);
     let name = format!("configuration-{}-{:?}", std::process::id(), std::thread::current().id());
     let process = Running::start(&name, command, &workspace::cache().join("logs")).unwrap();
     let line = wait_until(PATIENCE, || Some(process.stdout()).filter(|said| said.contains('\n')));
-    let line = line.unwrap_or_else(|| panic!("klamm serve said nothing on stdout, but {}", process.stderr()));
+    let line =
+        line.unwrap_or_else(|| panic!("klamm serve printed nothing on stdout; stderr: {}", process.stderr()));
     (process, serde_json::from_str(&line).unwrap())
 }
 
-/// A broker's own configuration: each key's value, and whether it is hidden.
+/// Returns a broker's configuration: each key's value, and whether it is sensitive.
 fn describe(address: &str, broker: &str) -> BTreeMap<String, (Option<String>, bool)> {
     let (api_key, api_version) = (ApiKey::DescribeConfigs, 4);
     let resource = DescribeConfigsResource::default()
@@ -81,7 +82,7 @@ fn describe(address: &str, broker: &str) -> BTreeMap<String, (Option<String>, bo
 fn a_file_that_was_written_for_kafka_starts_a_cluster() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("server.properties");
-    // Two free ports in a row: the second broker's follows the first one's.
+    // Find two consecutive free ports, one per broker.
     let port = (33_000..35_000_u16)
         .step_by(7)
         .find(|port| (0..2).all(|i| TcpListener::bind(("127.0.0.1", port + i)).is_ok()))
@@ -100,7 +101,7 @@ fn a_file_that_was_written_for_kafka_starts_a_cluster() {
     );
     let configs = describe(&format!("127.0.0.1:{}", port + 1), "1");
     let value = |name: &str| configs[name].0.as_deref();
-    assert_eq!(value("num.partitions"), Some("6"), "an argument wins over the file");
+    assert_eq!(value("num.partitions"), Some("6"), "an argument overrides the file");
     assert_eq!(value("num.io.threads"), Some("16"));
     assert_eq!(value("num.network.threads"), Some("3"));
     assert_eq!(value("broker.rack"), Some("zürich"));
@@ -108,13 +109,14 @@ fn a_file_that_was_written_for_kafka_starts_a_cluster() {
     assert_eq!(configs["ssl.truststore.password"], (None, true));
     assert_eq!(
         process.stderr(),
-        "klamm: server properties: without effect here: controller.quorum.voters, num.io.threads; \
-         no keys of Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; \
-         listeners: the listener INTERNAL speaks TLS: ssl.keystore.password: klamm has no config.providers to look up \
-         ${file:/etc/kafka/secrets:keystore}; set ssl.keystore.password to the value itself; \
-         listeners: only EXTERNAL is opened; \
-         node.id and listeners are the first broker's, and the others count on from there; \
-         broker.rack: all 2 brokers are in rack zürich; log.dirs: the logs are kept in memory\n"
+        "klamm: server properties: ignored by klamm: controller.quorum.voters, num.io.threads; \
+         unknown to Kafka 4: confluent.license.topic.replication.factor, zookeeper.connect; listeners: \
+         listener INTERNAL uses TLS: ssl.keystore.password: cannot resolve \
+         ${file:/etc/kafka/secrets:keystore}, because klamm does not support config.providers; set \
+         ssl.keystore.password to the actual value; listeners: only EXTERNAL is opened; node.id and \
+         listeners are applied to the first broker, and further brokers get consecutive values; \
+         broker.rack: all 2 brokers are in rack zürich; log.dirs: ignored, because logs are kept in \
+         memory\n"
     );
     process.terminate(PATIENCE).unwrap();
 }
@@ -131,7 +133,7 @@ fn what_is_wrong_is_said_in_one_line() {
     };
     assert_eq!(
         refused(&["--properties", file]),
-        format!("klamm: {file}: the properties file cannot be read: No such file or directory\n")
+        format!("klamm: {file}: cannot read the properties file: No such file or directory\n")
     );
     std::fs::write(file, "node.id=0\n\nnum.partition=4\n").unwrap();
     assert_eq!(
@@ -140,11 +142,12 @@ fn what_is_wrong_is_said_in_one_line() {
     );
     std::fs::write(file, "listeners=SSL://:9093\n").unwrap();
     let said = refused(&["--properties", file]);
-    let why = "the listener SSL speaks TLS: ssl.keystore.location: TLS needs a key and a certificate, and none is set";
+    let why = "listener SSL uses TLS: ssl.keystore.location: TLS requires a private key and a certificate, \
+         but none is configured";
     assert!(said.contains(why), "{said}");
     assert_eq!(
         refused(&["--racks", "a,b,c", "--brokers", "2"]),
-        "klamm: --racks names 3 racks, and --brokers is 2\n"
+        "klamm: --racks lists 3 racks, but --brokers is 2\n"
     );
 }
 
@@ -157,10 +160,10 @@ fn a_test_takes_the_same_file_and_any_ids() {
     let build =
         || Cluster::builder().properties(&file).port(0).config("num.partitions", "5").topic("t", -1, 2);
     let cluster = build().start_blocking().unwrap();
-    assert_eq!(cluster.broker(98).unwrap_err().to_string(), "there is no node 98");
+    assert_eq!(cluster.broker(98).unwrap_err().to_string(), "node 98 does not exist");
     assert!(cluster.broker(99).is_ok() && cluster.broker(101).is_ok());
-    assert!(cluster.controller(102).is_ok(), "it gives way to the brokers");
-    assert!(cluster.partition("t", 4).is_ok(), "the builder wins over the file");
+    assert!(cluster.controller(102).is_ok(), "the controller id follows the broker ids");
+    assert!(cluster.partition("t", 4).is_ok(), "the builder overrides the file");
     drop(cluster);
     let cluster = build().first_broker_id(0).start_blocking().unwrap();
     assert!(cluster.broker(0).is_ok() && cluster.controller(100).is_ok());
@@ -193,7 +196,7 @@ fn a_console_and_a_consumer_with_a_rack_find_what_the_command_line_says() {
 
     let described =
         run(Tool::Configs, &["--describe", "--all", "--entity-type", "brokers", "--entity-name", "0"]);
-    // A console sees that the password is set, and not what it is.
+    // DescribeConfigs shows that the password is set, but not its value.
     let set = "ssl.key.password=null sensitive=true synonyms={STATIC_BROKER_CONFIG:ssl.key.password=null}";
     for line in ["queued.max.requests=77 sensitive=false", set] {
         assert!(described.contains(line), "no {line:?} in {described}");
@@ -211,7 +214,7 @@ fn a_console_and_a_consumer_with_a_rack_find_what_the_command_line_says() {
     let recorded = std::fs::read(&recording).unwrap();
     assert!(!recorded.windows(11).any(|bytes| bytes == b"open-sesame"), "a password is in the recording");
 
-    // The partition's leader is broker 0, and broker 1 stands in rack b.
+    // Broker 0 leads the partition, and broker 1 is in rack b.
     let mut inputs = RecordingReader::begin(BufReader::new(File::open(&recording).unwrap())).unwrap();
     let mut brokers = BTreeMap::new();
     let mut fetched = Vec::new();
@@ -224,6 +227,9 @@ fn a_console_and_a_consumer_with_a_rack_find_what_the_command_line_says() {
             _ => {}
         }
     }
-    assert_eq!(fetched.first(), Some(&0), "it asks the leader first: {fetched:?}");
-    assert!(fetched.contains(&1) && !fetched.contains(&2), "and then the broker in its rack: {fetched:?}");
+    assert_eq!(fetched.first(), Some(&0), "the first fetch goes to the leader: {fetched:?}");
+    assert!(
+        fetched.contains(&1) && !fetched.contains(&2),
+        "later fetches go to the broker in the consumer's rack: {fetched:?}"
+    );
 }

@@ -1,4 +1,5 @@
-//! klamm answers as Apache Kafka did when `cargo xtask conformance --record` asked it last.
+//! Compares klamm's responses with those that `cargo xtask conformance --record` last recorded from
+//! Apache Kafka.
 
 use klamm_conformance::subjects::SUBJECTS;
 use klamm_conformance::{Transcript, golden, klamm_arguments, run, unexpected};
@@ -14,7 +15,7 @@ fn answers_as_kafka_did(subject: &str) {
     let (differences, stale) = unexpected(subject.name, recorded.compare(&said));
     let told: Vec<String> = differences.iter().map(ToString::to_string).collect();
     assert!(differences.is_empty(), "{} differences\n{}", differences.len(), told.join("\n"));
-    assert!(stale.is_empty(), "no difference any more: {stale:?}");
+    assert!(stale.is_empty(), "these known differences no longer occur: {stale:?}");
 }
 
 macro_rules! subjects {
@@ -81,7 +82,7 @@ subjects! {
     strict
 }
 
-/// The comparison can fail: a transcript with one field changed is told apart.
+/// Checks that the comparison can fail: it detects a transcript with one changed field.
 #[test]
 fn a_changed_answer_is_found() {
     let text = std::fs::read_to_string(golden("list_offsets")).unwrap();

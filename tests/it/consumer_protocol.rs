@@ -1,11 +1,9 @@
-//! Real consumers of the new group protocol (KIP-848), and Kafka's own tool that looks at their
-//! groups.
+//! Tests the consumer group protocol (KIP-848) with real consumers and Kafka's group tool.
 
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
-/// Runs a program that lies beside a client, against a cluster whose heartbeats are fast enough for
-/// a test.
+/// Runs a program from a client's directory against a cluster with short heartbeat intervals.
 fn passes(neighbour: &str, program: &'static str) {
     let client = clients::find(neighbour).unwrap();
     if toolchain::skip(program, client.toolchain()) {

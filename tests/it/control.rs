@@ -1,5 +1,4 @@
-//! The control API of `klamm serve --http`, asked as any program would: over HTTP, beside real
-//! clients.
+//! Tests the control API of `klamm serve --http` over HTTP, alongside real clients.
 
 mod certificates;
 mod described;
@@ -19,14 +18,14 @@ use klamm_tests::PATIENCE;
 use klamm_tests::serve::Serve;
 use serde_json::Value;
 
-/// A served cluster with its control API.
+/// A `klamm serve` process and its control API.
 pub(crate) struct Api {
     pub(crate) serve: Serve,
-    /// Where the API is, `host:port`.
+    /// The API's address, as `host:port`.
     address: String,
 }
 
-/// An answer.
+/// An HTTP response.
 #[derive(Debug)]
 struct Answer {
     status: u16,
@@ -35,12 +34,13 @@ struct Answer {
 }
 
 impl Answer {
-    /// The body, which is JSON.
+    /// Parses the body as JSON.
     fn json(&self) -> Value {
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// Checks that it is a refusal, and gives back its name and its message.
+    /// Asserts that this is an error response with `status`, and returns the error's name and
+    /// message.
     #[track_caller]
     fn refused(&self, status: u16) -> (String, String) {
         let said = self.json();
@@ -55,7 +55,7 @@ impl Api {
         Self::start_in(&[], arguments)
     }
 
-    /// With these variables in its environment.
+    /// Starts the server with additional environment variables.
     fn start_in(environment: &[(&str, &OsStr)], arguments: &[&str]) -> Self {
         let serve = Serve::start_in(environment, &[&["--http", "0"], arguments].concat()).unwrap();
         let address = serve.http().unwrap().strip_prefix("http://").unwrap().to_owned();
@@ -63,18 +63,18 @@ impl Api {
         Self { serve, address }
     }
 
-    /// Sends what stands behind the first line of a request, and returns the connection.
+    /// Sends a request with the given request line, headers and body, and returns the connection.
     fn send(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
-        // The old version of HTTP ends a body with its connection.
+        // With HTTP/1.0, the response body ends when the connection closes.
         let head = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n", body.len());
         stream.write_all(head.as_bytes()).unwrap();
         stream.write_all(body).unwrap();
         stream
     }
 
-    /// As [`Api::send`], with the headers that every client sends.
+    /// Like [`Api::send`], but adds the `Host` header.
     fn begin(&self, line: &str, headers: &str, body: &[u8]) -> TcpStream {
         self.send(line, &format!("Host: {}\r\n{headers}", self.address), body)
     }
@@ -83,7 +83,7 @@ impl Api {
         read(self.begin(line, headers, body))
     }
 
-    /// What `path` says, which is text.
+    /// Returns the body of `GET path` as a string.
     #[track_caller]
     pub(crate) fn text(&self, path: &str) -> String {
         let answer = self.ask(&format!("GET {path}"), "", b"");
@@ -92,13 +92,13 @@ impl Api {
         text
     }
 
-    /// A request with a body of JSON, or without one.
+    /// Sends a request with a JSON body, or with no body if `body` is null.
     fn request(&self, line: &str, body: &Value) -> Answer {
         let body = if body.is_null() { String::new() } else { body.to_string() };
         self.ask(line, "Content-Type: application/json\r\n", body.as_bytes())
     }
 
-    /// As [`Api::request`], where nothing is wrong.
+    /// Like [`Api::request`], but asserts status 200 and returns the JSON body.
     #[track_caller]
     fn done(&self, line: &str, body: &Value) -> Value {
         let answer = self.request(line, body);
@@ -116,12 +116,12 @@ impl Api {
         self.done(&format!("POST {path}"), &Value::Null)
     }
 
-    /// Steps as text, as curl sends it.
+    /// Posts steps in scenario syntax, with the content type that curl uses.
     fn steps(&self, text: &str) -> Answer {
         self.ask("POST /v1/steps", "Content-Type: application/x-www-form-urlencoded\r\n", text.as_bytes())
     }
 
-    /// Steps that hold.
+    /// Runs steps and asserts that they pass.
     #[track_caller]
     pub(crate) fn held(&self, text: &str) -> Value {
         let answer = self.steps(text);
@@ -131,7 +131,7 @@ impl Api {
     }
 }
 
-/// Reads an answer to the end of its connection.
+/// Reads a response until the connection closes.
 fn read(mut stream: TcpStream) -> Answer {
     let mut all = Vec::new();
     stream.read_to_end(&mut all).unwrap();

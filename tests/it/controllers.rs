@@ -1,10 +1,10 @@
-//! Kafka's own tools with `--bootstrap-controller`.
+//! Runs Kafka's tools with `--bootstrap-controller`.
 
 use anyhow::Result;
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{java, toolchain};
 
-/// Panics unless `text` holds every one of `parts`.
+/// Panics unless `text` contains all of `parts`.
 #[track_caller]
 fn says(text: &str, parts: &[&str]) {
     for part in parts {
@@ -20,7 +20,7 @@ fn kafkas_tools_ask_controllers() -> Result<()> {
     let cluster = klamm::Cluster::builder().brokers(1).controllers(3).start_blocking()?;
     let mut tools = Tools::at_controllers(&cluster.bootstrap_controllers())?;
 
-    let leader = cluster.active_controller().expect("a new cluster has one");
+    let leader = cluster.active_controller().expect("a new cluster has an active controller");
     let status = tools.ok(Tool::MetadataQuorum, &["describe", "--status"])?;
     says(&status, &[&format!("LeaderId:               {leader}")]);
     let addresses = [100, 101, 102].map(|id| cluster.controller(id).map(|controller| controller.address()));
@@ -44,16 +44,16 @@ fn kafkas_tools_ask_controllers() -> Result<()> {
     let describe = [&everywhere[..], &["--describe"]].concat();
     tools.until(Tool::Configs, &describe, |text| text.contains("log.retention.ms=1234567"))?;
 
-    // Another takes over, and the tools find it.
+    // After a failover, the tools find the new active controller.
     cluster.controller(leader)?.crash()?;
     cluster.clock().advance(std::time::Duration::from_secs(10));
     cluster.wait_until(|world| world.active_controller().is_some_and(|active| active != leader))?;
-    let next = cluster.active_controller().expect("there is one").to_string();
+    let next = cluster.active_controller().expect("another controller is active").to_string();
     tools.until(Tool::MetadataQuorum, &["describe", "--status"], |text| {
         text.lines().any(|line| line.starts_with("LeaderId:") && line.ends_with(&next))
     })?;
     let wrong = tools.run(Tool::Topics, &["--list"])?;
-    assert_eq!(wrong.code, 1, "this tool asks brokers only: {wrong:?}");
+    assert_eq!(wrong.code, 1, "kafka-topics supports only brokers: {wrong:?}");
     cluster.stop();
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The site: its pages lead to each other, and a learner takes the course in it.
+//! Checks the website's links and completes the course in a browser.
 
 use klamm_tests::{browser, engine, studio, toolchain};
 

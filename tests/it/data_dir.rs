@@ -1,4 +1,4 @@
-//! `klamm serve --data-dir`: what is stored stays, whatever the next start is asked for.
+//! Checks that `klamm serve --data-dir` keeps stored data, whatever options the next start uses.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use klamm_tests::serve::{Serve, binary};
 use klamm_tests::{PATIENCE, wait_until};
 
-/// Runs another command of the binary against a cluster, and gives what it printed.
+/// Runs a `klamm` subcommand against a cluster and returns its stdout.
 fn klamm(serve: &Serve, command: &[&str], input: &str) -> String {
     let (name, rest) = command.split_first().unwrap();
     let mut child = Command::new(binary().unwrap())
@@ -30,7 +30,7 @@ fn start(data: &Path, more: &[&str]) -> Serve {
     Serve::start(&[&["--data-dir", data.to_str().unwrap()], more].concat()).unwrap()
 }
 
-/// What a start says that is refused, which must not take long.
+/// Returns the error of a start that must fail quickly.
 fn refused(data: &Path, more: &[&str]) -> String {
     let begun = Instant::now();
     let error = Serve::start(&[&["--data-dir", data.to_str().unwrap()], more].concat()).err().unwrap();
@@ -38,7 +38,7 @@ fn refused(data: &Path, more: &[&str]) -> String {
     error.to_string()
 }
 
-/// The values of a topic's records, sorted.
+/// Returns the values of a topic's records, sorted.
 fn records(serve: &Serve, topic: &str) -> Vec<String> {
     let lines = klamm(serve, &["consume", topic, "--exit"], "");
     let mut values: Vec<String> =
@@ -47,7 +47,7 @@ fn records(serve: &Serve, topic: &str) -> Vec<String> {
     values
 }
 
-/// The directories of logs that were renamed: deleted, or set aside.
+/// Returns the log directories that were renamed as deleted or stray.
 fn renamed(data: &Path) -> Vec<String> {
     let nodes = std::fs::read_dir(data).unwrap().map(|node| node.unwrap().path().join("logs"));
     let logs = nodes.filter_map(|logs| std::fs::read_dir(logs).ok()).flatten();
@@ -67,7 +67,7 @@ fn the_metadata_goes_from_one_controller_to_three_and_back() {
             klamm(&serve, &["produce", "orders"], &format!("{value}\n"));
             klamm(&serve, &["topics", "create", &format!("more-{run}:1:3")], "");
             expected.push(value);
-            // A broker hears of a new topic a moment later.
+            // A broker learns about a new topic slightly later.
             let topics = || klamm(&serve, &["topics"], "").lines().skip(1).count();
             let all = wait_until(PATIENCE, || (topics() == run + 2).then_some(()));
             assert!(all.is_some(), "there are {} topics in run {run}", topics());
@@ -105,23 +105,24 @@ fn other_settings_work_or_are_told() {
     again(&topics, &[]);
     again(
         &["--topic", "orders:6:2"],
-        &["topic orders exists and stays as it is: 2 partitions, not 6; 3 replicas of each partition, not 2"],
+        &["topic orders already exists and is left unchanged: 2 partitions, not 6; replication \
+             factor 3, not 2"],
     );
-    again(&["--brokers", "5"], &["the topics in the data directory stay on the others: 4, 5"]);
+    again(&["--brokers", "5"], &["existing topics are not moved to them: 4, 5"]);
     again(
         &["--brokers", "1", "--topic", "spread:3:1"],
-        &["not started: 2, 3; partitions with fewer replicas: 2; partitions without a leader: spread-"],
+        &["not started: 2, 3; under-replicated partitions: 2; partitions without a leader: spread-"],
     );
     again(&["--host", "127.0.0.2"], &[]);
     again(
         &["--config", "log.dirs=/other"],
-        &["log.dirs leaves out /logs, which has replicas: /logs stays in use"],
+        &["log.dirs omits /logs, which contains replicas: still using /logs"],
     );
 
     let serve = start(dir.path(), &["--first-broker-id", "10"]);
     let log = serve.log();
     assert!(log.contains("not started: 1, 2, 3; partitions without a leader: orders-0"), "{log}");
-    let advice = "brokers 10 to 12 are started: to have all replicas, start 3 from id 1 on";
+    let advice = "brokers 10 to 12 are started: to bring all replicas online, start 3 beginning with id 1";
     assert!(log.contains(advice), "{log}");
 }
 
@@ -131,7 +132,7 @@ fn what_cannot_be_is_refused_at_once_and_changes_nothing() {
     let serve = start(dir.path(), &["--brokers", "1", "--topic", "orders:1"]);
     klamm(&serve, &["produce", "orders"], "one\n");
     let said = refused(dir.path(), &["--brokers", "1"]);
-    assert!(said.contains(&format!("another cluster uses it (process {})", serve.pid())), "{said}");
+    assert!(said.contains(&format!("already in use by another cluster (process {})", serve.pid())), "{said}");
     assert!(serve.stop().unwrap().success());
 
     for release in ["3.9", "4.3"] {
@@ -142,12 +143,12 @@ fn what_cannot_be_is_refused_at_once_and_changes_nothing() {
         assert!(said.contains(&expected), "{said}");
     }
 
-    // Without its controller's folder, nobody knows what the logs are.
+    // Without the controller's directory, the logs have no metadata.
     let (controller, away) = (dir.path().join("node-100"), dir.path().join("away"));
     std::fs::rename(&controller, &away).unwrap();
     for controllers in ["1", "3"] {
         let said = refused(dir.path(), &["--brokers", "1", "--controllers", controllers]);
-        assert!(said.contains("it has logs of topics (orders) but no metadata"), "{said}");
+        assert!(said.contains("it contains topic logs (orders) but no metadata"), "{said}");
     }
     std::fs::remove_dir_all(&controller).ok();
     std::fs::rename(&away, &controller).unwrap();
@@ -173,7 +174,7 @@ fn logs_that_older_metadata_does_not_know_are_set_aside() {
     let serve = start(dir.path(), &["--brokers", "1"]);
     let log = serve.log();
     assert!(
-        log.contains("the metadata does not know these logs") && log.contains("second-0 of broker 1"),
+        log.contains("these logs are not in the cluster metadata") && log.contains("second-0 of broker 1"),
         "{log}"
     );
     assert_eq!(records(&serve, "first"), ["one"]);

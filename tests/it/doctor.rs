@@ -1,4 +1,4 @@
-//! `klamm-doctor` looks at klamm, where each trouble is made by a fault, and at Apache Kafka.
+//! Runs `klamm-doctor` against klamm, where faults cause each problem, and against Apache Kafka.
 
 mod brokers;
 mod client;
@@ -14,24 +14,24 @@ use klamm::blocking::Cluster;
 use klamm_doctor::{Finding, Level, Observed, Thresholds, Wishes, findings, look, score};
 use klamm_tests::{PATIENCE, wait_until};
 
-/// A cluster in which nothing is to be found.
+/// Returns a builder for a cluster with no findings.
 fn healthy() -> klamm::Builder {
     Cluster::builder().brokers(3).config("min.insync.replicas", "2").topic("orders", 6, 3)
 }
 
-/// Limits that no machine breaks by itself.
+/// Returns thresholds that the host's own disk usage cannot exceed.
 fn limits() -> Thresholds {
     Thresholds { disk_percent: 100, ..Thresholds::default() }
 }
 
-/// Looks once, or watches groups for a while.
+/// Inspects the cluster, sampling its groups for the duration `watch`.
 fn seen(bootstrap: &str, watch: Duration) -> Observed {
     let wishes =
         Wishes { watch, patience: PATIENCE, transaction: Duration::from_secs(60), ..Wishes::default() };
     look(bootstrap, &wishes).unwrap()
 }
 
-/// What is wrong, as far as one look tells.
+/// Returns the findings of a single inspection.
 fn wrong(bootstrap: &str, limits: &Thresholds) -> Vec<Finding> {
     findings(&seen(bootstrap, Duration::ZERO), limits)
 }
@@ -40,8 +40,8 @@ fn kinds(findings: &[Finding]) -> Vec<&'static str> {
     findings.iter().map(|finding| finding.kind).collect()
 }
 
-/// Looks until something is found, and gives it. Brokers hear of a change a moment after the
-/// controller made it.
+/// Inspects the cluster until there is a finding of this kind, and returns it. Retries because
+/// brokers receive a change slightly after the controller commits it.
 #[track_caller]
 fn find(cluster: &Cluster, kind: &str) -> Finding {
     find_with(cluster, kind, &limits())
@@ -60,10 +60,10 @@ fn find_with(cluster: &Cluster, kind: &str, limits: &Thresholds) -> Finding {
     }
 }
 
-/// The address of a broker that runs.
+/// Returns the address of a running broker.
 fn up(cluster: &Cluster) -> String {
     let broker = (1..).map_while(|id| cluster.broker(id).ok()).find(|broker| broker.is_up());
-    broker.expect("one is up").address().to_owned()
+    broker.expect("a broker is running").address().to_owned()
 }
 
 fn names(finding: &Finding) -> Vec<&str> {
@@ -80,7 +80,7 @@ fn nothing_is_wrong_with_a_healthy_cluster() {
     let found = wait_until(PATIENCE, || {
         let seen = seen(&cluster.bootstrap_servers(), Duration::from_millis(200));
         last = (findings(&seen, &limits()), seen.gaps);
-        // Voters have to fetch once before anything is known of them.
+        // The state of a voter is unknown until its first fetch.
         (last.0.is_empty() && last.1.is_empty()).then_some(())
     });
     assert!(found.is_some(), "{last:?}");

@@ -1,5 +1,5 @@
-//! What coordinators keep: Kafka's own tools have klamm write it, read it as it lies on the disk,
-//! and find it again after a restart.
+//! Checks the coordinators' on-disk records: Kafka's tools make klamm write them, `kafka-dump-log`
+//! decodes them, and they survive a restart.
 
 use std::path::Path;
 
@@ -28,8 +28,7 @@ fn tool(class: &str, arguments: &[&str]) -> String {
     out.into_owned()
 }
 
-/// The records of partition 0 of an internal topic, keys and values as `kafka-dump-log` decodes
-/// them.
+/// Returns the keys and values in partition 0 of an internal topic, as decoded by `kafka-dump-log`.
 fn dump(dir: &Path, topic: &str, decoder: &str) -> Vec<(Value, Value)> {
     let log = dir.join(format!("node-1/logs/{topic}-0/00000000000000000000.log"));
     let text = tool("org.apache.kafka.tools.DumpLogSegments", &[decoder, "--files", &log.to_string_lossy()]);
@@ -100,7 +99,11 @@ fn kafkas_tool_decodes_transactions_and_what_share_groups_read() {
     let shared = dump(dir.path(), "__share_group_state", "--share-group-state-decoder");
     let (snapshot, update) = (json!("0"), json!("1"));
     assert!(shared.iter().all(|(key, _)| key["data"]["groupId"] == GROUP), "{shared:#?}");
-    assert_eq!(shared.iter().filter(|(key, _)| key["type"] == snapshot).count(), 2, "one a partition");
+    assert_eq!(
+        shared.iter().filter(|(key, _)| key["type"] == snapshot).count(),
+        2,
+        "one snapshot per partition"
+    );
     let updates = shared.iter().filter(|(key, _)| key["type"] == update);
     let batches = updates.flat_map(|(_, value)| value["data"]["stateBatches"].as_array().unwrap());
     let accepted = batches.filter(|batch| batch["deliveryState"] == 2).map(|batch| {

@@ -1,4 +1,4 @@
-//! Kafka's own `kafka-dump-log` reads a klamm data directory without complaint: batches, indexes,
+//! Checks that `kafka-dump-log` reads a klamm data directory without errors: batches, indexes and
 //! snapshots.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -29,7 +29,7 @@ fn config(pairs: &[(&str, &str)]) -> Arc<LogConfig> {
     Arc::new(LogConfig::from_map(&map).unwrap())
 }
 
-/// A data directory with a topic for each thing that Kafka's tool may find.
+/// A data directory with one topic per log feature that the tool may encounter.
 struct Data {
     disk: FileDisk,
     manager: LogManager,
@@ -129,7 +129,7 @@ impl Data {
         self.logs[compacted].clean(&mut self.disk, &CleanerSettings::default(), NOW).unwrap();
     }
 
-    /// Every value in the logs that a tool should find.
+    /// Counts the values that the tool should find in the logs.
     fn readable_values(&self) -> usize {
         self.logs.iter().map(|log| count_values(log, &self.disk)).sum()
     }
@@ -167,8 +167,8 @@ fn files(root: &Path, suffixes: &[&str]) -> Vec<PathBuf> {
     out
 }
 
-/// Runs the tool over files; returns what it printed. Anything on stderr is a complaint, but for
-/// what it says of every log.
+/// Runs the tool on `files` and returns its stdout. Fails on any stderr output except the warnings
+/// that it prints for every log.
 fn dump(files: &[PathBuf], options: &[&str]) -> String {
     let list: Vec<_> = files.iter().map(|p| p.to_string_lossy().into_owned()).collect();
     let mut tool = java::command().unwrap();
@@ -184,8 +184,8 @@ fn dump(files: &[PathBuf], options: &[&str]) -> String {
     out.into_owned()
 }
 
-/// The tool counts a segment's first offset from -1, whatever the segment begins with, and it does
-/// not know of compaction.
+/// Returns the unexpected lines of stderr. The tool warns about offset gaps at the start of every
+/// segment, where it counts from -1, and in compacted logs.
 fn complaints(err: &str) -> Vec<&str> {
     let mut in_compacted = false;
     let mut out = Vec::new();
@@ -216,7 +216,7 @@ fn kafkas_tool_reads_every_file() {
     for kind in [".index", ".timeindex", ".txnindex", ".snapshot"] {
         assert!(
             every.iter().filter(|p| p.to_string_lossy().ends_with(kind)).count() > 1,
-            "no {kind} to look at"
+            "too few {kind} files"
         );
     }
     let out = dump(&every, &["--deep-iteration", "--print-data-log"]);
@@ -251,15 +251,15 @@ fn kafkas_tool_reads_what_a_crash_left() {
         data.logs.iter().filter(is_preallocated).map(|log| count_values(log, &data.disk)).sum::<usize>();
     data.disk.crash();
     drop(data);
-    // The deletions that were waiting are none of the log.
+    // Files with a pending deletion are not part of the log.
     let mut every = files(dir.path(), &[".log", ".index", ".timeindex", ".txnindex", ".snapshot"]);
-    // A preallocated file ends in zeros until it is recovered, in Kafka too, and the tool stops
+    // As in Kafka, a preallocated file ends in zeros until it is recovered, and the tool stops
     // there.
     every.retain(|path| !path.to_string_lossy().contains("preallocated"));
     let out = dump(&every, &["--deep-iteration", "--print-data-log"]);
     assert_eq!(out.matches("payload: value-").count(), values - preallocated);
 
-    // And what recovery makes of it.
+    // Recovery restores every record.
     let mut disk = FileDisk::open(dir.path()).unwrap();
     let settings = LogManagerSettings::new("logs");
     let policy = |topic: &str| if topic == "compacted" { "compact" } else { "delete" };

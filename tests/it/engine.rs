@@ -1,5 +1,5 @@
-//! klamm inside a web page, in a real browser: there is one engine, and it tells the same wherever
-//! it runs.
+//! Runs klamm in a real browser, and checks that the WebAssembly build gives the same results as
+//! the native one.
 
 use std::process::Command;
 

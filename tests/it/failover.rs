@@ -1,7 +1,6 @@
-//! Real producers with acks=all and idempotence, while five leaders crash in a row: nothing is
-//! lost, nothing twice. A real group, while brokers crash that lead and coordinate it. And real
-//! transactions, while every broker crashes in its turn: what they read and write is there exactly
-//! once.
+//! Failover tests with real clients. Idempotent `acks=all` producers lose and duplicate nothing
+//! through five leader crashes. A consumer group survives crashes of its leaders and coordinator.
+//! Transactions stay exactly-once while each broker crashes in turn.
 
 use klamm::blocking::Cluster;
 use klamm::{NodeId, World};
@@ -13,38 +12,38 @@ const TOPIC: &str = "orders";
 const CRASHES: usize = 5;
 pub(crate) const BROKERS: usize = 3;
 
-/// The broker that leads partition 0.
+/// Returns the leader of partition 0.
 fn leader(cluster: &Cluster, _crash: usize) -> i32 {
     cluster.partition(TOPIC, 0).unwrap().leader.expect("the partition has a leader").0
 }
 
-/// Each broker in its turn: leaders, the coordinator and those who are neither.
+/// Picks brokers round-robin, which covers leaders, the coordinator and brokers that are neither.
 pub(crate) fn each_in_turn(_cluster: &Cluster, crash: usize) -> i32 {
     i32::try_from(crash % BROKERS).unwrap() + 1
 }
 
-/// A program that goes on while brokers crash.
+/// A client program that must keep running while brokers crash.
 pub(crate) struct Survivor {
-    /// The client beside whose program it lies.
+    /// The client whose directory contains the program.
     pub(crate) neighbour: &'static str,
     pub(crate) program: &'static str,
-    /// Which broker crashes next.
+    /// Picks the next broker to crash.
     pub(crate) victim: fn(&Cluster, usize) -> i32,
     pub(crate) crashes: usize,
-    /// How many acknowledgements come after each crash.
+    /// The number of acknowledgements to wait for after each crash.
     pub(crate) step: u64,
-    /// Whether they come while the broker is down. A librdkafka that knows a coordinator waits for
-    /// just that broker, until it is up again or the call times out.
+    /// Whether to wait for them while the broker is down. Once librdkafka knows a coordinator, it
+    /// waits for that broker until the broker is back or the call times out.
     pub(crate) while_down: bool,
-    /// What the brokers are told besides.
+    /// Additional broker configuration.
     pub(crate) config: &'static [(&'static str, &'static str)],
 }
 
-/// Runs `program`, which lies beside the client called `neighbour`, through five crashes of the
-/// broker that `victim` names.
+/// Runs `program`, from the given client's directory, through five crashes of the brokers that
+/// `victim` picks.
 fn survives_crashes(neighbour: &'static str, program: &'static str, victim: fn(&Cluster, usize) -> i32) {
-    // The producer goes round robin and has at most 2,000 records under way: so many more
-    // acknowledgements do not come before every partition that the broker led has moved.
+    // The producer writes round-robin with at most 2,000 records in flight, so it cannot get 6,000
+    // more acknowledgements until all of the broker's partitions have new leaders.
     survives(&Survivor {
         neighbour,
         program,
@@ -69,8 +68,7 @@ pub(crate) fn survives(survivor: &Survivor) {
         .topic(TOPIC, 3, 3)
         .topic(format!("{TOPIC}-copy"), 3, 3)
         .config("min.insync.replicas", "2")
-        // A crash is noticed by the controller when heartbeats stop: soon, so that the test is
-        // short.
+        // A short session timeout lets the controller detect crashes quickly.
         .config("broker.session.timeout.ms", "1000")
         .config("broker.heartbeat.interval.ms", "200")
         .start_blocking()
@@ -88,7 +86,7 @@ pub(crate) fn survives(survivor: &Survivor) {
         found.unwrap_or_else(|| {
             let state = cluster.look(|world| world.status().to_string());
             let (said, errors) = (process::tail(&running.stdout()), process::tail(&running.stderr()));
-            panic!("{count} acknowledgements did not come\n{said}\n{errors}\n{state}")
+            panic!("timed out waiting for {count} acknowledgements\n{said}\n{errors}\n{state}")
         })
     };
 
@@ -108,7 +106,7 @@ pub(crate) fn survives(survivor: &Survivor) {
             };
             cluster.wait_until_for(PATIENCE, moved).unwrap();
         }
-        assert!(!led || epoch() > before, "a crash makes a new leader epoch");
+        assert!(!led || epoch() > before, "a leader crash bumps the leader epoch");
         cluster.broker(victim).unwrap().restart().unwrap();
         cluster
             .wait_until_for(PATIENCE, |world| {
@@ -140,7 +138,7 @@ fn a_group_of_librdkafka() {
     survives_crashes("confluent-kafka", "confluent_group_failover.py", each_in_turn);
 }
 
-/// A program that copies records in transactions, and has at most 3,000 under way.
+/// Runs a program that copies records in transactions, with at most 3,000 in flight.
 fn copies_exactly_once(neighbour: &'static str, program: &'static str, crashes: usize) {
     survives(&Survivor {
         neighbour,
@@ -170,7 +168,7 @@ fn transactions_of_franz_go() {
 
 #[test]
 fn transactions_of_kafka_python() {
-    // A crash costs this client several seconds, for it waits in vain for requests that it has
+    // Each crash costs this client several seconds, because it waits for requests that it has
     // dropped.
     copies_exactly_once("kafka-python", "kafka_python_transactions.py", BROKERS);
 }

@@ -1,5 +1,5 @@
-//! What a librdkafka producer and a Java consumer live through without losing, doubling or
-//! reordering anything.
+//! Faults that a librdkafka producer and a Java consumer must survive without losing, duplicating
+//! or reordering records.
 
 use std::time::Duration;
 
@@ -28,8 +28,8 @@ fn begin(consumer: Consumer) -> Option<Stage> {
 fn lost_acknowledgements() {
     let Some(mut stage) = begin(Consumer::Assigned) else { return };
     let produce = || RequestMatch::api(ApiKey::Produce).client_id("producer");
-    // Handled, and the connection closed instead of an answer; then handled and silence, until the
-    // connection breaks.
+    // First close the connection instead of responding. Then drop a response, and later reset the
+    // connection. The broker handles the request in both cases.
     let closed = stage.inject(Fault::Request(produce().first(3).then(RequestAction::CloseAfter)));
     let fired = |stage: &Stage, fault, times| {
         stage
@@ -79,7 +79,7 @@ fn controller_failover() {
         })
         .unwrap();
     stage.flows("under another controller");
-    // The new one decides: it finds that a leader is gone, and elects another.
+    // The new controller detects the leader's crash and elects another leader.
     let leader = stage.leader(0);
     stage.to_node(leader, NodeFault::Crash);
     stage.moved(0, leader);
@@ -96,7 +96,7 @@ fn no_controller() {
     let leader = stage.leader(0);
     stage.to_node(CONTROLLER, NodeFault::Crash);
     stage.flows("without a controller");
-    // Nobody can elect another leader until it is back.
+    // No leader can be elected until the controller is back.
     stage.to_node(leader, NodeFault::Crash);
     assert_eq!(stage.cluster.look(klamm::World::active_controller), None);
     stage.to_node(CONTROLLER, NodeFault::Start);
@@ -111,13 +111,13 @@ fn no_controller() {
 fn one_way_partition() {
     let Some(mut stage) = begin(Consumer::Assigned) else { return };
     let leader = stage.leader(0);
-    // The leader hears everybody, but its heartbeats do not arrive: it is deposed, and for a while
-    // does not know.
+    // The leader still receives messages, but its heartbeats are lost. It loses leadership without
+    // noticing for a while.
     let cut = stage.inject(Fault::Network(NetworkFault::cut(Link::one_way(leader, CONTROLLER))));
     stage.moved(0, leader);
-    stage.flows("with a leader that the controller does not hear");
+    stage.flows("with the leader cut off from the controller");
     assert!(stage.fired(cut) > 0);
-    assert!(stage.cluster.broker(leader).unwrap().is_up(), "it was not the broker that died");
+    assert!(stage.cluster.broker(leader).unwrap().is_up(), "the broker is still running");
     stage.heal(cut);
     stage.whole();
     stage.flows("after the partition");
@@ -132,24 +132,24 @@ fn slow_follower() {
     let by = Duration::from_millis(300);
     let slow =
         stage.inject(Fault::Network(NetworkFault::Latency { link: Link::one_way(follower, leader), by }));
-    stage.flows("behind a slow follower");
-    // What waits for all waits for the slowest that is in sync.
+    stage.flows("with a slow follower");
+    // `acks=all` waits for the slowest in-sync replica.
     let waited = wait_until(PATIENCE, || {
         let waited: f64 = last(&mut stage.producer, "WAITED ")?.parse().unwrap();
         (waited >= 0.25).then_some(waited)
     });
     assert!(waited.is_some(), "no acknowledgement waited for the slow follower");
-    assert_eq!(stage.cluster.partition(TOPIC, 0).unwrap().isr.len(), 3, "slow is not out of sync");
+    assert_eq!(stage.cluster.partition(TOPIC, 0).unwrap().isr.len(), 3, "the slow follower stays in the ISR");
     assert!(stage.fired(slow) > 0);
     stage.heal(slow);
-    stage.flows("behind a quick follower");
+    stage.flows("after the follower recovered");
     stage.end().is_complete_and_in_order();
 }
 
 #[test]
 fn disk_full() {
-    // A leader waits so long for a replica that left the ISR and may come back, as one whose
-    // directory is lost seems to.
+    // The leader waits this long for a replica that left the ISR and may come back, which is how a
+    // replica in a failed directory appears.
     let lag = ("replica.lag.time.max.ms", "1000");
     let config = [("min.insync.replicas", "2"), ("log.dirs", "one,two"), lag];
     // Enough partitions for each broker to lead one in each directory.
@@ -158,8 +158,8 @@ fn disk_full() {
     let led: Vec<_> = (0..6).filter(|partition| stage.leader(*partition) == leader).collect();
     let scope = DiskScope::Path("two".to_owned());
     let full = stage.inject(Fault::Disk { node: leader, fault: DiskFault::Full { scope, after_bytes: 0 } });
-    // The first append that finds no room takes the directory offline, and with it the leadership
-    // of all that is there.
+    // The first failed append takes the directory offline, and the broker loses leadership of its
+    // partitions.
     let elsewhere = |world: &klamm::World, partition| {
         world.partition(TOPIC, partition).is_some_and(|it| it.leader.is_some_and(|it| it != leader))
     };
@@ -169,11 +169,11 @@ fn disk_full() {
         .unwrap();
     stage.flows("with a full disk");
     assert!(stage.fired(full) > 0);
-    assert!(stage.cluster.broker(leader).unwrap().is_up(), "its other directory is well");
+    assert!(stage.cluster.broker(leader).unwrap().is_up(), "its other log directory is healthy");
     stage.heal(full);
     stage.to_node(leader, NodeFault::Restart);
     stage.whole();
-    stage.flows("with room again");
+    stage.flows("with free disk space again");
     stage.end().is_complete_and_in_order();
 }
 
@@ -189,7 +189,7 @@ fn coordinator_move() {
         assert!(more.is_some(), "{when}, nothing is committed");
     };
     commits(&mut stage, "at the beginning");
-    // By order of the controller, and then because it dies.
+    // Move the coordinator through the controller first, and then by crashing it.
     let old = coordinator(&stage);
     let to = NodeId(old.0 % 3 + 1);
     stage.inject(Fault::Cluster(ClusterFault::MoveCoordinator { group: group(), to }));

@@ -1,5 +1,5 @@
-//! A librdkafka producer and a Java consumer at work on a cluster that a test makes go wrong, and
-//! what they must agree on in the end.
+//! A harness that runs a librdkafka producer and a Java consumer while a test injects faults, and
+//! then compares what they produced and consumed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
@@ -16,19 +16,19 @@ use klamm_world::{Command, FaultId};
 pub(crate) const TOPIC: &str = "orders";
 /// The first controller's node id.
 pub(crate) const CONTROLLER: NodeId = NodeId(100);
-/// So many more records, in each partition, show that the cluster works.
+/// The number of additional records per partition that counts as progress.
 const MORE: u64 = 30;
 
-/// How the consumer gets its partitions.
+/// The consumer's assignment mode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consumer {
-    /// It assigns them to itself.
+    /// Manual assignment.
     Assigned,
-    /// It is a group, and commits.
+    /// Group membership, with offset commits.
     Group,
 }
 
-/// Everything that takes part.
+/// The cluster and its two clients.
 pub(crate) struct Stage {
     pub(crate) cluster: Cluster,
     pub(crate) producer: Running,
@@ -37,18 +37,19 @@ pub(crate) struct Stage {
     started: Instant,
 }
 
-/// Where a record is, and its number.
+/// A record's partition, offset and sequence number.
 pub(crate) type Entry = (i32, i64, u64);
 
-/// What the clients wrote down: what was acknowledged, and what was read, in order.
+/// The acknowledged and the consumed records, in the order the clients logged them.
 pub(crate) struct Story {
     pub(crate) acked: Vec<Entry>,
     pub(crate) read: Vec<Entry>,
 }
 
 impl Stage {
-    /// Three brokers with the topic `orders`, replicated thrice; a producer with these `acks`, and
-    /// a consumer. Both are at work when this returns. `None` where the clients cannot run.
+    /// Starts three brokers, the topic `orders` with replication factor 3, a producer with the
+    /// given `acks`, and a consumer. Returns once both make progress, or `None` if the clients
+    /// cannot run.
     pub(crate) fn begin(
         partitions: i32,
         config: &[(&str, &str)],
@@ -58,7 +59,7 @@ impl Stage {
         Self::begin_with(1, partitions, config, acks, consumer)
     }
 
-    /// The same, with so many controllers.
+    /// Like `start`, with the given number of controllers.
     pub(crate) fn begin_with(
         controllers: u16,
         partitions: i32,
@@ -77,7 +78,7 @@ impl Stage {
             .topic(TOPIC, partitions, 3)
             .config("offsets.topic.num.partitions", "1")
             .config("group.initial.rebalance.delay.ms", "0")
-            // What is broken is noticed soon, so that the tests are short.
+            // Short timeouts detect failures quickly.
             .config("broker.session.timeout.ms", "1000")
             .config("broker.heartbeat.interval.ms", "200");
         for (key, value) in config {
@@ -98,15 +99,14 @@ impl Stage {
         Some(stage)
     }
 
-    /// Injects a fault.
     pub(crate) fn inject(&self, fault: Fault) -> FaultId {
         let id = self.cluster.look(|world| world.next_fault_id());
         self.cluster.command(Command::Inject { id, fault: Box::new(fault) });
-        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "the fault was refused");
+        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "the fault was rejected");
         id
     }
 
-    /// Does something to a node.
+    /// Injects a node fault.
     pub(crate) fn to_node(&self, node: NodeId, fault: NodeFault) -> FaultId {
         self.inject(Fault::Node { node, fault })
     }
@@ -119,7 +119,6 @@ impl Stage {
         self.cluster.look(|world| world.fault(fault)).unwrap().fired
     }
 
-    /// The broker that leads a partition.
     pub(crate) fn leader(&self, partition: i32) -> NodeId {
         self.cluster.partition(TOPIC, partition).unwrap().leader.expect("the partition has a leader")
     }
@@ -144,19 +143,19 @@ impl Stage {
             .unwrap();
     }
 
-    /// How many records of each partition are acknowledged, as far as the producer has told.
+    /// Returns the number of acknowledged records per partition that the producer last reported.
     pub(crate) fn acked(&mut self) -> Vec<u64> {
         let said = last(&mut self.producer, "ACKED ").unwrap_or_default();
         said.split_whitespace().map(|count| count.parse().unwrap()).collect()
     }
 
-    /// How many of something the consumer has counted, as far as it has told.
+    /// Returns the consumer's last reported count with the prefix `what`.
     pub(crate) fn counted(&mut self, what: &str) -> u64 {
         last(&mut self.consumer, what).map_or(0, |count| count.trim().parse().unwrap())
     }
 
-    /// Waits until more records of every partition were acknowledged than at this moment, and more
-    /// were read than were acknowledged by now: the consumer may have been far behind.
+    /// Waits until every partition has more acknowledged records, and the consumer has read past
+    /// everything acknowledged so far. The consumer may have had a large lag.
     pub(crate) fn flows(&mut self, when: &str) {
         let acked = self.acked();
         let read = self.counted("READ ").max(acked.iter().sum());
@@ -167,17 +166,17 @@ impl Stage {
             (produced && self.counted("READ ") >= read + MORE).then_some(())
         });
         let state = || self.cluster.look(|world| world.status().to_string());
-        assert!(flows.is_some(), "{when}, nothing flows\n{}", state());
+        assert!(flows.is_some(), "{when}, the clients make no progress\n{}", state());
     }
 
-    /// Ends the clients, and gives back what they wrote down.
+    /// Stops the clients and returns their logs.
     pub(crate) fn end(self) -> Story {
         let Self { cluster, producer, consumer, folder, started } = self;
         std::fs::write(folder.path().join("stop"), "").unwrap();
         let finished = producer.finish(DEADLINE).unwrap();
         eprintln!("{}", clients::judge("confluent-faults", &finished, started.elapsed()).unwrap());
         let partitions = cluster.look(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
-        // Everything that was acknowledged by all is replicated, and the rest soon will be.
+        // Records acknowledged with `acks=all` are already replicated. Wait for the rest.
         let settled = |status: klamm::PartitionStatus| status.high_watermark() == status.log_end();
         cluster
             .wait_until_for(PATIENCE, |world| {
@@ -186,7 +185,7 @@ impl Stage {
             .unwrap();
         let end = |p| cluster.partition(TOPIC, p).unwrap().log_end().unwrap();
         let ends: Vec<_> = (0..partitions).map(|p| format!("{}\n", end(p))).collect();
-        // The file appears with all that it holds.
+        // Write the file atomically.
         std::fs::write(folder.path().join("ends.new"), ends.concat()).unwrap();
         std::fs::rename(folder.path().join("ends.new"), folder.path().join("ends")).unwrap();
         let finished = consumer.finish(DEADLINE).unwrap();
@@ -200,8 +199,8 @@ impl Stage {
 }
 
 impl Story {
-    /// Every acknowledged record was read, where it was said to be; every record was read once, and
-    /// those of a key in the order in which they were sent.
+    /// Asserts that every acknowledged record was read at its acknowledged offset, that no record
+    /// was read twice, and that records of a key were read in the order sent.
     pub(crate) fn is_complete_and_in_order(&self) {
         let mut read: BTreeMap<i32, Vec<(i64, u64)>> = BTreeMap::new();
         for (partition, offset, number) in &self.read {
@@ -209,14 +208,14 @@ impl Story {
         }
         for (partition, records) in &read {
             let offsets = records.iter().map(|(offset, _)| *offset);
-            assert!(offsets.eq(0..records.len() as i64), "{TOPIC}-{partition}: offsets are missing or twice");
+            assert!(offsets.eq(0..records.len() as i64), "{TOPIC}-{partition}: missing or duplicate offsets");
             let out_of_order = records.windows(2).find(|pair| pair[0].1 >= pair[1].1);
-            assert_eq!(out_of_order, None, "{TOPIC}-{partition}: out of order, or twice");
+            assert_eq!(out_of_order, None, "{TOPIC}-{partition}: reordered or duplicate records");
         }
         let all: BTreeSet<_> = self.read.iter().collect();
         let lost: Vec<_> = self.acked.iter().filter(|entry| !all.contains(entry)).take(5).collect();
-        assert!(lost.is_empty(), "acknowledged, but not there: {lost:?}");
-        assert_eq!(self.read.len(), self.acked.len(), "the producer gave nothing up");
+        assert!(lost.is_empty(), "acknowledged records were lost: {lost:?}");
+        assert_eq!(self.read.len(), self.acked.len(), "every record that was read was acknowledged");
     }
 }
 
@@ -226,8 +225,8 @@ fn entry(line: &str) -> Entry {
     (next().parse().unwrap(), next().parse().unwrap(), next().parse().unwrap())
 }
 
-/// What a client last said behind `prefix`, in a line that it has finished; fails when it has
-/// ended.
+/// Returns the text after `prefix` in the client's last complete line with that prefix. Panics if
+/// the client has exited.
 pub(crate) fn last(client: &mut Running, prefix: &str) -> Option<String> {
     let ended = client.try_wait().unwrap();
     assert!(ended.is_none(), "a client ended early: {}\n{}", client.stdout(), client.stderr());

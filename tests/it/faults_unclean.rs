@@ -1,5 +1,5 @@
-//! A leader is elected that lacks acknowledged records: exactly those are lost, and the consumer
-//! learns where the logs part (KIP-320).
+//! Tests an unclean election of a leader that lacks acknowledged records. Exactly those records are
+//! lost, and the consumer detects where the logs diverge (KIP-320).
 
 use klamm_node::NodeId;
 use klamm_tests::{PATIENCE, wait_until};
@@ -24,12 +24,12 @@ fn truncation_is_detected_and_costs_what_it_must() {
     let alone = |world: &klamm::World| world.partition(TOPIC, 0).is_some_and(|it| it.isr == [leader]);
     stage.cluster.wait_until_for(PATIENCE, alone).unwrap();
     stage.flows("with a lone leader");
-    // However far behind it was: it has read what the others never had.
+    // Wait until the consumer has read records that the other replicas never had.
     let theirs = stage.cluster.partition(TOPIC, 0).unwrap().logs[&leader].log_end as u64;
     let read = wait_until(PATIENCE, || (stage.counted("READ ") > theirs).then_some(()));
-    assert!(read.is_some(), "the consumer does not come to {theirs}");
+    assert!(read.is_some(), "the consumer did not reach offset {theirs}");
     stage.to_node(leader, NodeFault::Crash);
-    // Nobody reaches the new leader before it was looked at.
+    // Keep clients away from the new leader until its log end offset has been read.
     let heir = others[0];
     let link = Link::between(Peer::Clients, Peer::Node(heir));
     let cut = stage.inject(Fault::Network(NetworkFault::cut(link)));
@@ -46,8 +46,8 @@ fn truncation_is_detected_and_costs_what_it_must() {
     let words: Vec<i64> =
         truncated.expect("the consumer noticed").split(' ').map(|word| word.parse().unwrap()).collect();
     let (position, divergent) = (words[1], words[2]);
-    assert_eq!(divergent, parted_at, "the consumer was told where the logs part");
-    assert!(position > divergent, "it had read what is lost");
+    assert_eq!(divergent, parted_at, "the consumer received the diverging offset");
+    assert!(position > divergent, "the consumer had read lost records");
     for broker in [leader, others[1]] {
         stage.to_node(broker, NodeFault::Start);
     }
@@ -55,25 +55,25 @@ fn truncation_is_detected_and_costs_what_it_must() {
     stage.flows("under the new leader");
 
     let story = stage.end();
-    // What was read up to the truncation, and what was read from there on.
+    // Split the consumed records at the truncation.
     let back =
         story.read.windows(2).position(|pair| pair[1].1 <= pair[0].1).expect("the consumer went back") + 1;
     let (before, after) = story.read.split_at(back);
     assert_eq!((before.len() as i64, after[0].1), (position, divergent));
     let offsets = after.iter().map(|(_, offset, _)| *offset);
-    assert!(offsets.eq(divergent..divergent + after.len() as i64), "offsets are missing or twice");
+    assert!(offsets.eq(divergent..divergent + after.len() as i64), "missing or duplicate offsets");
     let kept: std::collections::BTreeSet<_> = before[..divergent as usize].iter().chain(after).collect();
     let (kept, lost): (Vec<_>, Vec<_>) = story.acked.iter().partition(|entry| kept.contains(entry));
     assert!(!lost.is_empty(), "nothing was lost: the election was clean");
-    // The old leader's records from the divergence on are lost, all of them, and nothing else is.
+    // Exactly the old leader's records from the diverging offset onward are lost.
     let first_kept_after =
         kept.iter().filter(|(_, offset, _)| *offset >= divergent).map(|(_, _, n)| *n).min().unwrap();
     for (_, offset, number) in &lost {
         assert!(*offset >= divergent && *number < first_kept_after, "{number} at {offset} was lost");
     }
-    // What was read of them was acknowledged there; or the answer was lost, and it was sent to the
-    // new leader once more.
+    // Each lost record that was read was either acknowledged by the old leader, or retried on the
+    // new leader after its response was lost.
     let acked: std::collections::BTreeSet<u64> = story.acked.iter().map(|(_, _, number)| *number).collect();
     let unheard = before[divergent as usize..].iter().find(|(_, _, number)| !acked.contains(number));
-    assert_eq!(unheard, None, "it was read and never acknowledged");
+    assert_eq!(unheard, None, "a record was read but never acknowledged");
 }

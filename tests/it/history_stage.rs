@@ -1,4 +1,5 @@
-//! A cluster, and a program of many clients that work on it and write down what they do and see.
+//! A harness that runs a cluster and a multi-client program, which records a history of its
+//! operations.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -16,27 +17,28 @@ use crate::faults_harness::last;
 
 pub(crate) const TOPIC: &str = "facts";
 pub(crate) const PARTITIONS: i32 = 4;
-/// The program's groups, of the protocols that they are called after.
+/// The program's groups, each named after its protocol.
 pub(crate) const GROUPS: [&str; 2] = ["classic", "consumer"];
-/// How many transactional producers there are.
+/// The number of transactional producers.
 const TRANSACTIONAL: u32 = 2;
-/// How long the program may take in all; it gives up by itself a little earlier, with a better
+/// The program's overall timeout in seconds. It gives up slightly earlier by itself, with a better
 /// message.
 const DEADLINE: &str = "480";
 
-/// Everything that takes part.
+/// The cluster and the client program.
 pub(crate) struct Stage {
     pub(crate) cluster: Cluster,
     program: Running,
     name: &'static str,
     folder: tempfile::TempDir,
-    /// Where the history is, and stays.
+    /// The path of the history file, which is kept after the test.
     written: PathBuf,
     started: Instant,
 }
 
 impl Stage {
-    /// Three brokers, three controllers, and the clients at work. `None` where they cannot run.
+    /// Starts three brokers, three controllers and the clients. Returns `None` if the clients
+    /// cannot run.
     pub(crate) fn begin(neighbour: &str, program: &'static str, seed: u64) -> Option<Self> {
         if toolchain::skip(program, clients::find(neighbour).unwrap().toolchain()) {
             return None;
@@ -54,7 +56,7 @@ impl Stage {
             .config("offsets.topic.num.partitions", "2")
             .config("transaction.state.log.num.partitions", "2")
             .config("group.initial.rebalance.delay.ms", "0")
-            // What is broken is noticed soon, so that the test is short.
+            // Short timeouts detect failures quickly.
             .config("broker.session.timeout.ms", "1000")
             .config("broker.heartbeat.interval.ms", "200")
             .start_blocking()
@@ -72,23 +74,23 @@ impl Stage {
         Some(stage)
     }
 
-    /// Injects a fault that must be possible.
+    /// Injects a fault and asserts that it is accepted.
     pub(crate) fn inject(&self, fault: impl Into<Fault>) -> FaultId {
         let fault = fault.into();
         let id = self.cluster.look(World::next_fault_id);
         self.cluster.command(Command::Inject { id, fault: Box::new(fault.clone()) });
-        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "{fault} was refused");
+        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "{fault} was rejected");
         id
     }
 
-    /// Injects a fault that may be impossible by the time it comes.
+    /// Injects a fault that may no longer apply. Returns `None` if it is rejected.
     pub(crate) fn try_inject(&self, fault: impl Into<Fault>) -> Option<FaultId> {
         let id = self.cluster.look(World::next_fault_id);
         self.cluster.command(Command::Inject { id, fault: Box::new(fault.into()) });
         self.cluster.look(|world| world.fault(id)).map(|_| id)
     }
 
-    /// Does something to a node.
+    /// Injects a node fault.
     pub(crate) fn to_node(&self, node: NodeId, fault: NodeFault) -> FaultId {
         self.inject(Fault::Node { node, fault })
     }
@@ -99,7 +101,7 @@ impl Stage {
 
     pub(crate) fn wait(&self, what: &str, condition: impl FnMut(&World) -> bool) {
         let waited = self.cluster.wait_until_for(PATIENCE, condition);
-        assert!(waited.is_ok(), "{what} did not come: {}", waited.unwrap_err());
+        assert!(waited.is_ok(), "timed out waiting for {what}: {}", waited.unwrap_err());
     }
 
     /// Waits until a fault has fired.
@@ -109,24 +111,24 @@ impl Stage {
         self.wait(&format!("the firing of {what:?}"), fired);
     }
 
-    /// The broker that leads a partition of the topic, once there is one.
+    /// Waits until the partition has a leader, and returns it.
     pub(crate) fn leader(&self, partition: i32) -> NodeId {
         let leader = |world: &World| world.partition(TOPIC, partition).and_then(|it| it.leader);
         self.wait("a leader", |world| leader(world).is_some());
         self.cluster.look(leader).unwrap_or(NodeId(1))
     }
 
-    /// Waits until every replica of every partition is in sync, of the internal topics too.
+    /// Waits until every partition has a full ISR, including those of internal topics.
     pub(crate) fn whole(&self) {
         let in_sync = |it: PartitionStatus| it.leader.is_some() && it.isr.len() == it.replicas.len();
-        self.wait("a whole cluster", |world| {
+        self.wait("full ISRs", |world| {
             let mut topics = world.topics().into_iter();
             topics.all(|(topic, count)| (0..count).all(|p| world.partition(&topic, p).is_some_and(in_sync)))
         });
     }
 
-    /// What the program has counted: acknowledgements, transactions, and what each kind of consumer
-    /// polled.
+    /// Returns the program's counters: acknowledgements, transactions, and the records polled by
+    /// each kind of consumer.
     fn counted(&mut self) -> Vec<u64> {
         let mut counted = Vec::new();
         for what in ["ACKED ", "COMMITTED ", "POLLED "] {
@@ -136,7 +138,7 @@ impl Stage {
         counted
     }
 
-    /// Waits until everything that the program counts has grown.
+    /// Waits until all of the program's counters have increased.
     pub(crate) fn flows(&mut self, when: &str) {
         let before = self.counted();
         let flows = wait_until(PATIENCE, || {
@@ -151,24 +153,27 @@ impl Stage {
         });
         if flows.is_none() {
             let (now, state) = (self.counted(), self.cluster.look(|world| world.status().to_string()));
-            panic!("{when}, not everything flows: {before:?}, {now:?}\n{}\n{state}", self.program.stderr());
+            panic!(
+                "{when}, some clients make no progress: {before:?}, {now:?}\n{}\n{state}",
+                self.program.stderr()
+            );
         }
     }
 
-    /// Ends the clients, lets a last one read everything, and gives back what they all wrote down.
+    /// Stops the clients, lets a final consumer read everything, and returns the history.
     pub(crate) fn end(mut self) -> History {
         std::fs::write(self.folder.path().join("stop"), "").unwrap();
         let quiet = wait_until(2 * PATIENCE, || {
             let ended = self.program.try_wait().unwrap();
             ended.is_some().then_some(()).or_else(|| self.program.stdout().contains("QUIET\n").then_some(()))
         });
-        assert!(quiet.is_some(), "the producers do not end\n{}", self.program.stderr());
+        assert!(quiet.is_some(), "the producers did not stop\n{}", self.program.stderr());
         let settled =
             |it: PartitionStatus| it.high_watermark().is_some() && it.high_watermark() == it.log_end();
         self.wait("quiet", |world| (0..PARTITIONS).all(|p| world.partition(TOPIC, p).is_some_and(settled)));
         let end = |p| self.cluster.partition(TOPIC, p).unwrap().log_end().unwrap();
         let ends: Vec<_> = (0..PARTITIONS).map(|p| format!("{}\n", end(p))).collect();
-        // The file appears with all that it holds.
+        // Write the file atomically.
         std::fs::write(self.folder.path().join("ends.new"), ends.concat()).unwrap();
         std::fs::rename(self.folder.path().join("ends.new"), self.folder.path().join("ends")).unwrap();
         let finished = self.program.finish(4 * PATIENCE).unwrap();

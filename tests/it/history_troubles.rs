@@ -1,5 +1,5 @@
-//! A minute of mixed troubles, drawn from a seed. None of them makes Kafka lose what it
-//! acknowledged: at most one broker at a time is away, and no log loses what was written to it.
+//! A nemesis that injects a minute of mixed faults, chosen from a seed. None of them may lose
+//! acknowledged records: at most one broker is down at a time, and no log loses data.
 
 use std::time::{Duration, Instant, SystemTime};
 
@@ -13,12 +13,12 @@ use klamm_world::fault::{
 
 use crate::history_stage::{GROUPS, PARTITIONS, Stage, TOPIC};
 
-/// How long there are troubles.
+/// The minimum duration of fault injection.
 const LENGTH: Duration = Duration::from_secs(60);
 const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const CONTROLLERS: [NodeId; 3] = [NodeId(100), NodeId(101), NodeId(102)];
 
-/// What happens to the cluster, one at a time.
+/// A node or cluster fault. One is active at a time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Blow {
     LeaderCrash,
@@ -36,7 +36,7 @@ enum Blow {
     TransactionCoordinatorCrash,
 }
 
-/// What happens to requests and links meanwhile.
+/// A request or link fault that accompanies a major fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Pinprick {
     LostAcks,
@@ -82,7 +82,7 @@ const PINPRICKS: [Pinprick; 11] = [
     Pinprick::Rebalance,
 ];
 
-/// The troubles of one run.
+/// The fault schedule of one run.
 pub(crate) struct Troubles {
     seed: u64,
     draw: u64,
@@ -90,9 +90,9 @@ pub(crate) struct Troubles {
 }
 
 impl Troubles {
-    /// Those of `KLAMM_HISTORY_SEED`, or of a seed that nobody has had. With `late_ends`, a request
-    /// to end a transaction may come when its producer has asked again, been answered, and begun
-    /// another one; only clients of `transaction.version` 2 (KIP-890) live through that.
+    /// Creates a schedule from `KLAMM_HISTORY_SEED`, or from a new seed. With `late_ends`, an
+    /// EndTxn request may arrive after its producer has retried it and started another transaction.
+    /// Only clients that use `transaction.version` 2 (KIP-890) survive that.
     pub(crate) fn new(late_ends: bool) -> Self {
         let given = std::env::var("KLAMM_HISTORY_SEED").ok().map(|seed| seed.parse().unwrap());
         let drawn = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64 % 1_000_000_000;
@@ -106,7 +106,7 @@ impl Troubles {
         self.seed
     }
 
-    /// A number below `limit` (SplitMix64).
+    /// Returns a random number below `limit` (SplitMix64).
     fn below(&mut self, limit: usize) -> usize {
         self.draw = self.draw.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.draw;
@@ -124,7 +124,7 @@ impl Troubles {
         all
     }
 
-    /// Lets everything happen at least once, and go on for a minute.
+    /// Injects every fault at least once, and continues for at least a minute.
     pub(crate) fn befall(mut self, stage: &mut Stage) {
         let started = Instant::now();
         let all = std::mem::take(&mut self.pinpricks);
@@ -166,8 +166,8 @@ impl Troubles {
                 self.linger(stage);
                 stage.heal(pause);
             }
-            // It hears everybody, and nobody hears it: it is deposed, and for a while does not
-            // know.
+            // The leader's messages to the controller are cut, so it loses leadership without
+            // noticing for a while.
             Blow::LeaderDeaf => {
                 let controller = active_controller(stage);
                 self.cut(stage, vec![cut(Link::one_way(leader, controller))]);
@@ -181,7 +181,7 @@ impl Troubles {
                 let followers: Vec<_> = BROKERS.into_iter().filter(|it| *it != leader).collect();
                 let to = followers[self.below(2)];
                 let partition = TopicPartition::new(StrBytes::from_static_str(TOPIC), partition);
-                // The balancer may have been there first.
+                // Automatic leader rebalancing may have moved it already.
                 stage.try_inject(ClusterFault::MoveLeader { partition, to });
             }
             Blow::BrokerRestart => {
@@ -190,7 +190,7 @@ impl Troubles {
             Blow::LeaderUnreachable => {
                 self.cut(stage, vec![cut(Link::between(Peer::Clients, leader))]);
             }
-            // Requests arrive and are handled, and no answer comes.
+            // Requests are handled, but the responses are lost.
             Blow::LeaderMute => {
                 let link = Link::one_way(leader, Peer::Clients);
                 self.cut(stage, vec![NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost }]);
@@ -232,7 +232,7 @@ impl Troubles {
             Pinprick::SilentAck => on(ApiKey::Produce).nth(2).then(RequestAction::DropAnswer).into(),
             Pinprick::LostCommit => on(ApiKey::OffsetCommit).first(2).then(RequestAction::CloseAfter).into(),
             Pinprick::LostEnd => on(ApiKey::EndTxn).first(2).then(RequestAction::CloseAfter).into(),
-            // By the time it arrives, its producer has long asked again over another connection.
+            // By the time the request arrives, the producer has retried on another connection.
             Pinprick::LateEnd => {
                 let late = RequestAction::Delay(Duration::from_secs(4));
                 on(ApiKey::EndTxn).first(1).then(late).into()
@@ -259,7 +259,7 @@ impl Troubles {
                 return resets.into();
             }
             Pinprick::Rebalance => {
-                // Those of the consumer protocol have none to force.
+                // Only a classic group has a rebalance to force.
                 let group = StrBytes::from_static_str(GROUPS[0]);
                 coordinator(stage, &group);
                 return stage.try_inject(ClusterFault::ForceRebalance { group }).into_iter().collect();
@@ -272,7 +272,7 @@ impl Troubles {
         StrBytes::from_static_str(GROUPS[self.below(GROUPS.len())])
     }
 
-    /// A partition that is drawn, and its leader.
+    /// Returns a random partition's leader, and the partition.
     fn leader(&mut self, stage: &Stage) -> (NodeId, i32) {
         let partition = self.below(PARTITIONS as usize) as i32;
         (stage.leader(partition), partition)
@@ -284,7 +284,7 @@ impl Troubles {
         stage.to_node(node, NodeFault::Start);
     }
 
-    /// Cuts, and heals when something was held up.
+    /// Cuts links, and heals them once a message has been affected.
     fn cut(&mut self, stage: &mut Stage, cuts: Vec<NetworkFault>) {
         let cuts: Vec<_> = cuts.into_iter().map(|cut| stage.inject(cut)).collect();
         self.linger(stage);
@@ -295,7 +295,7 @@ impl Troubles {
         }
     }
 
-    /// Lets a trouble be felt: between one and three sessions of a broker, by the cluster's clock.
+    /// Leaves a fault in place for one to three broker session timeouts of cluster time.
     fn linger(&mut self, stage: &Stage) {
         let felt = Duration::from_millis(1000 + 100 * self.below(20) as u64);
         let end = stage.cluster.look(World::now) + felt;
@@ -303,13 +303,13 @@ impl Troubles {
     }
 }
 
-/// The active controller, once there is one.
+/// Waits for an active controller and returns it.
 fn active_controller(stage: &Stage) -> NodeId {
     stage.wait("an active controller", |world| world.active_controller().is_some());
     stage.cluster.active_controller().unwrap_or(CONTROLLERS[0])
 }
 
-/// Who coordinates a group, once somebody does.
+/// Waits until the group has a coordinator, and returns it.
 fn coordinator(stage: &Stage, group: &StrBytes) -> NodeId {
     let coordinator = |world: &World| world.groups().get(group).map(|it| it.coordinator);
     stage.wait("a coordinator", |world| coordinator(world).is_some());

@@ -1,10 +1,10 @@
-//! Real clients against klamm as each of several releases of Kafka.
+//! Runs real clients against klamm emulating several Kafka releases.
 
 use klamm::Error;
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
-/// Runs the program called `name` against a cluster that behaves as a release.
+/// Runs the client program `name` against a cluster that emulates `release`.
 fn passes(name: &str, release: &str) {
     let client = clients::find(name).unwrap();
     if toolchain::skip(name, client.toolchain()) {
@@ -35,8 +35,8 @@ fn the_java_client_works_with_kafka_3_9() {
     passes("java", "3.9");
 }
 
-/// It opens with ApiVersions 4, which 3.8 does not have. (Its admin client fails by itself on
-/// brokers before 3.7.)
+/// The client starts with ApiVersions v4, which 3.8 does not support. (Its admin client does not
+/// work with brokers before 3.7.)
 #[test]
 fn a_client_that_asks_in_too_new_a_version_finds_its_way() {
     passes("kafka-python", "3.8");
@@ -54,7 +54,7 @@ fn a_release_or_switch_that_is_not_known_fails_the_start() {
     );
     assert_eq!(
         why(Cluster::builder().era("elr=perhaps")),
-        "era switch elr is either on or off, not \"perhaps\""
+        "invalid value \"perhaps\" for legacy behavior elr; use on or off"
     );
-    assert_eq!(why(Cluster::builder().era("els=on")), "there is no era switch \"els\"; did you mean elr?");
+    assert_eq!(why(Cluster::builder().era("els=on")), "unknown legacy behavior \"els\"; did you mean elr?");
 }

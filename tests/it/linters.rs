@@ -1,5 +1,4 @@
-//! The tests' own programs in other languages: the linter that is usual there finds nothing.
-//! `javac` looks at those in Java.
+//! Lints the test programs written in other languages. `javac` checks the Java ones.
 
 use std::process::Command;
 use std::time::Duration;
@@ -32,7 +31,7 @@ fn gofmt_and_vet_find_nothing() {
             let logs = workspace::cache().join("logs");
             process::run(&format!("lint-{program}"), command, &logs, Duration::from_secs(420)).unwrap()
         };
-        assert_eq!(run("gofmt", &["-l", "."]), "", "gofmt would write these files in {folder} otherwise");
+        assert_eq!(run("gofmt", &["-l", "."]), "", "these files in {folder} need gofmt");
         run("go", &["vet", "./..."]);
     }
 }

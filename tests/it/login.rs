@@ -1,4 +1,4 @@
-//! Other people's clients log in: librdkafka, kafka-python, and Kafka's own.
+//! Tests SASL authentication with librdkafka, kafka-python and Kafka's Java client.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpStream};
@@ -33,7 +33,7 @@ fn librdkafka_and_kafka_python_log_in() {
     assert!(log.contains("Invalid username or password") && !log.contains("secret"), "{log}");
 }
 
-/// A request as its frame.
+/// Encodes a request as a frame.
 fn frame(api_key: ApiKey, api_version: i16, request: impl Into<Request>) -> Bytes {
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     encode_request(&header, &request.into()).unwrap()
@@ -65,7 +65,8 @@ fn the_log_has_one_line_for_each_client_that_cannot_log_in() {
             vec![choose(1, "PLAIN"), say(b"\0alice\0guess")],
             "Authentication failed: Invalid username or password",
         ),
-        // Some clients go when they hear that their token is refused, and some confirm it first.
+        // Some clients disconnect as soon as their token is rejected. Others acknowledge the error
+        // first.
         (refused.to_vec(), "its token is refused: "),
         ([&refused[..], &[say(b"\x01")]].concat(), "its token is refused: "),
     ];
@@ -76,12 +77,12 @@ fn the_log_has_one_line_for_each_client_that_cannot_log_in() {
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
         stream.write_all(&frames.concat()).unwrap();
         stream.shutdown(Shutdown::Write).unwrap();
-        // Until the connection is closed.
+        // Wait until the broker closes the connection.
         stream.read_to_end(&mut Vec::new()).unwrap();
         let log = served.log();
         let lines: Vec<_> = log.lines().skip(before).collect();
         let is_told = |line: &str| {
-            line.contains("a client cannot log in") && line.contains(&from) && line.contains(why)
+            line.contains("client authentication failed") && line.contains(&from) && line.contains(why)
         };
         assert!(lines.len() == 1 && is_told(lines[0]), "{why}: {lines:#?}");
     }

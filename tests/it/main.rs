@@ -1,11 +1,11 @@
-//! The cross-crate tests: one binary, a module a subject.
+//! Cross-crate integration tests: one binary, with one module per subject.
 #![expect(clippy::unwrap_used, reason = "a test's helper fails its test by panicking")]
 
 mod acls;
 mod admin_tools;
 mod apache_kafka;
 #[path = "../../crates/klamm-tls/tests/it/authority.rs"]
-#[expect(dead_code, reason = "its settings are for those who start a cluster in their own process")]
+#[expect(dead_code, reason = "its settings are only used by tests that start an in-process cluster")]
 mod authority;
 mod client_metrics;
 mod clients;

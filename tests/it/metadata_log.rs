@@ -1,5 +1,5 @@
-//! Kafka's own `kafka-dump-log` decodes the metadata log that klamm's controller writes, record by
-//! record.
+//! Checks that `kafka-dump-log` decodes every record of the metadata log that klamm's controller
+//! writes.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use klamm_controller::{Controller, ControllerSettings};
@@ -77,7 +77,7 @@ impl Driver {
     }
 }
 
-/// A life of a cluster that leaves every kind of record.
+/// Drives the controller so that it writes every kind of record.
 fn live(controller: &mut Controller, driver: &mut Driver) {
     for broker in 1..=3 {
         let feature = |feature: &klamm_metadata::SupportedFeature| {
@@ -135,7 +135,7 @@ fn kafkas_tool_decodes_the_metadata_log() {
     driver.flush(&mut controller);
     live(&mut controller, &mut driver);
     driver.step(|ctx| controller.shut_down(ctx));
-    // Another leader's epoch begins, on what the first one left.
+    // Start a new leader epoch on the existing log.
     let disk = controller.into_disk();
     let mut controller = driver.step(|ctx| Controller::boot(settings, disk, ctx)).unwrap();
     driver.flush(&mut controller);

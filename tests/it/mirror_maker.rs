@@ -1,4 +1,4 @@
-//! Kafka's MirrorMaker brings a topic and a group's offsets from one secured cluster to another.
+//! Replicates a topic and a group's offsets between two secured clusters with Kafka's MirrorMaker.
 
 use std::fmt::Write as _;
 use std::time::Instant;
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::control::Api;
 
-/// What is mirrored, and how soon.
+/// The replication flow and its intervals.
 const FLOW: &str = "clusters=first,second
 first->second.enabled=true
 first->second.topics=orders
@@ -29,7 +29,7 @@ fn secured(more: &[&str]) -> Api {
     Api::start(&[&login[..], &scram, more].concat())
 }
 
-/// The settings that klamm has written for alice, as those of the cluster called `name`.
+/// Returns alice's generated client properties, prefixed with the cluster alias `name`.
 fn settings(name: &str, cluster: &Api) -> String {
     let files = cluster.serve.ready()["client_files"]["alice"].as_str().unwrap();
     let written = std::fs::read_to_string(format!("{files}.properties")).unwrap();
@@ -59,12 +59,17 @@ fn a_topic_and_a_groups_offsets_are_mirrored() {
     let wanted = json!([{ "topic": "first.orders", "partition": 0, "offset": 3 }]);
     let mut groups = Value::Null;
     let arrived = wait_until(PATIENCE, || {
-        assert!(mirror.try_wait().unwrap().is_none(), "it ended\n{}\n{}", mirror.stdout(), mirror.stderr());
+        assert!(
+            mirror.try_wait().unwrap().is_none(),
+            "MirrorMaker exited\n{}\n{}",
+            mirror.stdout(),
+            mirror.stderr()
+        );
         groups = second.get("/v1/groups");
         let all = groups.as_array().unwrap();
         all.iter().any(|group| group["id"] == "billing" && group["offsets"] == wanted).then_some(())
     });
-    assert!(arrived.is_some(), "the group's offsets do not arrive: {groups:#}\n{}", mirror.stderr());
+    assert!(arrived.is_some(), "the group's offsets were not mirrored: {groups:#}\n{}", mirror.stderr());
     eprintln!("mirrored after {:.1?}", started.elapsed());
     let records = second.get("/v1/topics/first.orders/partitions/0/records");
     let values: Vec<_> = records.as_array().unwrap().iter().map(|record| record["value"].clone()).collect();

@@ -1,4 +1,4 @@
-//! Other people's clients log in with tokens: librdkafka, kafka-python, and Kafka's own.
+//! Tests OAUTHBEARER authentication with librdkafka, kafka-python and Kafka's Java client.
 
 use std::path::Path;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -11,13 +11,13 @@ use klamm_tests::{clients, java, toolchain};
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _};
 
-/// What lets clients in with tokens that nobody has signed.
+/// The arguments that enable unsigned tokens.
 const TOKENS: [&str; 6] =
     ["--secure", "sasl_plaintext", "--config", "sasl.enabled.mechanisms=OAUTHBEARER", "--topic", "t:1"];
 
 const MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
 
-/// An authority's keys, and a token that it has signed with ES256.
+/// Returns a new issuer's JWKS, and a JWT that it signed with ES256.
 fn sign() -> (String, String) {
     let random = SystemRandom::new();
     let how = &ECDSA_P256_SHA256_FIXED_SIGNING;
@@ -34,8 +34,7 @@ fn sign() -> (String, String) {
     (keys, format!("{signed}.{signature}"))
 }
 
-/// A cluster that takes tokens which an authority has signed, with its keys in `dir`; and such a
-/// token.
+/// Starts a cluster that accepts signed JWTs, with the JWKS in `dir`. Also returns a valid token.
 fn taking_signed(dir: &Path) -> (Serve, String) {
     let (keys, token) = sign();
     let file = dir.join("keys.json");

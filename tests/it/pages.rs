@@ -1,10 +1,10 @@
-//! The small page of a scenario's runs, in a real browser: it shows at each step what the run's
-//! JSON says, whether the run held or not, and asks nobody for anything.
+//! Checks a scenario's HTML report in a real browser. Each step must match the run's JSON, whether
+//! the run passed or failed, and the report must make no network requests.
 
 use klamm_scenario::report::{html, json};
 use klamm_tests::{browser, toolchain, workspace};
 
-/// Runs a scenario, and steps through its page.
+/// Runs a scenario and steps through its HTML report.
 fn step_through(text: &str, held: bool) -> String {
     let reports = klamm_scenario::run("a.kdl", text, klamm_scenario::Options::default()).unwrap();
     let told = json::render(&reports);

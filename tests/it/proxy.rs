@@ -1,5 +1,5 @@
-//! `klamm-proxy` before klamm and before Apache Kafka: clients reach every broker through it alone,
-//! and meet its faults.
+//! Tests `klamm-proxy` in front of klamm and Apache Kafka. Clients reach every broker only through
+//! the proxy, and are affected by its faults.
 
 mod bad_input;
 mod client;

@@ -1,5 +1,5 @@
-//! The quorum of controllers through Kafka's own eyes: its tools describe it, read its snapshots,
-//! and do not notice that the controller failed.
+//! Tests the controller quorum with Kafka's tools, which describe it, read its snapshots and
+//! survive a controller failover.
 
 use std::path::Path;
 
@@ -23,7 +23,7 @@ fn describe(bootstrap: &str, what: &str) -> String {
     tool(QUORUM, &["--bootstrap-server", bootstrap, "describe", what])
 }
 
-/// The value of a line `NAME:   VALUE`.
+/// Returns the value of the line `NAME: VALUE`.
 fn field<'a>(text: &'a str, name: &str) -> &'a str {
     let line = text.lines().find_map(|line| line.strip_prefix(&format!("{name}:")));
     line.unwrap_or_else(|| panic!("no {name} in\n{text}")).trim()
@@ -46,7 +46,7 @@ fn kafkas_tool_describes_the_quorum() {
             controllers,
             "{status}"
         );
-        // Observers have directories; voters that are fixed have ids alone.
+        // Observers have directory ids. Static voters have only node ids.
         assert!(!field(&status, "CurrentVoters").contains("directoryId"), "{status}");
         assert_eq!(field(&status, "CurrentObservers").matches("\"directoryId\"").count(), 2, "{status}");
 
@@ -59,13 +59,13 @@ fn kafkas_tool_describes_the_quorum() {
         assert_eq!(with("Observer"), 2, "{replication}");
         assert!(
             rows.iter().filter(|row| row.len() > 3).all(|row| row[3] == "0"),
-            "nobody lags: {replication}"
+            "no replica lags: {replication}"
         );
     }
 }
 
-/// As an operator does it: raise `kraft.version`, start a controller, add it by its properties
-/// file, remove another.
+/// Follows the operator's procedure: upgrade `kraft.version`, start a controller, add it with its
+/// properties file, and remove another.
 #[test]
 fn kafkas_tool_changes_the_voters() {
     if toolchain::skip("metadata-quorum-changes", &java::PROGRAMS) {
@@ -100,7 +100,7 @@ fn kafkas_tool_changes_the_voters() {
     );
     std::fs::write(&properties, text).unwrap();
     let config = ["--command-config", &properties.to_string_lossy(), "add-controller"];
-    // Clients may ask brokers or controllers.
+    // The tool can connect to either brokers or controllers.
     let controllers = ["--bootstrap-controller", &cluster.bootstrap_controllers()];
     let added = tool(QUORUM, &[&controllers[..], &config].concat());
     assert!(added.contains(&format!("Added controller 103 with directory id {id}")), "{added}");
@@ -126,9 +126,9 @@ fn a_controller_fails_in_the_middle_of_a_topics_creation() {
     let cluster = klamm::Cluster::builder().brokers(3).controllers(3).start_blocking().unwrap();
     let leader = cluster.active_controller().unwrap();
     let others = [100, 101, 102].map(klamm::NodeId).into_iter().filter(|id| *id != leader);
-    // It would resign while a Java program starts.
+    // Otherwise the leader would resign while the JVM starts.
     cluster.clock().pause();
-    // What the leader writes from now on does not get to a majority.
+    // From now on, the leader's records cannot reach a majority.
     let groups = vec![vec![Peer::Node(leader)], others.map(Peer::Node).collect()];
     let fault = NetworkFault::Partition { groups, fate: Fate::Lost };
     cluster.command(Command::Inject { id: FaultId(0), fault: Box::new(fault.into()) });
@@ -199,7 +199,7 @@ fn kafkas_tool_decodes_snapshots_of_the_metadata() {
     for record in ["FEATURE_LEVEL_RECORD", "REGISTER_BROKER_RECORD", "TOPIC_RECORD"] {
         assert!(dump.contains(record), "no {record} in\n{dump}");
     }
-    // And the next run begins from it.
+    // The next start loads the snapshot.
     let cluster = start(dir.path());
     assert_eq!(cluster.look(|world| world.topics().values().copied().sum::<i32>()), 20);
     cluster.stop();

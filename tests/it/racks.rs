@@ -1,4 +1,4 @@
-//! Kafka's own consumer, and librdkafka's, read from the replica in their rack (KIP-392).
+//! Checks that the Java consumer and librdkafka fetch from the replica in their rack (KIP-392).
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ fn builder() -> klamm::Builder {
         .config("replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector")
 }
 
-/// Counts which of the clients' fetches go to a broker, by a delay that nobody notices.
+/// Counts client fetches to a broker, using a fault with a negligible delay.
 fn asked(cluster: &Cluster, broker: i32) -> Result<FaultHandle<'_>> {
     Ok(cluster.faults().on(ApiKey::Fetch).from_clients().to(broker).delay(Duration::from_millis(1))?)
 }
@@ -45,7 +45,7 @@ fn read(cluster: &Cluster) -> Result<()> {
     let rack = ["--consumer-property", "client.rack=b"];
     let text = tools.ok(Tool::ConsoleConsumer, &[&consume[..], &rack].concat())?;
     assert!(text.contains("Processed a total of 5 messages"), "{text}");
-    assert!(asked.fired() > 0, "with one it reads from broker 2");
+    assert!(asked.fired() > 0, "with a rack it reads from broker 2");
     Ok(())
 }
 
@@ -76,10 +76,10 @@ fn librdkafka_reads_from_its_rack_while_it_can() {
             let read: u64 = last(&mut running, "READ ")?.parse().unwrap();
             (read >= *before.get_or_insert(read) + 20 && enough()).then_some(())
         });
-        assert!(more.is_some(), "{when}, it does not read");
+        assert!(more.is_some(), "{when}, the consumer makes no progress");
     };
     reads("at the beginning", &|| asked.fired() > 20);
-    // Nobody serves its rack now: it goes back to the leader.
+    // With no broker left in its rack, the consumer falls back to the leader.
     cluster.broker(follower).unwrap().crash().unwrap();
     let fired = asked.fired();
     reads("without its broker", &|| true);

@@ -1,4 +1,4 @@
-//! A run of real clients, and the same run from its recording.
+//! Records a run with real clients and replays it.
 
 use std::process::Command;
 
@@ -15,7 +15,8 @@ fn a_run_of_real_clients_replays_to_the_state_it_ended_in() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("run");
     let cluster = Cluster::builder().brokers(3).record(&file).start_blocking().unwrap();
-    // All at once: their requests are interleaved, and only the recording knows how.
+    // Run the clients concurrently, so that only the recording determines the order of their
+    // requests.
     let bootstrap = &cluster.bootstrap_servers();
     std::thread::scope(|scope| {
         for client in chosen {
@@ -24,13 +25,13 @@ fn a_run_of_real_clients_replays_to_the_state_it_ended_in() {
         }
     });
 
-    // Nothing may happen between the recording's end and the look at the live state.
+    // Nothing may happen between the end of the recording and the snapshot of the live state.
     cluster.wait_until_for(PATIENCE, |world| world.connections() == 0).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
     let live = cluster.look(|world| world.status().to_string());
     for name in names {
-        assert!(live.contains(&format!("{name}-")), "the topic of {name} is still there:\n{live}");
+        assert!(live.contains(&format!("{name}-")), "the topic of {name} must still exist:\n{live}");
     }
 
     let mut replay = Command::new(serve::binary().unwrap());

@@ -1,4 +1,5 @@
-//! Other people's clients load what `klamm serve --secure` has written for them, as it is.
+//! Checks that third-party clients load the files that `klamm serve --secure` generates,
+//! unmodified.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,10 +9,10 @@ use klamm_tests::serve::Serve;
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{PATIENCE, clients, java, process, toolchain, workspace};
 
-/// What a user's name may have in it, and what settings files make of it.
+/// A user name with characters that configuration files must escape.
 const ALICE: &str = r#"Älice "the 1st" O'Neil, \x=#y. 𝄞"#;
 
-/// A cluster with the topic `t`, and what the names of the user's files begin with.
+/// Starts a cluster with the topic `t`. Also returns the path prefix of the user's files.
 fn served(protocol: &str, user: &str, more: &[&str]) -> (Serve, String) {
     let login = format!("{user}:a secret, \"quoted\"");
     let arguments = ["--secure", protocol, "--user", &login, "--topic", "t:1"];
@@ -38,7 +39,7 @@ fn librdkafka_and_kafka_python_load_their_settings() {
         let folder = served.ready()["folder"].as_str().unwrap().to_owned();
         assert!(Path::new(&folder).exists());
         served.stop().unwrap();
-        assert!(!Path::new(&folder).exists(), "{folder} is still there");
+        assert!(!Path::new(&folder).exists(), "{folder} was not deleted");
     }
 }
 
@@ -78,7 +79,7 @@ fn go_programs_have_their_settings_as_a_file() {
     if toolchain::skip("secured", &["go"]) {
         return;
     }
-    // Where PLAIN is not enabled, they log in with SCRAM.
+    // If PLAIN is disabled, the clients authenticate with SCRAM.
     for mechanism in ["PLAIN", "SCRAM-SHA-256"] {
         let enabled = format!("sasl.enabled.mechanisms={mechanism}");
         let (served, files) = served("sasl_ssl", "alice", &["--config", &enabled]);
@@ -89,7 +90,7 @@ fn go_programs_have_their_settings_as_a_file() {
     }
 }
 
-/// Builds and runs a program that tells of the topic.
+/// Builds and runs a program that prints the topic's name.
 fn go_program(files: &str, client: &str, program: &str) {
     let folder = tempfile::tempdir().unwrap();
     let [main, settings] = ["main.go", "settings.go"].map(|name| folder.path().join(name));

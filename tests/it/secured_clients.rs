@@ -1,11 +1,9 @@
-//! Other people's clients do their usual program where they have to speak TLS and to say who they
-//! are.
+//! Runs the standard program of each third-party client with TLS and authentication.
 
 use klamm_tests::serve::Serve;
 use klamm_tests::{clients, toolchain};
 
-/// Runs the program called `name` against a cluster of its own, with what `klamm serve` has written
-/// for alice.
+/// Runs the client program `name` against a new cluster, with alice's generated configuration.
 fn passes(name: &str, security: &[&str]) {
     let client = clients::find(name).unwrap();
     if toolchain::skip(name, client.toolchain()) {
@@ -18,7 +16,7 @@ fn passes(name: &str, security: &[&str]) {
     served.stop().unwrap();
 }
 
-/// Nobody gets in by PLAIN, which the written settings name.
+/// Enables only SCRAM, so that the generated configuration cannot use PLAIN.
 const SCRAM: [&str; 3] = ["sasl_ssl", "--config", "sasl.enabled.mechanisms=SCRAM-SHA-512"];
 
 macro_rules! pass_with_scram {
@@ -32,7 +30,7 @@ macro_rules! pass_with_scram {
     };
 }
 
-/// Its librdkafka is too old for the SCRAM of Kafka 4.4.
+/// kcat's librdkafka is too old for SCRAM in Kafka 4.4.
 #[test]
 fn kcat_with_plain() {
     passes("kcat", &["sasl_ssl"]);

@@ -1,4 +1,4 @@
-//! How `klamm serve` ends: at a signal during the start, and with its parent process.
+//! Tests how `klamm serve` exits: on a signal during startup, and with its parent process.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::process::{Command, Stdio};
@@ -11,7 +11,7 @@ use klamm_tests::{PATIENCE, process, wait_until};
 fn ctrl_c_ends_a_start_that_hangs() {
     let dir = tempfile::tempdir().unwrap();
     let data = dir.path().join("data");
-    // Nobody stands for election before a minute has passed.
+    // No controller starts an election for a minute.
     let mut child = Command::new(binary().unwrap())
         .args([
             "serve",
@@ -40,7 +40,7 @@ fn ctrl_c_ends_a_start_that_hangs() {
     assert_eq!(said, "");
 }
 
-/// Starts a cluster from a shell, kills the shell, and returns whether the cluster ends within
+/// Starts a cluster from a shell, kills the shell, and returns whether the cluster exits within
 /// `wait`.
 fn ends_with_its_parent(arguments: &[&str], wait: Duration) -> bool {
     let mut shell = Command::new("sh")
@@ -64,7 +64,7 @@ fn ends_with_its_parent(arguments: &[&str], wait: Duration) -> bool {
         assert!(process::is_alive(u32::try_from(pid).unwrap()));
         assert!(Command::new("kill").arg(pid.to_string()).status().unwrap().success());
     }
-    // The last who could write is gone.
+    // EOF shows that the last writer has exited.
     stdout.read_to_string(&mut String::new()).unwrap();
     ended
 }
@@ -75,7 +75,7 @@ fn it_ends_with_its_parent_only_where_that_is_asked_for() {
     assert!(!ends_with_its_parent(&[], Duration::from_secs(1)));
 }
 
-/// The others would wait for nine seconds: so long a broker that was killed is taken to be there.
+/// A crashed broker stays unfenced for nine seconds. Shutdown must not wait for that.
 #[test]
 fn a_cluster_that_lost_a_broker_ends_at_once() {
     let mut child = Command::new(binary().unwrap())

@@ -1,5 +1,4 @@
-//! Real share consumers (KIP-932): Apache's client, in share groups against three brokers, and
-//! while these crash.
+//! Runs Apache Kafka's share consumer (KIP-932) against three brokers, with and without crashes.
 
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
@@ -26,8 +25,8 @@ fn java_share_consumers() {
     eprintln!("{}", clients::judge("JavaShare", &finished, started.elapsed()).unwrap());
 }
 
-/// Leaders, share coordinators and the group's coordinator crash: no record is lost or accepted
-/// twice, and what was released before a crash still counts as delivered after it.
+/// Crashes leaders, share coordinators and the group coordinator. No record is lost or accepted
+/// twice, and the delivery counts of released records survive.
 #[test]
 fn java_share_consumers_survive_crashes() {
     survives(&Survivor {
@@ -43,7 +42,8 @@ fn java_share_consumers_survive_crashes() {
             ("group.share.assignment.interval.ms", "100"),
             ("group.share.min.record.lock.duration.ms", "1000"),
             ("group.share.record.lock.duration.ms", "5000"),
-            // A machine that is too slow to accept in time shall lose no record for that.
+            // A high limit avoids losing records on a machine that is too slow to accept them in
+            // time.
             ("group.share.delivery.count.limit", "10"),
         ],
     });

@@ -1,5 +1,5 @@
-//! What the studio shows of a cluster: messages on their way, metrics, partitions, groups, and two
-//! ways beside each other.
+//! Checks the studio's cluster view: in-flight messages, metrics, partitions, groups, and two
+//! branches side by side.
 
 use klamm_tests::{browser, engine, studio, toolchain};
 

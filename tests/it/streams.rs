@@ -1,8 +1,9 @@
-//! Kafka Streams counts words in an application of two instances, with a repartition topic, a state
-//! store, its changelog and a standby, while every broker crashes in its turn, and so do two of its
-//! own threads: with the consumer's protocol, and with that of Kafka Streams itself (KIP-1071),
-//! whose groups Kafka's tool then lists, describes, resets and deletes. Where it has to log in, it
-//! does with no more rights than it needs.
+//! Runs a two-instance Kafka Streams word count, with a repartition topic, a state store, its
+//! changelog and a standby. Each broker crashes in turn, and two stream threads fail.
+//!
+//! Covers the classic protocol and the streams protocol (KIP-1071), whose groups Kafka's tool then
+//! lists, describes, resets and deletes. With authentication, the application runs with minimal
+//! ACLs.
 
 use std::time::Instant;
 
@@ -18,10 +19,10 @@ use crate::faults_harness::last;
 const LINES: &str = "lines";
 const COUNTS: &str = "counts";
 const PARTITIONS: i32 = 4;
-/// What Kafka Streams calls the topic by which it brings equal words together.
+/// The name that Kafka Streams gives to the repartition topic.
 const REPARTITION: &str = "word-count-by-word-repartition";
 
-/// How many words are counted, as far as the application has told.
+/// Returns the word count that the application last reported.
 fn counted(application: &mut Running) -> u64 {
     last(application, "COUNTED ").map_or(0, |count| count.parse().unwrap())
 }
@@ -79,7 +80,7 @@ fn counts_words(guarantee: &str, protocol: &str) {
     std::fs::write(path("stop"), "").unwrap();
     let finished = application.finish(clients::DEADLINE).unwrap();
     eprintln!("{}", clients::judge("streams-word-count", &finished, started.elapsed()).unwrap());
-    // What was read from the repartition topic is deleted from it.
+    // Kafka Streams deletes consumed records from the repartition topic.
     let purged = |p| {
         let status = cluster.partition(REPARTITION, p).unwrap();
         status.logs.values().any(|log| log.log_start > 0)
@@ -90,7 +91,7 @@ fn counts_words(guarantee: &str, protocol: &str) {
     }
 }
 
-/// The name of the application, which is that of its group.
+/// The application id, which is also the group id.
 const GROUP: &str = "word-count";
 
 fn a_running_group_is_described(bootstrap: &str) -> anyhow::Result<()> {
@@ -143,7 +144,7 @@ fn exactly_once_with_the_protocol_of_kafka_streams() {
     counts_words("exactly_once_v2", "streams");
 }
 
-/// What the application may do, and then what feeds it and reads its counts.
+/// The application's ACLs, followed by those for producing its input and consuming its output.
 const RIGHTS: &str = "create-acl allow alice Read topic=lines
 create-acl allow alice Write topic=counts
 create-acl allow alice Create Read Write Delete DescribeConfigs topic=word-count- prefixed=#true
@@ -178,9 +179,9 @@ fn a_user_with_few_rights_counts_over_tls() {
     let started = Instant::now();
     let login = [("KLAMM_CLIENT_SETTINGS", files)];
     let mut application = clients::start_beside_with("java", "StreamsWordCount", &arguments, &login).unwrap();
-    // By then one of its threads has failed.
+    // By this count, one stream thread has failed.
     let enough = wait_until(PATIENCE, || (counted(&mut application) >= 500).then_some(()));
-    assert!(enough.is_some(), "too little is counted\n{}", application.stderr());
+    assert!(enough.is_some(), "too few words were counted\n{}", application.stderr());
     std::fs::write(stop, "").unwrap();
     let finished = application.finish(clients::DEADLINE).unwrap();
     eprintln!("{}", clients::judge("streams-word-count", &finished, started.elapsed()).unwrap());

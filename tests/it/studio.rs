@@ -1,5 +1,5 @@
-//! The studio, used as a person uses it: what was played there is a scenario that `klamm scenario
-//! run` accepts.
+//! Uses the studio in a browser, and checks that `klamm scenario run` accepts the scenario that it
+//! exports.
 
 use std::process::Command;
 
@@ -49,8 +49,8 @@ fn a_recorded_run_is_looked_at_and_goes_another_way() {
     let recording = home.path().join("run.klamm");
     let api = Api::start(&["--record", recording.to_str().unwrap()]);
     api.held("create-topic orders replicas=\"1,2,3\"");
-    // A broker that has not heard of the topic yet answers with an error, which the page would tell
-    // first.
+    // Advance first: a broker that does not know the topic yet returns an error, which the web UI
+    // would show first.
     api.held("advance 1s\nproducer p acks=all\nproduce p a b\nadvance 1s\ncrash 1\nadvance 20s");
     assert!(api.serve.stop().unwrap().success());
     assert_eq!(browser::look_back(&page, &recording).unwrap(), "OK");

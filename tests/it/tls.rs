@@ -1,4 +1,4 @@
-//! Other people's clients speak TLS: librdkafka, kafka-python, and Kafka's own.
+//! Tests TLS with librdkafka, kafka-python and Kafka's Java client.
 
 use std::time::Instant;
 
@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::authority::Authority;
 
-/// A broker that asks clients for certificates, and files for a client who is called alice.
+/// A broker that requires client certificates, with the files for the client alice.
 struct Secured {
     served: Serve,
     folder: TempDir,
@@ -59,10 +59,7 @@ fn librdkafka_and_kafka_python_speak_tls() {
     let finished = running.finish(clients::DEADLINE).unwrap();
     eprintln!("{}", clients::judge("confluent-tls", &finished, started.elapsed()).unwrap());
     let log = secured.served.log();
-    assert!(
-        log.contains("a client cannot connect with TLS") && log.contains("sent no certificates"),
-        "{log}"
-    );
+    assert!(log.contains("TLS handshake failed") && log.contains("sent no certificates"), "{log}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Delegation tokens: Kafka's own tool makes one, and other people's clients log in with it.
+//! Creates a delegation token with Kafka's tool, and authenticates third-party clients with it.
 
 use std::time::{Duration, Instant};
 
@@ -41,7 +41,7 @@ fn with_a_token(cluster: &Cluster) -> Result<()> {
         tools.ok(Tool::DelegationTokens, &[&["--command-config", &alice], arguments].concat())
     };
     let text = tokens(&["--create", "--max-life-time-period", "-1", "--renewer-principal", "User:bob"])?;
-    let row = text.lines().find(|line| line.contains("User:alice")).context("no token in the answer")?;
+    let row = text.lines().find(|line| line.contains("User:alice")).context("no token in the output")?;
     let [id, hmac] = row.split_whitespace().take(2).collect::<Vec<_>>()[..] else { unreachable!("{row}") };
     let describe = ["--describe", "--owner-principal", "User:alice"];
     let described = tokens(&describe)?;
@@ -53,7 +53,7 @@ fn with_a_token(cluster: &Cluster) -> Result<()> {
     let doomed = doomed.split_whitespace().nth(1).context("no HMAC")?;
     let ended = tokens(&["--expire", "--expiry-time-period", "-1", "--hmac", doomed])?;
     ensure!(ended.contains("Completed expire operation"), "{ended}");
-    ensure!(!tokens(&describe)?.contains(doomed), "it is still there");
+    ensure!(!tokens(&describe)?.contains(doomed), "the expired token is still listed");
 
     let module =
         format!("scram.ScramLoginModule required username=\"{id}\" password=\"{hmac}\" tokenauth=\"true\"");

@@ -1,5 +1,5 @@
-//! klamm answers to recorded walks as Apache Kafka did: `cargo xtask conformance --walks
-//! SEEDS --record` keeps them.
+//! Compares klamm's responses to random walks with Apache Kafka's, as recorded by `cargo xtask
+//! conformance --walks SEEDS --record`.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ fn recorded_walks_are_answered_as_kafka_did() {
     let mut paths: Vec<_> = recorded().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "no walk is recorded");
-    // Walks mostly wait, and share nothing.
+    // Run the walks in parallel: they are independent and mostly wait.
     let wrong: Vec<String> = std::thread::scope(|scope| {
         let bootstrap = klamm.bootstrap();
         let walking = paths.iter().zip(0..);
@@ -25,10 +25,10 @@ fn recorded_walks_are_answered_as_kafka_did() {
     assert!(wrong.is_empty(), "{} of {} walks differ\n{}", wrong.len(), paths.len(), wrong.join("\n"));
 }
 
-/// What is wrong with klamm's answers to a walk.
+/// Replays a walk and returns the first difference from Kafka, if any.
 fn replay(path: &Path, number: i32, bootstrap: &str) -> Option<String> {
     let (plan, kafka) = read(path).unwrap();
-    // On a busy machine an answer that need not wait may still take a while.
+    // On a busy machine, even an immediate response may take a while.
     let said = walk(&plan, bootstrap, &format!("walks-{number}"), GRACE * 5).unwrap();
     let first = first_unmeant(&kafka, &said.answers).0.map(|first| first.to_string());
     said.stopped.or(first).map(|wrong| format!("{}: {wrong}", path.display()))

@@ -1,4 +1,4 @@
-//! Real clients of a broker that shows a wrong certificate.
+//! Tests real clients against a broker that presents an invalid certificate.
 
 use std::time::Instant;
 
@@ -8,20 +8,21 @@ use serde_json::{Value, json};
 
 use super::Api;
 
-/// What is wrong, and how Java says it.
+/// Each kind of invalid certificate, with Java's error message for it.
 const WRONG: [(&str, &str); 2] = [
     ("unknown-authority", "PKIX path building failed"),
     ("other-host", "No subject alternative names matching IP address 127.0.0.1 found"),
 ];
 
-/// A cluster with TLS, and what the names of its client's files begin with.
+/// Starts a cluster with TLS. Also returns the path prefix of the client configuration files.
 fn secured() -> (Api, String) {
     let api = Api::start(&["--brokers", "1", "--topic", "t:1", "--secure", "ssl"]);
     let files = api.serve.ready()["client_files"]["client"].as_str().unwrap().to_owned();
     (api, files)
 }
 
-/// Has the broker show a wrong certificate while `during` runs; some client has to notice it.
+/// Makes the broker present an invalid certificate while `during` runs, and asserts that the fault
+/// fired.
 fn while_wrong(api: &Api, what: &str, during: impl FnOnce()) {
     let fault = &api.done("POST /v1/faults", &json!({ "step": format!("wrong-certificate 1 {what}") }))[0];
     assert_eq!(fault["armed"], true, "{fault}");
@@ -45,7 +46,7 @@ fn librdkafka_refuses_a_wrong_certificate() {
         let finished = running.finish(clients::DEADLINE).unwrap();
         eprintln!("{}", clients::judge("certificate", &finished, started.elapsed()).unwrap());
     };
-    // It says the same of both.
+    // librdkafka reports the same error for both kinds.
     let refused = "certificate verify failed";
     while_wrong(&api, "unknown-authority", || {
         hears(refused, &[]);
@@ -54,7 +55,7 @@ fn librdkafka_refuses_a_wrong_certificate() {
     hears("", &[]);
     while_wrong(&api, "other-host", || {
         hears(refused, &[]);
-        // Whoever does not look for the host has nothing against it.
+        // A client without hostname verification accepts the certificate.
         hears("", &["ssl.endpoint.identification.algorithm=none"]);
     });
     hears("", &[]);
@@ -87,6 +88,6 @@ fn a_cluster_without_certificates_of_klamms_own_shows_no_wrong_one() {
     let message = said("wrong-certificate 1 other-host", 409);
     assert!(message.contains("start the cluster with --secure ssl"), "{message}");
     let message = said("wrong-certificate 1 expired", 422);
-    assert!(message.contains("known here: unknown-authority, other-host"), "{message}");
+    assert!(message.contains("expected one of: unknown-authority, other-host"), "{message}");
     assert_eq!(api.get("/v1/faults"), json!([]));
 }

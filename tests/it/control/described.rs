@@ -1,5 +1,5 @@
-//! What the description allows is answered as it says: schemathesis reads it, and sends whatever it
-//! can think of.
+//! Uses schemathesis to generate requests from the OpenAPI document and validate the responses
+//! against it.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -9,12 +9,12 @@ use klamm_tests::{PATIENCE, process, toolchain, workspace};
 
 use super::Api;
 
-/// The package, and everything that it needs, come by this name.
+/// The pip requirement to install.
 const PACKAGE: &str = "schemathesis==4.32.5";
-/// How long an installation may take.
+/// The timeout for each installation command.
 const INSTALL: Duration = Duration::from_secs(420);
 
-/// A Python that has it; quick when that was made before.
+/// Returns a Python interpreter with schemathesis installed. The environment is cached.
 fn python() -> PathBuf {
     let (cache, home) = (workspace::cache(), workspace::cache().join("schemathesis"));
     std::fs::create_dir_all(&cache).unwrap();
@@ -49,7 +49,7 @@ fn every_answer_is_as_described() {
         .arg(api.serve.http().unwrap());
     let said = process::run("described", python, &workspace::cache().join("logs"), 3 * PATIENCE).unwrap();
     assert!(said.lines().last().is_some_and(|line| line.starts_with("OK ")), "{said}");
-    // Whatever was asked of it, there is a cluster.
+    // The cluster still works after all of those requests.
     api.post("/v1/reset");
     api.held("producer p\nproduce p a to=orders-0");
     assert!(!api.serve.log().contains("panicked"), "{}", api.serve.log());

@@ -1,4 +1,4 @@
-//! The session in `docs/reference/control-api.md` works as it is typed.
+//! Runs the example session in `docs/reference/control-api.md` as written.
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -14,7 +14,7 @@ fn the_session_of_the_page_works_as_typed() {
     let page = std::fs::read_to_string(workspace::root().join("docs/reference/control-api.md")).unwrap();
     let session = page.split("## A session").nth(1).unwrap().split("```sh\n").nth(1).unwrap();
     let session = session.split("```").next().unwrap();
-    // Other tests have clusters, too: this one takes ports that are free.
+    // Use free ports, because other tests run clusters concurrently.
     let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let session = session
         .replace("klamm serve", "klamm serve --port 0 --exit-with-parent")

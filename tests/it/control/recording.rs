@@ -1,4 +1,4 @@
-//! A cluster that is made anew, and what is recorded of its life.
+//! Tests resetting and recording a cluster.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -26,7 +26,7 @@ fn a_cluster_is_made_anew_at_the_same_addresses() {
         assert_eq!(snapshot["topics"][0]["partitions"][0]["log_end"], 0);
         assert_eq!(api.get("/v1/faults"), json!([]));
         assert_eq!(api.get("/v1/clock")["paused"], false);
-        assert_eq!(api.post("/v1/steps/end")["held"], true, "no fault is remembered");
+        assert_eq!(api.post("/v1/steps/end")["held"], true, "no fault survives the reset");
     }
 }
 
@@ -41,11 +41,11 @@ fn a_step_of_the_cluster_before_ends_with_it() {
     for broker in 1..=3 {
         api.post(&format!("/v1/nodes/{broker}/crash"));
     }
-    // It waits for a broker that could take it.
+    // This request blocks, because no broker is available.
     let topic = api.begin("POST /v1/topics", "", b"{\"name\": \"late\"}");
     let began = Instant::now();
     api.post("/v1/reset");
-    // Whichever came first: they end with the old cluster, or begin on the new one.
+    // Depending on timing, the requests fail with the old cluster or run on the new one.
     let ended = super::read(topic);
     assert!(matches!(ended.status, 200 | 409 | 503), "{ended:?}");
     let ended = super::read(step);
@@ -58,9 +58,10 @@ fn a_step_of_the_cluster_before_ends_with_it() {
 fn what_lasts_is_not_made_anew() {
     let home = tempfile::tempdir().unwrap();
     let (data, file) = (home.path().join("data"), home.path().join("run.rec"));
-    for (option, path, why) in
-        [("--data-dir", &data, "its logs are on files"), ("--record", &file, "it is recorded into")]
-    {
+    for (option, path, why) in [
+        ("--data-dir", &data, "its logs are stored in the data directory"),
+        ("--record", &file, "is being recorded to"),
+    ] {
         let api = Api::start(&["--brokers", "1", "--topic", "orders:1:1", option, path.to_str().unwrap()]);
         api.held("producer p\nproduce p a");
         for request in ["POST /v1/reset", "POST /v1/recording"] {
@@ -68,7 +69,7 @@ fn what_lasts_is_not_made_anew() {
             assert!(error == "IMPOSSIBLE" && message.contains(why), "{message}");
         }
         assert_eq!(api.get("/v1/topics/orders/partitions/0")["log_end"], 1);
-        // It ends in order, whatever is wrong in it.
+        // Graceful shutdown succeeds even with an active fault.
         api.held("pause 1");
         assert!(api.serve.stop().unwrap().success());
     }
@@ -100,7 +101,7 @@ fn a_recording_replays_to_the_state_it_ended_in() {
     let orders = state.lines().find(|line| line.contains("orders-0")).unwrap_or(&state);
     assert!(state.contains("orders-0") && !state.contains("before"), "{state}");
     assert!(orders.contains('3'), "three records: {state}");
-    // A reset ends it as well, and it can still be fetched.
+    // A reset also ends the recording, which can still be downloaded.
     api.post("/v1/recording");
     api.post("/v1/reset");
     assert!(api.ask("GET /v1/recording", "", b"").body.starts_with(b"KLAMMREC"));

@@ -1,4 +1,4 @@
-//! The page that a test asks for when it has failed.
+//! Tests the HTML report that a failed test requests.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -10,22 +10,22 @@ use tempfile::NamedTempFile;
 
 use super::Api;
 
-/// What stands in the studio where it begins.
+/// The placeholder in the studio's HTML that receives the initial state.
 const START: &str = r#"<script type="application/json" id="start">null</script>"#;
 
-/// A page that shows nothing, for who asks for the studio.
+/// Creates a minimal HTML file that stands in for the studio.
 pub(super) fn page() -> NamedTempFile {
     let mut page = NamedTempFile::new().unwrap();
     write!(page, "<title>a page</title>{START}").unwrap();
     page
 }
 
-/// A cluster that can be asked for reports.
+/// Starts a cluster with reports enabled.
 fn reporting(page: &NamedTempFile) -> Api {
     Api::start_in(&[("KLAMM_PAGE", page.path().as_os_str())], &["--topic", "orders:1:3", "--report"])
 }
 
-/// What `klamm replay` says of what the report shows.
+/// Returns the output of `klamm replay` for the report's recording.
 fn replayed(api: &Api) -> String {
     let recording = api.ask("GET /v1/report/recording", "", b"");
     assert_eq!(recording.status, 200, "{recording:?}");
@@ -48,18 +48,18 @@ fn a_report_has_the_life_of_the_cluster_until_now() {
     assert!(answer.head.to_lowercase().contains("content-type: text/html"), "{}", answer.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
     let start = start.split_once('>').unwrap().1.strip_suffix("</script>").unwrap();
-    assert!(!start.contains('<'), "text stays text: {start}");
+    assert!(!start.contains('<'), "markup is escaped: {start}");
     let start: Value = serde_json::from_str(start).unwrap();
     assert_eq!((&start["name"], &start["said"]), (&"orders survive".into(), &said.into()));
     assert!(start["recording"].as_str().unwrap().starts_with("H4s"), "{start}");
 
-    // It goes on: what it shows is each time the state as it is.
+    // Recording continues, so each report shows the current state.
     let row = |state: &str| state.lines().find(|line| line.contains("orders-0")).unwrap().to_owned();
     let after_two = replayed(&api);
     api.held("produce p c d e");
     let after_five = replayed(&api);
     assert!(row(&after_two).contains('2') && row(&after_five).contains('5'), "{after_two}\n{after_five}");
-    // And it begins with each cluster.
+    // A reset starts a new recording.
     api.post("/v1/reset");
     assert_ne!(row(&replayed(&api)), row(&after_five));
 }
@@ -77,7 +77,7 @@ fn where_there_is_no_report_the_answer_says_why() {
     let api = reporting(&page);
     let (error, message) = ask(&api);
     assert!(error == "PAGE_MISSING" && message.contains("is not klamm's studio"), "{message}");
-    assert!(replayed(&api).contains("orders-0"), "what it would show is there");
+    assert!(replayed(&api).contains("orders-0"), "the recording is still available");
 
     let mut produce = Command::new(binary().unwrap());
     produce.args(["produce", "--bootstrap", api.serve.bootstrap(), "orders"]);
@@ -91,5 +91,5 @@ fn where_there_is_no_report_the_answer_says_why() {
     assert!(error == "REPORT_TOO_LARGE" && message.contains("32 MiB"), "{message}");
     assert_eq!(api.request("GET /v1/report/recording", &Value::Null).refused(409).0, "REPORT_TOO_LARGE");
     api.post("/v1/reset");
-    assert_eq!(ask(&api).0, "PAGE_MISSING", "the next cluster begins a recording of its own");
+    assert_eq!(ask(&api).0, "PAGE_MISSING", "a reset starts a new recording");
 }

@@ -1,4 +1,4 @@
-//! The typed requests: each row of the API's table.
+//! Tests each typed endpoint of the control API.
 
 use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
@@ -24,7 +24,7 @@ fn a_cluster_tells_of_itself_and_its_nodes() {
     assert_eq!(snapshot["topics"][0]["partitions"][1], api.get("/v1/topics/orders/partitions/1"));
     let (error, message) = api.request("GET /v1/nodes/7", &Value::Null).refused(404);
     assert_eq!(error, "BROKER_ID_NOT_REGISTERED");
-    assert_eq!(message, "there is no node 7; there are 1, 2, 3, 100");
+    assert_eq!(message, "node 7 does not exist; the nodes are 1, 2, 3, 100");
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_node_does_what_its_owner_says() {
 fn topics_are_created_described_and_deleted() {
     let api = Api::start(&[]);
     let new = json!({ "name": "a b", "partitions": 2, "replication_factor": 2, "configs": { "retention.ms": "60000" } });
-    // Kafka's own rules.
+    // Kafka's topic name validation applies.
     let (error, message) = api.request("POST /v1/topics", &new).refused(409);
     assert!(error == "INVALID_TOPIC_EXCEPTION" && message.contains("a b"), "{error}: {message}");
     let new = json!({ "name": "orders", "partitions": 2, "replication_factor": 2, "configs": { "retention.ms": "60000" } });
@@ -58,9 +58,9 @@ fn topics_are_created_described_and_deleted() {
     assert_eq!(api.request("POST /v1/topics", &new).refused(409).0, "TOPIC_ALREADY_EXISTS");
     let (error, message) = api.request("GET /v1/topics/order", &Value::Null).refused(404);
     assert_eq!(error, "UNKNOWN_TOPIC_OR_PARTITION");
-    assert_eq!(message, "there is no topic \"order\"; did you mean \"orders\"?");
+    assert_eq!(message, "topic \"order\" does not exist; did you mean \"orders\"?");
     let (_, message) = api.request("GET /v1/topics/orders/partitions/2", &Value::Null).refused(404);
-    assert_eq!(message, "topic \"orders\" has no partition 2; it has 0 to 1");
+    assert_eq!(message, "topic \"orders\" has no partition 2; its partitions are 0 to 1");
     assert_eq!(api.done("DELETE /v1/topics/orders", &Value::Null)["name"], "orders");
     assert_eq!(api.get("/v1/topics"), json!([]));
 }
@@ -102,7 +102,7 @@ fn the_clock_obeys() {
     let elapsed = |clock: &Value| clock["elapsed_ms"].as_f64().unwrap();
     let paused = api.post("/v1/clock/pause");
     assert_eq!(paused["paused"], true);
-    assert!((elapsed(&api.get("/v1/clock")) - elapsed(&paused)).abs() < f64::EPSILON, "it stands still");
+    assert!((elapsed(&api.get("/v1/clock")) - elapsed(&paused)).abs() < f64::EPSILON, "the clock is paused");
     let advanced = api.done("POST /v1/clock/advance", &json!({ "by": "1h" }));
     assert!((elapsed(&advanced) - elapsed(&paused) - 3_600_000.0).abs() < 0.001, "{advanced} {paused}");
     let day = advanced["time_ms"].as_i64().unwrap() - paused["time_ms"].as_i64().unwrap();
@@ -156,11 +156,11 @@ fn the_trace_can_be_followed() {
     let leader = api.get("/v1/topics/orders/partitions/0")["leader"].clone();
     let follow = format!("GET /v1/trace?kind=LeaderElected&topic=orders&after={last}&follow=true");
     let mut followed = BufReader::new(api.begin(&follow, "", b"")).lines().map(Result::unwrap);
-    assert!(followed.by_ref().take_while(|line| !line.is_empty()).count() > 0, "the head of the answer");
+    assert!(followed.by_ref().take_while(|line| !line.is_empty()).count() > 0, "the response headers");
     api.post(&format!("/v1/nodes/{leader}/crash"));
     let event: Value = serde_json::from_str(&followed.next().unwrap()).unwrap();
     assert!(event["id"].as_u64() > Some(last) && event["topic"] == "orders", "{event}");
-    // It ends with the cluster.
+    // A reset ends the stream.
     api.post("/v1/reset");
     assert!(followed.all(|line| line.starts_with('{')));
 }

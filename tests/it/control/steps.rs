@@ -1,4 +1,4 @@
-//! Steps in the words of the scenario language, on a cluster that real clients use.
+//! Runs scenario steps on a cluster that real clients use.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Api, read};
 
-/// Runs kcat, which is librdkafka, and returns what it prints.
+/// Runs kcat (librdkafka) and returns its output.
 fn kcat(api: &Api, arguments: &[&str], input: &str) -> String {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), input).unwrap();
@@ -31,7 +31,7 @@ fn a_leader_crashes_beside_a_real_client() {
     let leader = api.get("/v1/topics/orders/partitions/0")["leader"].as_i64().unwrap();
     let others: Vec<_> =
         (1..=3).filter(|broker| *broker != leader).map(|broker| broker.to_string()).collect();
-    // Without the advance, the leader's session would not end in time.
+    // Without `advance`, the leader's broker session would not expire in time.
     let said = api.held(&format!(
         "crash {leader}\nadvance 121s\nexpect-eventually within=30s {{ partition orders-0 isr=\"{}\"; }}",
         others.join(",")
@@ -62,7 +62,7 @@ fn an_expectation_that_fails_says_what_is_so() {
         api.steps("producer p\nproduce p a\nexpect { partition orders-0 high-watermark=2; }\ncrash 1").json();
     assert_eq!(said["held"], false);
     let steps = said["steps"].as_array().unwrap();
-    assert_eq!(steps.len(), 3, "what stands behind it is not carried out");
+    assert_eq!(steps.len(), 3, "later steps do not run");
     assert_eq!(steps[2]["failures"][0]["expected"], "high watermark 2");
     let message = said["message"].as_str().unwrap();
     for part in ["line 3: ", "expected  high watermark 2", "actual    high watermark 1", "orders-0  leader "]
@@ -77,7 +77,7 @@ fn the_end_tells_of_faults_that_never_fired_and_frees_names() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     for _ in 0..2 {
         api.held("producer p\nconsumer c\nfault Produce nth=9 do=drop as=late\nfault Produce nth=9 do=drop may-not-fire=#true");
-        // However a fault came to be, and whether or not it was healed since.
+        // Faults count regardless of how they were injected, even if they have been healed.
         api.ask("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop as=healed");
         api.ask("POST /v1/faults", "", b"fault Fetch topic=orders nth=99 do=drop may-not-fire=#true");
         api.ask("POST /v1/faults", "", b"hold-isr orders-0 as=held");
@@ -138,23 +138,23 @@ fn who_only_looks_does_not_wait_for_a_step() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let waits = b"expect-eventually within=1h { partition orders-0 high-watermark=1; }";
     let mut step = api.begin("POST /v1/steps", "", waits);
-    // Somebody who only looks, and somebody who does what the step waits for.
+    // Neither reads nor node operations wait for the step.
     for path in ["/v1/cluster", "/v1/snapshot", "/v1/topics", "/v1/groups", "/v1/clock", "/v1/faults"] {
         api.get(path);
     }
     api.post("/v1/nodes/1/restart");
-    // The clients of two who hang up: the one waits for its step, the other for its turn.
+    // Disconnect two clients: one whose step is running, and one whose step is queued.
     for _ in 0..20 {
         let turn = api.begin("POST /v1/steps", "", b"crash 2");
         drop(turn);
-        // Its turn would come when the step before it is given up.
+        // The queued step would run as soon as the step before it is cancelled.
         step = api.begin("POST /v1/steps", "", waits);
     }
     drop(step);
     let began = Instant::now();
     api.held("producer p\nproduce p a");
     assert!(began.elapsed() < Duration::from_secs(60), "{:?}", began.elapsed());
-    assert_eq!(api.get("/v1/nodes/2")["up"], true, "a step that nobody waits for is not carried out");
+    assert_eq!(api.get("/v1/nodes/2")["up"], true, "the step of a disconnected client does not run");
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn steps_are_text_or_values() {
         api.done("POST /v1/steps", &json!({ "steps": "advance 1s\nadvance 2s" }))["steps"][1]["line"],
         2
     );
-    // Who forgets to say that it is JSON is understood.
+    // A JSON body is recognized without a `Content-Type` header.
     let said = read(api.begin("POST /v1/steps", "", br#"{"steps": "advance 1s"}"#));
     assert_eq!((said.status, &said.json()["held"]), (200, &json!(true)));
 }
@@ -206,8 +206,8 @@ fn steps_get_into_a_secured_cluster() {
         let api = Api::start(&[&secured[..], &scram[..2]].concat());
         api.held("producer p\nproduce p a");
         let logins = api.text("/v1/trace?kind=ClientLoggedIn");
-        assert!(logins.contains(&format!("client logged in as {who}")), "{logins}");
-        // They speak no TLS where nobody does.
+        assert!(logins.contains(&format!("client authenticated as {who}")), "{logins}");
+        // Steps also work if the cluster has a listener without TLS.
         let api = Api::start(&[&secured[..], &scram].concat());
         api.held("producer p\nproduce p a");
     }

@@ -1,5 +1,4 @@
-//! Every word of the scenario language, on a cluster that lives on: its example is carried out, and
-//! nothing hangs.
+//! Runs the example of every scenario keyword against a live cluster, and checks that none hangs.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
@@ -8,13 +7,13 @@ use serde_json::{Value, json};
 
 use super::Api;
 
-/// The example that a word's description ends with.
+/// Returns the example at the end of a keyword's description.
 fn example(description: &str) -> Option<String> {
-    let (_, example) = description.split_once("As text:\n\n")?;
+    let (_, example) = description.split_once("In scenario syntax:\n\n")?;
     Some(example.lines().map(|line| line.trim_start_matches("    ")).collect::<Vec<_>>().join("\n"))
 }
 
-/// Asks over a connection that stays open.
+/// Requests the clock over a keep-alive connection.
 fn ask_again(address: &str, connection: &mut BufReader<TcpStream>) -> Value {
     write!(connection.get_mut(), "GET /v1/clock HTTP/1.1\r\nHost: {address}\r\n\r\n").unwrap();
     let mut length = 0;
@@ -45,7 +44,7 @@ fn every_word_can_be_said_beside_clients() {
         let example = example(schema["description"].as_str().unwrap()).unwrap();
         let has = |word: &str| example.lines().any(|line| line.starts_with(word));
         if has("topic ") || has("cluster ") {
-            // An example of a whole file, whose cluster is made for it.
+            // Skip whole-file examples, which declare their own cluster.
             continue;
         }
         let mut text = String::new();
@@ -57,15 +56,15 @@ fn every_word_can_be_said_beside_clients() {
         }
         text.push_str(&example);
         api.post("/v1/reset");
-        // Some of them wait for ten seconds or more.
+        // Some examples wait for ten seconds or more.
         api.done("POST /v1/clock/scale", &json!({ "scale": 20 }));
-        // What an example expects depends on what came before; that it can be carried out does not.
+        // An example's expectations depend on earlier state, so only check that it runs.
         let answer = api.steps(&text);
         assert_eq!(answer.status, 200, "{text}\n{}", answer.json());
         count += 1;
     }
     assert!(count > 80, "{count}");
     api.post("/v1/steps/end");
-    // Clients keep their connection between two requests, and this one had nothing to say for long.
+    // Clients reuse connections, so one that has been idle for a long time must still work.
     assert_eq!(ask_again(&api.address, &mut kept)["paused"], false);
 }

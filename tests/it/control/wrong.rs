@@ -1,4 +1,4 @@
-//! What is wrong gets a message that says what would be right, and the cluster goes on.
+//! Invalid input gets an error that explains how to fix it, and the cluster keeps running.
 
 use std::net::TcpListener;
 use std::process::Command;
@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Api, read};
 
-/// How `klamm serve` refuses to start, and its exit code.
+/// Returns the stderr and exit code of a `klamm serve` that fails to start.
 fn refused(arguments: &[&str]) -> (String, Option<i32>) {
     let ended =
         Command::new(binary().unwrap()).args(["serve", "--port", "0"]).args(arguments).output().unwrap();
@@ -20,11 +20,13 @@ fn a_port_that_is_taken_is_told() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
     let (said, code) = refused(&["--http", &port]);
-    let right =
-        format!("klamm: port {port} is in use; choose another --http, or --http 0 for any free one\n");
+    let right = format!(
+        "klamm: port {port} is already in use; choose another --http, or use --http 0 to pick a \
+             free port\n"
+    );
     assert_eq!((said, code), (right, Some(2)));
     let (said, code) = refused(&["--http", "nowhere"]);
-    assert!(said.contains("--http takes a port, or HOST:PORT"), "{said}");
+    assert!(said.contains("--http takes a port or HOST:PORT"), "{said}");
     assert_eq!(code, Some(2));
     let (said, code) = refused(&["--http", "0", "--control", "0"]);
     assert!(said.contains("--http") && said.contains("--control"), "{said}");
@@ -41,74 +43,74 @@ fn a_request_that_makes_no_sense_says_why() {
             "",
             &b"crash \xff"[..],
             400,
-            "the body is no UTF-8: byte 6 belongs to no character",
+            "the request body is not valid UTF-8: invalid byte at offset 6",
         ),
-        ("POST /v1/topics", json, b"{\"name\": \"a\"", 400, "the body is no JSON: EOF"),
-        ("POST /v1/topics", json, b"[1]", 400, "the body is an object of JSON"),
+        ("POST /v1/topics", json, b"{\"name\": \"a\"", 400, "the request body is not valid JSON: EOF"),
+        ("POST /v1/topics", json, b"[1]", 400, "the request body must be a JSON object"),
         ("POST /v1/topics", json, b"{}", 400, "missing field `name`"),
         (
             "POST /v1/topics",
             json,
             b"{\"name\": \"a\", \"partition\": 1}",
             400,
-            "there is no field `partition`; did you mean `partitions`?",
+            "unknown field `partition`; did you mean `partitions`?",
         ),
         (
             "POST /v1/nodes/1/crash",
             json,
             b"{\"now\": true}",
             400,
-            "there is no field `now`; this request takes none",
+            "unknown field `now`; this request takes no fields",
         ),
-        ("GET /v1/trace?knd=LeaderElected", "", b"", 400, "there is no field `knd`; did you mean `kind`?"),
+        ("GET /v1/trace?knd=LeaderElected", "", b"", 400, "unknown field `knd`; did you mean `kind`?"),
         (
             "POST /v1/steps",
             json,
             b"{\"steps\": [{\"word\": \"crash\", \"arg\": [1]}]}",
             400,
-            "there is no field `arg`; did you mean `args`?",
+            "unknown field `arg`; did you mean `args`?",
         ),
         (
             "POST /v1/steps",
             json,
             b"{\"steps\": [{\"word\": \"crash 1\"}]}",
             400,
-            "\"crash 1\" is no word of a step",
+            "invalid step keyword \"crash 1\"",
         ),
-        ("POST /v1/steps", json, b"{\"steps\": 1}", 400, "steps are text, or objects such as"),
-        ("POST /v1/clock/advance", json, b"{\"by\": \"10\"}", 400, "a time has a unit, such as 10s or 250ms"),
-        ("POST /v1/clock/scale", json, b"{\"scale\": 0}", 400, "a scale is more than 0"),
-        ("GET /v1/nodes/one", "", b"", 400, "a node's id is a whole number, not \"one\""),
+        ("POST /v1/steps", json, b"{\"steps\": 1}", 400, "steps must be a string, or objects such as"),
         (
-            "GET /v1/broker",
-            "",
-            b"",
-            404,
-            "there is no /v1/broker; GET /v1/openapi.json describes what there is",
+            "POST /v1/clock/advance",
+            json,
+            b"{\"by\": \"10\"}",
+            400,
+            "expected a number with a unit, such as 10s or 250ms",
         ),
-        ("DELETE /v1/cluster", "", b"", 405, "/v1/cluster takes GET, not DELETE"),
+        ("POST /v1/clock/scale", json, b"{\"scale\": 0}", 400, "scale must be greater than 0"),
+        ("GET /v1/nodes/one", "", b"", 400, "the node id must be an integer, got \"one\""),
+        ("GET /v1/broker", "", b"", 404, "unknown path /v1/broker; GET /v1/openapi.json lists all endpoints"),
+        ("DELETE /v1/cluster", "", b"", 405, "method DELETE is not allowed for /v1/cluster; use GET"),
         ("POST /v1/steps", "", b"crush 1", 422, "did you mean `crash`?"),
-        ("POST /v1/steps", "", b"crash 1\ncrash 1", 422, "node 1 is down already"),
-        ("POST /v1/steps", "", b"start 1", 422, "runs"),
-        ("POST /v1/steps", "", b"produce p a", 422, "there is no producer"),
+        ("POST /v1/steps", "", b"crash 1\ncrash 1", 422, "node 1 is already down"),
+        ("POST /v1/steps", "", b"start 1", 422, "is already running"),
+        ("POST /v1/steps", "", b"produce p a", 422, "unknown producer"),
         (
             "POST /v1/steps",
             "",
             b"create-topic other\nproducer p\nproduce p a",
             422,
-            "there is not exactly one partition in this cluster",
+            "this cluster does not have exactly one partition",
         ),
-        ("POST /v1/faults", "", b"advance 10s", 422, "this step makes nothing go wrong"),
+        ("POST /v1/faults", "", b"advance 10s", 422, "this step does not inject a fault"),
     ] {
         let answer = api.ask(line, headers, body);
         let (_, message) = answer.refused(status);
         assert!(message.contains(said), "{line} {}:\n{message}", String::from_utf8_lossy(body));
     }
     let long = api.ask("POST /v1/steps", "", &vec![b' '; 5 << 20]);
-    assert_eq!(long.refused(413).1, "the body is longer than 4 MiB");
+    assert_eq!(long.refused(413).1, "the request body exceeds the limit of 4 MiB");
     let steps = api.steps("crush 1").json();
     assert_eq!((&steps["mistakes"][0]["line"], &steps["mistakes"][0]["column"]), (&json!(1), &json!(1)));
-    // None of that did anything.
+    // The cluster still works after the invalid requests.
     api.held("producer p\nproduce p a\nsettle\nexpect { partition orders-0 isr=\"1,2,3\"; }");
 }
 
@@ -117,7 +119,7 @@ fn a_page_from_elsewhere_may_not_ask() {
     let api = Api::start(&["--brokers", "1"]);
     let (host, crash) = (&api.address, "POST /v1/nodes/1/crash");
     for headers in [
-        // The page's own name leads here.
+        // DNS rebinding: the other site's name resolves to this host.
         "Host: evil.example\r\n".to_owned(),
         format!("Host: {host}\r\nOrigin: http://evil.example\r\n"),
         format!("Host: {host}\r\nOrigin: null\r\n"),
@@ -132,7 +134,7 @@ fn a_page_from_elsewhere_may_not_ask() {
 
 #[test]
 fn it_listens_elsewhere_only_when_told() {
-    // Every address that is listened at on this machine, in the order of its memory.
+    // This file lists the machine's TCP sockets, with addresses in native byte order.
     let Ok(sockets) = std::fs::read_to_string("/proc/net/tcp") else {
         eprintln!("SKIPPED control: this system has no /proc/net/tcp");
         return;
@@ -141,7 +143,7 @@ fn it_listens_elsewhere_only_when_told() {
     for (asked, host) in [("0", [127, 0, 0, 1]), ("127.0.0.2:0", [127, 0, 0, 2])] {
         let serve = Serve::start(&["--brokers", "1", "--http", asked]).unwrap();
         let port: u16 = serve.http().unwrap().rsplit(':').next().unwrap().parse().unwrap();
-        // Somebody else may have the same port at another address.
+        // Another process may use the same port on a different address.
         let own: Vec<_> = std::fs::read_dir(format!("/proc/{}/fd", serve.pid()))
             .unwrap()
             .filter_map(|file| std::fs::read_link(file.ok()?.path()).ok())

@@ -1,4 +1,4 @@
-//! Brokers, partitions and controllers.
+//! Findings about brokers, partitions and controllers.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use klamm_tests::serve::Serve;
 
 use super::{find, find_with, healthy, kinds, limits, names, wrong};
 
-/// Longer than the session of a broker, and than a replica may be behind.
+/// Longer than both the broker session timeout and the maximum replica lag time.
 const LONG: Duration = Duration::from_secs(40);
 
 #[test]
@@ -25,7 +25,7 @@ fn a_broker_that_is_away_and_what_it_takes_with_it() {
     let leaderless = find(&cluster, "no-leader");
     assert_eq!(names(&leaderless), ["alone-0"]);
     assert_eq!(leaderless.severity, Severity::Critical);
-    assert!(leaderless.advice.starts_with(&format!("Start broker {lost} on its machine")), "{leaderless:?}");
+    assert!(leaderless.advice.starts_with(&format!("Start broker {lost} on its host")), "{leaderless:?}");
     let under = find(&cluster, "under-replicated");
     assert_eq!(under.subjects.len(), 6);
 
@@ -90,24 +90,27 @@ fn controllers_that_do_not_keep_up_or_do_not_answer() {
     assert_eq!(findings(&seen, &limits())[0].kind, "no-controller", "{seen:?}");
 }
 
-/// The most common trouble: the first broker answers, and names addresses that lead nowhere, or to
-/// somebody else.
+/// The most common problem: the bootstrap broker responds, but advertises an address that is
+/// unreachable or belongs to another broker.
 #[test]
 fn addresses_that_lead_nowhere_or_to_somebody_else() {
-    // Nobody listens on the first port of all.
+    // Nothing listens on port 1.
     let (_served, door) = told("127.0.0.1:1");
     let found = wrong(&door, &limits());
     assert_eq!(found[0].kind, "unreachable");
-    assert!(found[0].subjects[0].detail.starts_with("127.0.0.1:1: cannot reach a broker"), "{found:?}");
+    assert!(found[0].subjects[0].detail.starts_with("127.0.0.1:1: cannot connect to a broker"), "{found:?}");
 
     let other = Cluster::builder().brokers(2).start_blocking().unwrap();
     let second = other.broker(2).unwrap().address().to_owned();
     let (_served, door) = told(&second);
     let found = wrong(&door, &limits());
-    assert_eq!(found[0].subjects[0].detail, format!("{second}: another broker answers there"));
+    assert_eq!(
+        found[0].subjects[0].detail,
+        format!("{second}: a different broker is listening at this address")
+    );
 }
 
-/// A broker that answers at the address that is given back, and tells clients another one.
+/// Starts a broker that advertises `address`. Also returns the address that it really listens on.
 fn told(address: &str) -> (Serve, String) {
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let served = Serve::start(&["--brokers", "1", "--listener", &format!("out={free}@{address}")]);
@@ -122,7 +125,7 @@ fn a_cluster_of_one_broker() {
     assert_eq!(found[0].subjects[0].detail, cluster.bootstrap_servers());
     assert_eq!(klamm_doctor::score(&found).level, klamm_doctor::Level::Healthy);
 
-    // One of two that is alone for a while is another trouble.
+    // A two-broker cluster with one broker offline gets a different finding.
     let cluster = Cluster::builder().brokers(2).topic("orders", 6, 2).start_blocking().unwrap();
     cluster.broker(2).unwrap().crash().unwrap();
     cluster.clock().advance(LONG);

@@ -1,4 +1,4 @@
-//! Clients of a few requests: producers, and members of groups that do only what they are told.
+//! Minimal clients: producers, and group members that send only the requests a test calls for.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use klamm_doctor::client::{Cluster, check};
@@ -18,12 +18,12 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from(text.to_owned())
 }
 
-/// Writes records of a hundred bytes, all in one batch.
+/// Produces one batch of 100-byte records.
 pub(super) fn produce(bootstrap: &str, topic: &str, partition: i32, count: usize) {
     try_produce(bootstrap, topic, partition, count).unwrap();
 }
 
-/// As [`produce`], where it may fail.
+/// Like [`produce`], but returns errors.
 pub(super) fn try_produce(bootstrap: &str, topic: &str, partition: i32, count: usize) -> anyhow::Result<()> {
     let mut batch = BatchBuilder::new();
     (0..count).for_each(|_| batch.push(0, None, Some(&[b'x'; 100]), &[]));
@@ -47,12 +47,12 @@ fn send(
         .with_timeout_ms(10_000)
         .with_transactional_id(id)
         .with_topic_data(vec![data]);
-    // Up to version 11 a transaction does not reach a partition by being written there.
+    // Up to version 11, Produce does not implicitly add the partition to the transaction.
     let answer = cluster.broker(leader)?.ask(11, &request)?;
     check(answer.responses[0].partition_responses[0].error_code, None)
 }
 
-/// A member of a classic group, which has every partition of a topic.
+/// A member of a classic group that is assigned every partition of a topic.
 pub(super) struct Member {
     cluster: Cluster,
     coordinator: i32,
@@ -66,7 +66,7 @@ impl Member {
     pub(super) fn join(bootstrap: &str, group: &str, topic: &str, partitions: i32) -> Self {
         let mut cluster = Cluster::connect(bootstrap).unwrap();
         let name = GroupId(text(group));
-        // A coordinator may be named before it has read its log.
+        // FindCoordinator may return a coordinator that is still loading.
         let joined = wait_until(PATIENCE, || {
             let coordinator = cluster.coordinator(group).ok()?;
             let joined = cluster.broker(coordinator).unwrap().ask(3, &join(&name)).unwrap();
@@ -91,12 +91,12 @@ impl Member {
         assert_eq!(commit(&mut self.cluster, self.coordinator, &self.group, member, at), 0);
     }
 
-    /// Has somebody else join, for whom this member never makes room.
+    /// Joins a second member. This member never rejoins, so the rebalance does not complete.
     pub(super) fn is_disturbed(&self, bootstrap: &str) -> std::thread::JoinHandle<()> {
         let (group, coordinator, bootstrap) = (self.group.clone(), self.coordinator, bootstrap.to_owned());
         std::thread::spawn(move || {
             let mut cluster = Cluster::connect(&bootstrap).unwrap();
-            // Nobody waits for the answer: it comes when the other member is given up.
+            // Ignore the response, which arrives only when the other member times out.
             let _ = cluster.broker(coordinator).unwrap().ask(3, &join(&group));
         })
     }
@@ -111,7 +111,7 @@ fn join(group: &GroupId) -> JoinGroupRequest {
         .with_protocols(vec![JoinGroupRequestProtocol::default().with_name(text("range"))])
 }
 
-/// What `ConsumerProtocol.serializeAssignment` writes, in version 0.
+/// Encodes an assignment like `ConsumerProtocol.serializeAssignment`, version 0.
 fn assignment(topic: &str, partitions: i32) -> Bytes {
     let mut out = BytesMut::new();
     out.put_i16(0);
@@ -124,7 +124,7 @@ fn assignment(topic: &str, partitions: i32) -> Bytes {
     out.freeze()
 }
 
-/// Sets the position of a group that has no members.
+/// Commits an offset for a group that has no members.
 pub(super) fn position(bootstrap: &str, group: &str, topic: &str, offset: i64) {
     let mut cluster = Cluster::connect(bootstrap).unwrap();
     let done = wait_until(PATIENCE, || {
@@ -132,10 +132,10 @@ pub(super) fn position(bootstrap: &str, group: &str, topic: &str, offset: i64) {
         let (member, at) = ((&text(""), -1), (topic, 0, offset));
         (commit(&mut cluster, coordinator, &GroupId(text(group)), member, at) == 0).then_some(())
     });
-    assert!(done.is_some(), "no position for {group}");
+    assert!(done.is_some(), "cannot commit an offset for {group}");
 }
 
-/// Commits an offset, and gives back the error's number.
+/// Commits an offset and returns the error code.
 fn commit(
     cluster: &mut Cluster,
     coordinator: i32,
@@ -157,14 +157,14 @@ fn commit(
     answer.topics[0].partitions[0].error_code
 }
 
-/// Whether the coordinator of a transaction is told where it writes.
+/// Whether the producer sends AddPartitionsToTxn before it writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Manners {
     Good,
     Bad,
 }
 
-/// Begins a transaction with a record in a topic's first partition, and leaves it at that.
+/// Starts a transaction, writes a record to partition 0 and leaves the transaction open.
 pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, manners: Manners) {
     let mut cluster = Cluster::connect(bootstrap).unwrap();
     let transactional_id = TransactionalId(text(id));

@@ -1,4 +1,5 @@
-//! What findings print can be pasted into a shell that has Kafka's tools, and mends what was found.
+//! Checks that the commands in findings can be pasted into a shell with Kafka's tools, and that
+//! they fix the problem.
 
 use std::path::Path;
 use std::process::Command;
@@ -12,7 +13,7 @@ use klamm_world::fault::{DiskFault, DiskScope};
 use super::client::{Manners, Member, begin_transaction, position, produce};
 use super::{find, find_with, healthy, kinds, limits, seen, up, wrong};
 
-/// Kafka's scripts by name, and the class that each starts.
+/// The name and main class of each Kafka script.
 const SCRIPTS: [(&str, &str); 9] = [
     ("kafka-cluster", "ClusterTool"),
     ("kafka-configs", "ConfigCommand"),
@@ -25,13 +26,13 @@ const SCRIPTS: [(&str, &str); 9] = [
     ("kafka-transactions", "TransactionsCommand"),
 ];
 
-/// A shell in a folder of its own, with Kafka's scripts on its `PATH`.
+/// A shell in a temporary directory, with Kafka's scripts on its `PATH`.
 struct Shell {
     dir: tempfile::TempDir,
 }
 
 impl Shell {
-    /// `None` where there is no Java.
+    /// Returns `None` if Java is not installed.
     fn open(test: &str) -> Option<Self> {
         if toolchain::skip(test, &java::PROGRAMS) {
             return None;
@@ -48,7 +49,7 @@ impl Shell {
         Some(Self { dir })
     }
 
-    /// Runs a command that must end well, and gives back what it printed.
+    /// Runs a command that must succeed, and returns its output.
     #[track_caller]
     fn run(&self, command: &str) -> String {
         self.try_run(command).unwrap_or_else(|error| panic!("{command}\n{error:#}"))
@@ -61,7 +62,7 @@ impl Shell {
         process::run("command", bash, self.dir.path(), PATIENCE)
     }
 
-    /// Runs what a finding prints, and sees that it is gone.
+    /// Runs a finding's commands and waits until the finding is gone.
     #[track_caller]
     fn mend(&self, cluster: &Cluster, finding: &Finding, limits: &Thresholds) {
         assert!(!finding.commands.is_empty(), "{finding:?}");
@@ -149,7 +150,7 @@ fn groups_go_on_or_are_deleted() {
     let [behind, still] = &found[..] else { panic!("{found:?}") };
     assert_eq!((behind.kind, still.kind), ("group-behind", "group-stands-still"));
     assert!(shell.run(&behind.commands[0]).contains("orders"));
-    // The member does not come back, and its group is empty.
+    // The member's session expires, which leaves the group empty.
     cluster.clock().advance(Duration::from_secs(301));
     let abandoned = find(&cluster, "group-abandoned");
     assert_eq!(abandoned.subjects[0].detail, "15 records behind");
@@ -174,7 +175,7 @@ fn a_broker_is_started_or_forgotten() {
     let two = "--create --topic two --replica-assignment 1:2 --config min.insync.replicas=1";
     shell.run(&format!("kafka-topics.sh --bootstrap-server {} {two}", up(&cluster)));
     crash(2);
-    // It has to run on the broker's machine, which here is klamm.
+    // This command must run on the broker's host, so the test only compares its text.
     let start = "bin/kafka-server-start.sh -daemon config/server.properties";
     assert_eq!(find(&cluster, "broker-away").commands, [start]);
     assert_eq!(find(&cluster, "under-replicated").commands, [start]);
@@ -190,7 +191,7 @@ fn a_broker_is_started_or_forgotten() {
     gone(&cluster, "broker-away", &limits());
 }
 
-/// Nothing is mended by a command where hands are needed; what is printed shows more.
+/// Findings that need manual work suggest a command that shows more detail.
 #[test]
 fn what_only_looks_shows_what_was_found() {
     let Some(shell) = Shell::open("doctor looks") else { return };

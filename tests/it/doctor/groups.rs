@@ -1,4 +1,4 @@
-//! Groups.
+//! Findings about consumer groups.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ fn a_group_that_is_behind_and_stands_still() {
     let mut member = Member::join(&at, "billing", "orders", 6);
     produce(&at, "orders", 1, 20);
     member.commit("orders", 1, 5);
-    // It is not far behind, and one look cannot tell whether it moves.
+    // The lag is small, and a single sample cannot show whether the group makes progress.
     assert_eq!(kinds(&wrong(&at, &limits())), [""; 0]);
     let strict = Thresholds { lag_records: 14, ..limits() };
     let found = wrong(&at, &strict);
@@ -25,7 +25,7 @@ fn a_group_that_is_behind_and_stands_still() {
     assert_eq!(found[0].subjects[0].detail, "15 records behind");
     let found = findings(&seen(&at, WATCH), &limits());
     assert_eq!((kinds(&found), names(&found[0])), (vec!["group-stands-still"], vec!["billing in orders-1"]));
-    assert!(found[0].subjects[0].detail.starts_with("stays at offset 5 with 15 to read, read by klamm "));
+    assert!(found[0].subjects[0].detail.starts_with("stuck at offset 5 with lag 15, assigned to klamm "));
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn a_group_that_rebalances_again_and_again() {
     let found = wait_until(PATIENCE, || {
         findings(&seen(&at, WATCH), &limits()).into_iter().find(|finding| finding.kind == "group-rebalances")
     });
-    assert_eq!(found.unwrap().subjects[0].detail, "PreparingRebalance, in 3 of 3 looks");
+    assert_eq!(found.unwrap().subjects[0].detail, "PreparingRebalance, rebalanced in 3 of 3 samples");
     drop(cluster);
     other.join().unwrap();
 }

@@ -1,4 +1,4 @@
-//! Apache Kafka, as the doctor sees it.
+//! Runs the doctor against Apache Kafka.
 
 use std::time::Duration;
 
@@ -70,5 +70,8 @@ fn a_kafka_that_names_an_address_where_nobody_is() {
     let kafka = ApacheKafka::start(&settings).unwrap();
     let found = wrong(kafka.bootstrap(), &limits());
     assert_eq!(found[0].kind, "unreachable", "{found:?}");
-    assert!(found[0].subjects[0].detail.starts_with(&format!("127.0.0.1:{port}: cannot reach")), "{found:?}");
+    assert!(
+        found[0].subjects[0].detail.starts_with(&format!("127.0.0.1:{port}: cannot connect")),
+        "{found:?}"
+    );
 }

@@ -1,4 +1,4 @@
-//! Log directories.
+//! Findings about log directories.
 
 use klamm_doctor::Thresholds;
 use klamm_world::fault::{DiskFault, DiskScope};
@@ -11,7 +11,8 @@ fn a_log_directory_that_failed() {
     let cluster = healthy().log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     let lost = DiskFault::LostDirectory { scope: DiskScope::Path("d1".to_owned()) };
     let fault = cluster.broker(2).unwrap().disk(lost).unwrap();
-    // The broker finds out when it writes there, and refuses then what it leads.
+    // The broker detects the failure on its next write, and then rejects requests for the
+    // partitions it leads there.
     for partition in 0..6 {
         let _ = try_produce(&cluster.bootstrap_servers(), "orders", partition, 1);
     }
@@ -39,14 +40,14 @@ fn a_disk_that_is_nearly_full() {
     let limits = Thresholds::default();
     let full = DiskFault::Full { scope: DiskScope::Path("d1".to_owned()), after_bytes: 1_000_000 };
     let fault = cluster.broker(2).unwrap().disk(full).unwrap();
-    // With 1 MB left, less than 9 MB may be there.
+    // With 1 MB free, usage stays below the threshold up to 9 MB of data.
     assert_eq!(kinds(&wrong(&at, &limits)), [""; 0]);
     (0..6).for_each(|partition| produce(&at, "orders", partition, 2_000));
     let finding = find_with(&cluster, "disk-full", &Thresholds { disk_percent: 40, ..limits });
     assert_eq!(names(&finding), ["/d1 of broker 2"]);
     let detail = &finding.subjects[0].detail;
-    assert!(detail.contains(" % used, ") && detail.ends_with(" KiB left"), "{detail}");
-    // As after a larger disk was put in.
+    assert!(detail.contains("% used, ") && detail.ends_with(" KiB free"), "{detail}");
+    // Healing is like installing a larger disk.
     fault.heal();
     assert_eq!(kinds(&wrong(&at, &Thresholds { disk_percent: 0, ..limits })), [""; 0]);
 }

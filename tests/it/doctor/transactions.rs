@@ -1,4 +1,4 @@
-//! Transactions.
+//! Findings about transactions.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ fn a_transaction_that_is_open_for_long() {
     cluster.clock().advance(Duration::from_secs(61));
     let long = find(&cluster, "transaction-long");
     assert_eq!(names(&long), ["copier"]);
-    assert_eq!(long.subjects[0].detail, "Ongoing, holds up orders-0");
+    assert_eq!(long.subjects[0].detail, "Ongoing, blocking orders-0");
     assert!(long.since.is_some());
 }
 

@@ -7,10 +7,10 @@ use klamm_tests::{process, serve, toolchain, workspace};
 
 const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
 
-/// Most of it is the first download and build of staticcheck.
+/// Most of this time is for the first download and build of staticcheck.
 const DEADLINE: Duration = Duration::from_secs(600);
 
-/// A program in a folder of the package.
+/// Builds a command that runs in a directory of the package.
 pub(super) fn command(folder: &str, program: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(arguments).current_dir(workspace::root().join("packages/go").join(folder));
@@ -18,7 +18,7 @@ pub(super) fn command(folder: &str, program: &str, arguments: &[&str]) -> Comman
     command
 }
 
-/// Runs one, and gives back what it said.
+/// Runs a command and returns its output.
 fn run(folder: &str, program: &str, arguments: &[&str]) -> String {
     let command = command(folder, program, arguments);
     let name = format!("go-package-{}", arguments[0]);
@@ -30,8 +30,9 @@ fn the_go_module_passes_its_tests() {
     if toolchain::skip("the Go module", &["go", "gofmt"]) {
         return;
     }
-    assert_eq!(run("", "gofmt", &["-l", "."]), "", "gofmt would write these files otherwise");
-    // `shop` is a module of its own: who uses klamm does not get the client that its tests use.
+    assert_eq!(run("", "gofmt", &["-l", "."]), "", "these files need gofmt");
+    // `shop` is a separate module, so that users of klamm do not depend on the client that its
+    // tests use.
     for folder in ["", "shop"] {
         run(folder, "go", &["vet", "./..."]);
         run(folder, "go", &["run", STATICCHECK, "./..."]);

@@ -1,7 +1,7 @@
-//! What a release brings, installed in empty projects outside of the checkout.
+//! Installs the release artifacts into empty projects outside the checkout.
 //!
-//! The release is made of the binary that the other tests use. What has to build klamm anew, such
-//! as `cargo install --git`, is tried by `cargo xtask release --check`.
+//! The release is built from the binary that the other tests use. Methods that rebuild klamm, such
+//! as `cargo install --git`, are tested by `cargo xtask release --check`.
 
 use std::path::Path;
 use std::process::Command;
@@ -11,13 +11,13 @@ use std::time::Duration;
 use anyhow::Result;
 use klamm_tests::{install, process, serve, toolchain, workspace};
 
-/// How long it may take to write a release. Most of it are Maven's and pip's downloads.
+/// The timeout for building a release. Most of it is for Maven's and pip's downloads.
 const DEADLINE: Duration = Duration::from_secs(900);
 
-/// What is needed to write one.
+/// The tools needed to build a release.
 const TOOLS: [&str; 6] = ["java", "javac", "mvn", "node", "npm", "python3"];
 
-/// Has something installed from a release, which the first who asks writes.
+/// Runs `install` on the release, which the first caller builds.
 fn installs(what: &str, tools: &[&str], install: impl FnOnce(&Path) -> Result<()>) {
     static WRITTEN: OnceLock<Result<(), String>> = OnceLock::new();
     if toolchain::skip(what, &TOOLS) || toolchain::skip(what, tools) {

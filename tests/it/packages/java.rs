@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_tests::{java, process, serve, toolchain, workspace};
 
-/// Most of it is the first download of what Maven needs.
+/// Most of this time is for Maven's first download of dependencies.
 const DEADLINE: Duration = Duration::from_secs(600);
 
 #[test]

@@ -7,34 +7,34 @@ use std::time::Duration;
 
 use klamm_tests::{clients, process, serve, toolchain, workspace};
 
-/// How long an installation or a tool may take.
+/// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
 fn folder() -> PathBuf {
     workspace::root().join("packages/javascript")
 }
 
-/// A program in the package's folder.
+/// Builds a command that runs in the package's directory.
 fn command(program: &str, arguments: &[&str]) -> anyhow::Result<Command> {
     let mut command = Command::new(program);
     command.args(arguments).current_dir(folder()).env("KLAMM", serve::binary()?);
     Ok(command)
 }
 
-/// Runs one.
+/// Runs a command in the package's directory.
 fn run(name: &str, program: &str, arguments: &[&str]) -> anyhow::Result<()> {
     let name = format!("package-javascript-{name}");
     process::run(&name, command(program, arguments)?, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }
 
-/// The package's own packages, and what is made of its sources: once, since its tests read that.
+/// Installs the dependencies and builds the package. Runs once, because the tests read the output.
 static BUILT: LazyLock<()> = LazyLock::new(|| {
     let cache = workspace::cache();
     std::fs::create_dir_all(&cache).unwrap();
     let lock = std::fs::File::create(cache.join("package-javascript.lock")).unwrap();
     lock.lock().unwrap();
     let pinned = ["package.json", "package-lock.json"].map(|name| folder().join(name));
-    // The stamp goes when the packages go.
+    // The stamp is deleted together with `node_modules`.
     clients::once(&folder().join("node_modules/.klamm-stamp"), &pinned, || {
         run("install", "npm", &["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"])
     })
@@ -43,13 +43,13 @@ static BUILT: LazyLock<()> = LazyLock::new(|| {
     run("build", "node", &["node_modules/typescript/bin/tsc"]).unwrap();
 });
 
-/// Node in the package's folder, where everything is built.
+/// Builds the package and returns a Node command that runs in its directory.
 pub(super) fn node(arguments: &[&str]) -> Command {
     LazyLock::force(&BUILT);
     command("node", arguments).unwrap()
 }
 
-/// Runs a program of an installed package, unless there is no Node.
+/// Runs a tool from an installed dependency. Skips if Node is not installed.
 fn passes(name: &str, arguments: &[&str]) {
     if !toolchain::skip(&format!("packages/javascript: {name}"), &["node", "npm"]) {
         LazyLock::force(&BUILT);
@@ -68,7 +68,7 @@ fn its_tests_pass() {
         ["clients", "cluster", "report", "runners", "secured"].map(|name| format!("tests/{name}.test.js"));
     let known = std::fs::read_dir(folder().join("tests")).unwrap();
     let is_test = |entry: &std::fs::DirEntry| entry.path().to_string_lossy().ends_with(".test.js");
-    assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a file of tests is not run");
+    assert_eq!(known.flatten().filter(is_test).count(), tests.len(), "a test file is missing from the list");
     passes("test", &[&["--test"], &tests.each_ref().map(String::as_str)[..]].concat());
 }
 
@@ -76,5 +76,5 @@ fn its_tests_pass() {
 fn it_has_the_version_of_the_binary() {
     let package = std::fs::read_to_string(folder().join("package.json")).unwrap();
     let version = format!("\"version\": \"{}\"", env!("CARGO_PKG_VERSION"));
-    assert!(package.contains(&version), "packages/javascript/package.json must say {version}");
+    assert!(package.contains(&version), "packages/javascript/package.json must contain {version}");
 }

@@ -1,5 +1,5 @@
-//! The packages of other languages: their linters, their type checkers and their own tests, with
-//! real clients.
+//! Runs the linters, type checkers and tests of the packages for other languages, with real
+//! clients.
 
 mod go;
 mod install;

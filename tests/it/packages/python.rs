@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use klamm_tests::{clients, process, serve, toolchain, workspace};
 
-/// How long an installation or a tool may take.
+/// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
 fn folder() -> PathBuf {
     workspace::root().join("packages/python")
 }
 
-/// An environment with the package, as it lies in its folder, and with what its tests need.
+/// Returns a virtual environment with an editable install of the package and its test dependencies.
 fn environment() -> PathBuf {
     let cache = workspace::cache();
     std::fs::create_dir_all(&cache).unwrap();
@@ -35,15 +35,15 @@ fn environment() -> PathBuf {
     home
 }
 
-/// A tool in the package's folder.
+/// Builds a command that runs in the package's directory.
 pub(super) fn command(tool: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(environment().join("bin").join(tool));
     command.args(arguments).current_dir(folder()).env("KLAMM", serve::binary().unwrap());
     command
 }
 
-/// Runs a tool in the package's folder, unless there is no Python. `name` is what its output is
-/// filed under.
+/// Runs a tool in the package's directory. Skips if Python is not installed. `name` identifies the
+/// log file.
 pub(crate) fn passes(name: &str, tool: &str, arguments: &[&str]) {
     if toolchain::skip(&format!("packages/python: {name}"), &["python3"]) {
         return;
@@ -76,5 +76,5 @@ fn its_tests_pass() {
 fn it_has_the_version_of_the_binary() {
     let project = std::fs::read_to_string(folder().join("pyproject.toml")).unwrap();
     let version = format!("\nversion = \"{}\"\n", env!("CARGO_PKG_VERSION"));
-    assert!(project.contains(&version), "packages/python/pyproject.toml must say{version}");
+    assert!(project.contains(&version), "packages/python/pyproject.toml must contain{version}");
 }

@@ -1,5 +1,5 @@
-//! The page that a failing test leaves, in each language: Chromium opens it at the failure, with
-//! what the test said and what its client had written.
+//! Checks the HTML report of a failing test in each language. Chromium must open it at the failure,
+//! with the test's message and the records that its client produced.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -12,16 +12,19 @@ use klamm_tests::{PATIENCE, browser, engine, java, process, serve, studio, toolc
 
 use super::{go, javascript, python};
 
-/// Most of it is what Go and Maven compile.
+/// Most of this time is for Go and Maven builds.
 const DEADLINE: Duration = Duration::from_secs(420);
 
 static PAGE: LazyLock<PathBuf> = LazyLock::new(|| studio::build(engine::TESTS).unwrap());
 
 fn skip(language: &str, programs: &[&str]) -> bool {
-    toolchain::skip(&format!("the page of a test in {language}"), &[programs, &browser::PROGRAMS].concat())
+    toolchain::skip(
+        &format!("the HTML report of a {language} test"),
+        &[programs, &browser::PROGRAMS].concat(),
+    )
 }
 
-/// Runs a test that must fail, and opens the page that it leaves.
+/// Runs a test that must fail, and opens the report that it writes.
 fn opens(language: &str, mut test: Command) {
     let folder = tempfile::tempdir().unwrap();
     test.env("KLAMM_PAGE", &*PAGE).env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", folder.path());
@@ -29,14 +32,14 @@ fn opens(language: &str, mut test: Command) {
     let failing = process::Running::start(&name, test, &workspace::cache().join("logs")).unwrap();
     let failed = failing.finish(DEADLINE).unwrap();
     let left: Vec<_> = folder.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
-    let [page] = &left[..] else { panic!("{language} leaves {left:?}: {failed:?}") };
+    let [page] = &left[..] else { panic!("{language} wrote {left:?}: {failed:?}") };
     assert!(!failed.status.success(), "{language}: {failed:?}");
     if let Err(error) = browser::open_report(page) {
-        panic!("the page of a test in {language}: {error:#}");
+        panic!("the HTML report of a {language} test: {error:#}");
     }
 }
 
-/// Says to `the_cake` that it is to fail.
+/// The environment variable that makes `the_cake` fail.
 const FAILS: &str = "KLAMM_TEST_FAILS";
 
 #[test]
@@ -48,7 +51,7 @@ fn of_rust() {
     }
 }
 
-/// Fails only where `of_rust` runs it.
+/// A fixture that fails only when `rust_failure_writes_report` runs it.
 #[test]
 fn the_cake() {
     if std::env::var_os(FAILS).is_none() {
@@ -62,7 +65,8 @@ fn the_cake() {
     std::fs::write(&order, "tea").unwrap();
     kcat.args(["-P", "-b", &cluster.bootstrap_servers(), "-t", "orders", "-p", "0"]).arg(order);
     process::run("the-cake", kcat, home.path(), PATIENCE).unwrap();
-    // As when kcat is slow to end: its record has a step of its own, and the last has no messages.
+    // Simulate a slow exit of kcat: its record gets its own step, and the last step has no
+    // messages.
     cluster.clock().advance(Duration::from_millis(260));
     let log = cluster.look(|world| world.stored_log(NodeId(1), "orders", 0)).unwrap();
     let values = log.records.into_iter().filter_map(|record| record.value);

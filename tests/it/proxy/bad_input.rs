@@ -1,4 +1,4 @@
-//! What no cluster or client should do: a sentence, and the proxy goes on.
+//! Invalid input from a cluster or client causes an error, and the proxy keeps running.
 
 use std::io::Write as _;
 use std::net::TcpListener;
@@ -15,8 +15,8 @@ fn a_client_that_sends_rubbish_is_closed_and_others_are_served() {
     let place = address(&proxy, 1);
     let mut other = Client::to(&place);
     let rubbish: [&[u8]; 6] = [
-        // A gigabyte, a negative length, a header that is cut off, an API that nobody has, and a
-        // browser.
+        // A 1 GiB frame, a negative length, a truncated header, an unknown API key and version, and
+        // an HTTP request.
         b"\x40\0\0\0\0\x03",
         b"\xff\xff\xff\xff",
         b"\0\0\0\x02\0\x03",
@@ -39,12 +39,10 @@ fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
         let said = refused(&ProxySettings::before(address));
         assert_eq!(
             said,
-            format!(
-                "a cluster is found at HOST:PORT, or several with commas between them, not at {address:?}"
-            )
+            format!("invalid address {address:?}: expected HOST:PORT, or a comma-separated list of them")
         );
     }
-    // A port that nobody listens on, and one where somebody says something else.
+    // Try a port with an HTTP server, and then the same port with no listener.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let at = listener.local_addr().unwrap().to_string();
     let web = std::thread::spawn(move || {
@@ -53,9 +51,15 @@ fn a_proxy_needs_a_kafka_behind_it_and_a_port_of_its_own() {
     });
     let said = refused(&ProxySettings::before(&*at));
     web.join().unwrap();
-    assert!(said.starts_with(&format!("no Kafka broker answers at {at}: invalid frame size")), "{said}");
+    assert!(
+        said.starts_with(&format!("cannot connect to a Kafka broker at {at}: invalid frame size")),
+        "{said}"
+    );
     let said = refused(&ProxySettings::before(&*at));
-    assert!(said.starts_with(&format!("no Kafka broker answers at {at}: Connection refused")), "{said}");
+    assert!(
+        said.starts_with(&format!("cannot connect to a Kafka broker at {at}: Connection refused")),
+        "{said}"
+    );
 
     let (cluster, proxy) = begin();
     let taken = proxy.brokers()[0].port;

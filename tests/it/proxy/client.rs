@@ -1,4 +1,4 @@
-//! A client of raw requests, and a cluster with a proxy before it.
+//! A raw protocol client, and a cluster with a proxy in front of it.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -14,35 +14,35 @@ use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request, RequestHeader, Uuid};
 use klamm_world::FaultId;
 
-/// A topic of every cluster here, with one partition on each of three brokers.
+/// The topic that every test cluster has, with one partition on each of three brokers.
 pub(super) const TOPIC: &str = "orders";
-/// How long nothing has to come until that counts as silence.
+/// The time to wait before concluding that no response is coming.
 const SILENCE: Duration = Duration::from_millis(300);
 
-/// Three brokers of klamm's, and a proxy before them.
+/// Starts three klamm brokers and a proxy in front of them.
 pub(super) fn begin() -> (Cluster, Proxy) {
     let cluster = Cluster::builder().brokers(3).topic(TOPIC, 3, 1).start_blocking().unwrap();
     let proxy = Proxy::start(&ProxySettings::before(cluster.bootstrap_servers())).unwrap();
     (cluster, proxy)
 }
 
-/// The address of a broker, as clients of the proxy know it.
+/// Returns the address that the proxy advertises for a broker.
 pub(super) fn address(proxy: &Proxy, broker: i32) -> String {
     let endpoint = proxy.brokers().into_iter().find(|endpoint| endpoint.id == broker).unwrap();
     format!("{}:{}", endpoint.host, endpoint.port)
 }
 
-/// Waits until a fault has fired so often.
+/// Waits until a fault has fired at least `times` times.
 pub(super) fn fires(proxy: &Proxy, fault: FaultId, times: u64) {
     let fired = || proxy.fault(fault).filter(|fault| fault.fired >= times).map(drop);
     assert!(wait_until(PATIENCE, fired).is_some(), "{}", proxy.fault(fault).unwrap());
 }
 
-/// What comes over a connection.
+/// The outcome of reading from a connection.
 #[derive(Debug, PartialEq)]
 pub(super) enum Heard {
     Answer(Box<ResponseKind>),
-    /// The frame that came is no such answer.
+    /// A frame that is not a valid response to the request.
     Garbage(Bytes),
     Silence,
     Closed,
@@ -52,12 +52,11 @@ impl Heard {
     pub(super) fn answer(self) -> ResponseKind {
         match self {
             Self::Answer(answer) => *answer,
-            other => panic!("no answer: {other:?}"),
+            other => panic!("expected a response, got {other:?}"),
         }
     }
 }
 
-/// A connection.
 pub(super) struct Client {
     pub(super) stream: TcpStream,
     asked: Option<(ApiKey, i16)>,
@@ -70,7 +69,7 @@ impl Client {
         Self { stream, asked: None, correlation_id: 0 }
     }
 
-    /// Sends a request, and waits for its answer or the end.
+    /// Sends a request and waits for the response or for the connection to close.
     pub(super) fn ask(&mut self, version: i16, request: impl Into<Request>) -> Heard {
         self.tell(version, request);
         self.hear(PATIENCE)
@@ -87,11 +86,11 @@ impl Client {
             client_id: Some("tester".to_owned().into()),
         };
         self.asked = Some((api_key, version));
-        // Whether the connection is closed is heard.
+        // The next read detects a closed connection.
         let _ = self.stream.write_all(&encode_request(&header, &request).unwrap());
     }
 
-    /// Whether nothing comes for a while.
+    /// Returns whether nothing arrives within `SILENCE`.
     pub(super) fn is_silent(&mut self) -> bool {
         self.hear(SILENCE) == Heard::Silence
     }
@@ -121,7 +120,7 @@ impl Client {
     }
 }
 
-/// A record for a partition, with this acks; by the topic's id where one is given.
+/// Builds a Produce request with one record. Identifies the topic by `id`, if given.
 pub(super) fn produce(id: Option<Uuid>, partition: i32, acks: i16) -> ProduceRequest {
     let mut batch = BatchBuilder::new();
     batch.push(0, None, Some(b"value"), &[]);

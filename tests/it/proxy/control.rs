@@ -1,4 +1,4 @@
-//! The control API before a cluster that is somebody else's.
+//! Tests the control API of a proxy in front of an external cluster.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::client::begin;
 
-/// A cluster, and the API of the proxy before it.
+/// A cluster, its proxy and the proxy's control API.
 struct Stage {
     _cluster: Cluster,
     proxy: Arc<klamm_proxy::Proxy>,
@@ -30,7 +30,7 @@ impl Stage {
         ask(self.control.address(), request, body)
     }
 
-    /// What a request that is served answers.
+    /// Sends a request, asserts status 200 and returns the body.
     fn done(&self, request: &str, body: &str) -> Value {
         let (status, answer) = self.ask(request, body);
         assert_eq!(status, 200, "{request} {body}: {answer}");
@@ -38,7 +38,7 @@ impl Stage {
     }
 }
 
-/// Sends a request such as `GET /v1/cluster`; a body is JSON when it begins with a brace.
+/// Sends a request such as `GET /v1/cluster`. A body that starts with a brace is sent as JSON.
 fn ask(address: SocketAddr, request: &str, body: &str) -> (u16, Value) {
     let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };
     let mut stream = TcpStream::connect(address).unwrap();
@@ -105,7 +105,7 @@ fn a_load_goes_on_between_two_requests() {
     assert_eq!(begun["held"], true, "{begun}");
     let end = || stage.done("GET /v1/topics/orders/partitions/0", "")["high_watermark"].as_i64();
     let flows = wait_until(PATIENCE, || end().filter(|end| *end >= 10));
-    assert!(flows.is_some(), "the load stands still at {:?}", end());
+    assert!(flows.is_some(), "the load is stuck at {:?}", end());
     let ended = stage.done("POST /v1/steps", "end-load p\nexpect { load p at-least=10 failed=0; }");
     assert_eq!(ended["held"], true, "{ended}");
 }
@@ -118,33 +118,33 @@ fn what_needs_klamms_own_brokers_is_refused_by_name() {
         let path = request.split("/1/").next().unwrap();
         let said = refused["message"].as_str().unwrap();
         assert_eq!((status, &refused["error"]), (409, &json!("NEEDS_KLAMM")), "{refused}");
-        assert!(said.starts_with(path) && said.contains("needs klamm's own brokers"), "{said}");
+        assert!(said.starts_with(path) && said.contains("requires klamm's own brokers"), "{said}");
     }
     for (step, word) in [("crash 1", "crash"), ("power-loss 1", "power-loss"), ("disk 1 full=#true", "disk")]
     {
         let (status, refused) = stage.ask("POST /v1/steps", step);
         let said = refused["message"].as_str().unwrap();
         assert_eq!((status, &refused["error"]), (422, &json!("INVALID_STEPS")), "{refused}");
-        assert!(said.contains(&format!("`{word}` needs more than a client's requests")), "{said}");
+        assert!(said.contains(&format!("`{word}` needs more than client requests")), "{said}");
         assert!(said.contains("fault, cut, delay-link, reset"), "{said}");
     }
     let (status, refused) = stage.ask("POST /v1/faults", "cut 1 2");
     assert_eq!(status, 409, "{refused}");
-    assert!(refused["message"].as_str().unwrap().contains("does not lead through this proxy"), "{refused}");
+    assert!(refused["message"].as_str().unwrap().contains("does not pass through this proxy"), "{refused}");
 }
 
-/// Whether a value has what its schema describes, and nothing else.
+/// Asserts that a value has all of its schema's required fields and no undocumented ones.
 fn fits(schema: &Value, all: &Value, value: &Value, place: &str) {
     if let Some(name) = schema["$ref"].as_str() {
         return fits(&all[name.rsplit('/').next().unwrap()], all, value, place);
     }
     if let Some(items) = schema.get("items") {
-        for item in value.as_array().unwrap_or_else(|| panic!("{place} is no array")) {
+        for item in value.as_array().unwrap_or_else(|| panic!("{place} is not an array")) {
             fits(items, all, item, place);
         }
     }
     let Some(properties) = schema["properties"].as_object() else { return };
-    let object = value.as_object().unwrap_or_else(|| panic!("{place} is no object: {value}"));
+    let object = value.as_object().unwrap_or_else(|| panic!("{place} is not an object: {value}"));
     for name in object.keys() {
         assert!(properties.contains_key(name), "{place}.{name} is not described");
     }

@@ -41,8 +41,8 @@ fn a_lost_acknowledgement_is_of_a_record_that_is_there() {
     fires(&proxy, fault, 1);
     assert!(client.is_silent());
     assert_eq!(written(&cluster), 2);
-    assert!(!proxy.fault(fault).unwrap().armed, "it is used up");
-    // A client that gives up and comes back is served.
+    assert!(!proxy.fault(fault).unwrap().armed, "the fault is exhausted");
+    // A client that reconnects is served.
     Client::to(&address(&proxy, leader(&cluster, 0))).ask(9, produce(None, 0, 1)).answer();
 }
 
@@ -54,7 +54,7 @@ fn a_request_is_not_handled_when_it_is_dropped_refused_or_its_connection_closed(
     proxy.inject(produces().nth(1).then(RequestAction::Error(error))).unwrap();
     let mut client = Client::to(&place);
     let ResponseKind::Produce(refused) = client.ask(9, produce(None, 0, -1)).answer() else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     assert_eq!(refused.responses[0].partition_responses[0].error_code, error.code());
     proxy.inject(produces().nth(1).then(RequestAction::CloseBefore)).unwrap();
@@ -65,7 +65,7 @@ fn a_request_is_not_handled_when_it_is_dropped_refused_or_its_connection_closed(
     fires(&proxy, dropped, 1);
     assert!(client.is_silent());
     assert_eq!(written(&cluster), 0);
-    // Without acknowledgements there is nothing to say an error in.
+    // With `acks=0` there is no response to carry the error, so the connection is closed.
     proxy.inject(produces().nth(1).then(RequestAction::Error(error))).unwrap();
     assert_eq!(Client::to(&place).ask(9, produce(None, 0, 0)), Heard::Closed);
     assert_eq!(written(&cluster), 0);
@@ -84,7 +84,7 @@ fn an_answer_comes_late_or_damaged_or_says_that_it_was_throttled() {
     }
     proxy.inject(produces().nth(1).then(RequestAction::Throttle(LATER))).unwrap();
     let ResponseKind::Produce(throttled) = client.ask(9, produce(None, 0, 1)).answer() else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     assert_eq!(throttled.throttle_time_ms, 150);
     let answered = Instant::now();
@@ -134,13 +134,15 @@ fn a_topic_is_known_by_its_id_and_a_partition_by_its_fetch_session() {
     let topic = FetchTopic::default().with_topic_id(id).with_partitions(vec![partition]);
     let fetch = || FetchRequest::default().with_max_wait_ms(0).with_max_bytes(1000);
     let begun = client.ask(13, fetch().with_session_epoch(0).with_topics(vec![topic])).answer();
-    let ResponseKind::Fetch(begun) = begun else { panic!("another answer") };
+    let ResponseKind::Fetch(begun) = begun else { panic!("unexpected response type") };
     assert_ne!(begun.session_id, 0);
     let fetches = RequestMatch::api(ApiKey::Fetch);
     let elsewhere = proxy.inject(fetches.clone().partition(TOPIC, 1).then(error)).unwrap();
     let fetched = proxy.inject(fetches.partition(TOPIC, 0).then(error)).unwrap();
     let next = fetch().with_session_id(begun.session_id).with_session_epoch(1);
-    let ResponseKind::Fetch(refused) = client.ask(13, next).answer() else { panic!("another answer") };
+    let ResponseKind::Fetch(refused) = client.ask(13, next).answer() else {
+        panic!("unexpected response type")
+    };
     assert_eq!(refused.error_code, ErrorCode::KafkaStorageError.code());
     assert_eq!([elsewhere, fetched].map(|fault| proxy.fault(fault).unwrap().fired), [0, 1]);
 }
@@ -163,7 +165,7 @@ fn clients_are_cut_from_one_broker_slowed_and_reset() {
     let slow = proxy.inject(NetworkFault::Latency { link, by: LATER }).unwrap();
     let began = Instant::now();
     first.ask(9, asked()).answer();
-    assert!(began.elapsed() >= 2 * LATER, "there and back");
+    assert!(began.elapsed() >= 2 * LATER, "the latency applies in both directions");
     assert_eq!(proxy.fault(slow).unwrap().fired, 2);
     proxy.heal_all();
 
@@ -198,12 +200,12 @@ fn what_needs_klamms_own_brokers_is_refused_by_name() {
     let refused = |fault: Fault| proxy.inject(fault).unwrap_err().to_string();
     let crash = refused(Fault::Node { node: NodeId(1), fault: NodeFault::Crash });
     assert!(
-        crash.contains("crash") && crash.contains("needs klamm's own brokers; a proxy stands"),
+        crash.contains("crash") && crash.contains("requires klamm's own brokers; a proxy can only"),
         "{crash}"
     );
     let between = refused(NetworkFault::cut(Link::between(1, 2)).into());
-    assert!(between.starts_with("1 <-> 2 does not lead through this proxy; "), "{between}");
+    assert!(between.starts_with("1 <-> 2 does not pass through this proxy; "), "{between}");
     let nobody = refused(NetworkFault::cut(Link::between(Peer::Clients, 9)).into());
-    assert_eq!(nobody, "there is no node 9; the brokers are 1, 2, 3");
+    assert_eq!(nobody, "unknown node 9; the brokers are 1, 2, 3");
     assert!(proxy.faults().is_empty());
 }

@@ -1,4 +1,4 @@
-//! What passes: everything, but no address of the cluster's own.
+//! Checks that the proxy forwards everything and rewrites every broker address.
 
 use std::collections::BTreeSet;
 use std::io::{Read as _, Write as _};
@@ -31,7 +31,7 @@ fn every_answer_sends_clients_back_to_the_proxy() {
     let ResponseKind::Metadata(metadata) =
         client.ask(12, MetadataRequest::default().with_topics(None)).answer()
     else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     assert_eq!(
         metadata.brokers.iter().map(|broker| (broker.node_id.0, broker.port)).collect::<BTreeSet<_>>(),
@@ -41,7 +41,7 @@ fn every_answer_sends_clients_back_to_the_proxy() {
 
     let ResponseKind::DescribeCluster(described) = client.ask(1, DescribeClusterRequest::default()).answer()
     else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     assert_eq!(
         described.brokers.iter().map(|broker| (broker.broker_id.0, broker.port)).collect::<BTreeSet<_>>(),
@@ -55,7 +55,7 @@ fn every_answer_sends_clients_back_to_the_proxy() {
             if version < 4 { asked.with_key(group) } else { asked.with_coordinator_keys(vec![group]) };
         let found = wait_until(PATIENCE, || {
             let ResponseKind::FindCoordinator(found) = client.ask(version, asked.clone()).answer() else {
-                panic!("another answer");
+                panic!("unexpected response type");
             };
             let found = found
                 .coordinators
@@ -75,7 +75,7 @@ fn the_hint_of_a_new_leader_leads_through_the_proxy() {
     let topic = cluster.look(|world| world.metadata().unwrap().topics.id(TOPIC));
     let mut client = Client::to(&address(&proxy, other));
     let ResponseKind::Produce(refused) = client.ask(13, produce(topic, 0, 1)).answer() else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     let partition = &refused.responses[0].partition_responses[0];
     assert_eq!(partition.error_code, ErrorCode::NotLeaderOrFollower.code());
@@ -95,7 +95,7 @@ fn a_broker_that_was_gone_is_reached_again() {
     cluster.command(Command::Start(NodeId(2)));
     let answered = wait_until(PATIENCE, || {
         let mut client = Client::to(&address(&proxy, 2));
-        // It may be closed at once, before anything can be sent.
+        // The connection may close before the request can be sent.
         let served =
             std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| client.ask(9, asked()))).ok()?;
         matches!(served, Heard::Answer(_)).then_some(())
@@ -103,8 +103,8 @@ fn a_broker_that_was_gone_is_reached_again() {
     assert!(answered.is_some());
 }
 
-/// A broker that answers nothing but metadata: each of `brokers` is the port of one, their ids
-/// count from 1. Its own port stands in the place of the cluster's id.
+/// Runs a mock broker that responds only to Metadata. `brokers` lists the brokers' ports, with ids
+/// from 1. The mock returns its own port as the cluster id.
 fn pretend(listener: TcpListener, brokers: Arc<Mutex<Vec<u16>>>) {
     let own = listener.local_addr().unwrap().port();
     for stream in listener.incoming() {
@@ -146,7 +146,7 @@ fn a_broker_that_joins_later_or_moves_is_reached_through_the_proxy() {
     let first = address(&proxy, 1);
     let seen = |at: &str| {
         let ResponseKind::Metadata(seen) = Client::to(at).ask(9, MetadataRequest::default()).answer() else {
-            panic!("another answer");
+            panic!("unexpected response type");
         };
         let brokers = seen.brokers.iter().map(|broker| format!("{}:{}", &*broker.host, broker.port));
         (seen.cluster_id.unwrap().parse::<u16>().unwrap(), brokers.collect::<Vec<_>>())
@@ -157,7 +157,7 @@ fn a_broker_that_joins_later_or_moves_is_reached_through_the_proxy() {
     assert_eq!(both, [&*first, &address(&proxy, 2)]);
     assert!(both.iter().all(|at| ports.iter().all(|port| !at.ends_with(&format!(":{port}")))), "{both:?}");
     assert_eq!(seen(&both[1]), (ports[1], both.clone()));
-    // Broker 2 is somewhere else now, and its clients need not know.
+    // Broker 2 moves, but its proxy address stays the same.
     *brokers.lock().unwrap() = vec![ports[0], ports[2]];
     assert_eq!(seen(&first), (ports[0], both.clone()));
     assert_eq!(seen(&both[1]), (ports[2], both));

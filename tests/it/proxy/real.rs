@@ -1,4 +1,4 @@
-//! Real clients of Apache Kafka, with the proxy between them.
+//! Runs real clients against Apache Kafka through the proxy.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -17,11 +17,11 @@ use klamm_world::fault::{Link, NetworkFault, Peer, RequestAction, RequestMatch};
 use super::client::{Client, TOPIC, address, fires};
 use crate::faults_harness::last;
 
-/// Those of `tests/clients` that run here: one of each protocol implementation that most others are
-/// built on.
+/// The programs from `tests/clients` to run: one for each major protocol implementation.
 const PROGRAMS: [&str; 4] = ["java", "confluent-kafka", "franz-go", "kafkajs"];
 
-/// Three brokers of Apache Kafka, and a proxy before them; `None` where something is not installed.
+/// Starts three Apache Kafka brokers and a proxy in front of them. Returns `None` if a toolchain is
+/// missing.
 fn begin(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
     let programs = programs.iter().map(|name| (*name, clients::find(name).unwrap().toolchain()));
     let needed = programs.chain([("apache-kafka", &["java", "javac", "mvn"][..])]);
@@ -44,7 +44,7 @@ fn client_programs_pass_as_they_do_without_it() {
     kafka.stop().unwrap();
 }
 
-/// How many records of each partition a producer was told of.
+/// Returns the number of acknowledged records per partition.
 fn acked(producer: &mut Running) -> Vec<u64> {
     let said = last(producer, "ACKED ").unwrap_or_default();
     said.split_whitespace().map(|count| count.parse().unwrap()).collect()
@@ -59,7 +59,7 @@ fn flows(producer: &mut Running, when: &str) {
             now.iter().enumerate().all(|(at, count)| *count > before.get(at).copied().unwrap_or(0) + 20);
         (more && !now.is_empty()).then_some(())
     });
-    assert!(more.is_some(), "{when}, nothing flows");
+    assert!(more.is_some(), "{when}, the producer makes no progress");
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn a_librdkafka_producer_meets_every_fault_and_loses_nothing() {
         .with_replication_factor(3);
     let create = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
     let ResponseKind::CreateTopics(created) = Client::to(&address(&proxy, 1)).ask(7, create).answer() else {
-        panic!("another answer");
+        panic!("unexpected response type");
     };
     assert_eq!(created.topics[0].error_code, 0, "{created:?}");
 
@@ -96,10 +96,10 @@ fn a_librdkafka_producer_meets_every_fault_and_loses_nothing() {
         flows(&mut producer, &format!("after {action}"));
     }
 
-    // Were a broker reached past the proxy, something would still be acknowledged.
+    // If the client could bypass the proxy, records would still be acknowledged.
     let cut = proxy.inject(NetworkFault::cut(Link::between(Peer::Clients, Peer::Anyone))).unwrap();
     fires(&proxy, cut, 3);
-    // What was under way has arrived when nothing was told of for longer than it takes.
+    // In-flight records have drained once the counts stay unchanged for two seconds.
     let silent = wait_until(PATIENCE, || {
         let (before, began) = (acked(&mut producer), Instant::now());
         let more = wait_until(Duration::from_secs(2), || (acked(&mut producer) != before).then_some(()));
@@ -120,6 +120,10 @@ fn a_librdkafka_producer_meets_every_fault_and_loses_nothing() {
     eprintln!("{}", clients::judge("confluent-faults", &finished, started.elapsed()).unwrap());
     let written = std::fs::read_to_string(path("acked")).unwrap();
     let places: Vec<_> = written.lines().map(|line| line.rsplit_once(' ').unwrap().0).collect();
-    assert_eq!(places.iter().collect::<BTreeSet<_>>().len(), places.len(), "two records have one offset");
+    assert_eq!(
+        places.iter().collect::<BTreeSet<_>>().len(),
+        places.len(),
+        "two records have the same offset"
+    );
     kafka.stop().unwrap();
 }

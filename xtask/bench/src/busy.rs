@@ -1,4 +1,4 @@
-//! Somebody who asks a small question again and again while others write.
+//! A latency probe that repeats a small request while the cluster is under write load.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -9,18 +9,18 @@ use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestKind, ResponseKind
 use crate::spent::Spent;
 use crate::wire::Connection;
 
-/// Between an answer and the next question.
+/// The delay between a response and the next request.
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// One answer.
+/// One measured request.
 pub(crate) struct Answer {
     pub took: Duration,
-    /// What was spent meanwhile.
+    /// The CPU time used during the request.
     pub spent: Spent,
 }
 
-/// Does `work`, and has a connection of its own ask ApiVersions meanwhile. The slowest answer comes
-/// last. Whoever asks calls `spent` before each question and after its answer.
+/// Runs `work` while a separate connection sends ApiVersions requests. Returns the samples, slowest
+/// last. The probe calls `spent` before and after each request.
 pub(crate) fn answers(
     address: &str,
     spent: impl Fn() -> Result<Spent> + Send,
@@ -31,7 +31,7 @@ pub(crate) fn answers(
         let asking = scope.spawn(move || ask_until(address, spent, is_done));
         let worked = work();
         is_done.store(true, Ordering::Relaxed);
-        let answers = asking.join().map_err(|_| anyhow!("who asks panicked"))?;
+        let answers = asking.join().map_err(|_| anyhow!("the probe thread panicked"))?;
         worked.and(answers)
     })
 }
@@ -45,7 +45,7 @@ fn ask_until(address: &str, spent: impl Fn() -> Result<Spent>, is_done: &AtomicB
         let asked = Instant::now();
         match connection.call(ApiKey::ApiVersions, 0, &request)? {
             ResponseKind::ApiVersions(response) if response.error_code == 0 => {}
-            other => bail!("asked for versions, got {other:?}"),
+            other => bail!("expected an ApiVersions response, got {other:?}"),
         }
         answers.push(Answer { took: asked.elapsed(), spent: spent()?.since(before) });
         std::thread::sleep(PAUSE);

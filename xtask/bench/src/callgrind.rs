@@ -1,4 +1,4 @@
-//! `klamm serve` under callgrind, which sees every instruction, however busy the machine is.
+//! Runs `klamm serve` under callgrind, whose instruction counts are independent of machine load.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,8 +7,8 @@ use anyhow::{Context, Result, ensure};
 use klamm_tests::process::Running;
 use klamm_tests::{PATIENCE, wait_until};
 
-/// The profile of a cluster from its start to its end, in which `load` asked something of it. The
-/// load is handed `bootstrap.servers`.
+/// Profiles a cluster from startup to shutdown while running `load`, which receives
+/// `bootstrap.servers`.
 pub(crate) fn profile(klamm: &Path, load: impl FnOnce(&str) -> Result<()>) -> Result<String> {
     let folder = tempfile::tempdir()?;
     let profile = folder.path().join("callgrind.out");
@@ -20,10 +20,10 @@ pub(crate) fn profile(klamm: &Path, load: impl FnOnce(&str) -> Result<()>) -> Re
     let line = wait_until(PATIENCE, || Some(process.stdout()).filter(|said| said.contains('\n')))
         .with_context(|| format!("klamm did not start: {}", process.stderr()))?;
     let line: serde_json::Value = serde_json::from_str(&line)?;
-    load(line["bootstrap"].as_str().context("no bootstrap in klamm's line")?)?;
+    load(line["bootstrap"].as_str().context("no bootstrap address in klamm's output")?)?;
     ensure!(
         process.terminate(PATIENCE)?.is_some_and(|status| status.success()),
-        "klamm did not stop in order"
+        "klamm did not shut down gracefully"
     );
     Ok(std::fs::read_to_string(profile)?)
 }

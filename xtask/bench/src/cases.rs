@@ -1,4 +1,4 @@
-//! The rows of the table.
+//! The benchmark cases, which produce the rows of the result table.
 
 pub(crate) mod gaps;
 
@@ -19,10 +19,10 @@ use crate::spent::Spent;
 use crate::strangers::Strangers;
 use crate::target::{Peers, Running, Target, Topic};
 
-/// How much each case does.
+/// The workload size of each case.
 #[derive(Clone, Copy)]
 pub(crate) struct Scale {
-    /// How often a target is started in a round; Kafka at most twice.
+    /// The number of starts per round. Kafka is limited to two.
     pub starts: usize,
     /// Batches of 16 × 1 KiB in a throughput case.
     pub batches: usize,
@@ -38,7 +38,7 @@ pub(crate) struct Scale {
     pub commits: usize,
     /// Transactions.
     pub transactions: usize,
-    /// Members of a group before one more comes.
+    /// The group size before one more member joins.
     pub members: usize,
     /// Keys of the log that is compacted; each is written ten times.
     pub keys: usize,
@@ -71,10 +71,10 @@ impl Scale {
     };
 }
 
-/// Records a second in the latency case: far below what any target can carry.
+/// Records per second in the latency case, far below any target's capacity.
 const LATENCY_RATE: u64 = 500;
-/// The same with the processors shared. One record is sent after the other, and the sender itself
-/// waits some milliseconds for its turn: were they due sooner, each would wait for those before it.
+/// The rate under CPU contention. Sends are sequential and the sender waits milliseconds to be
+/// scheduled, so a higher rate would queue records.
 const SHARED_RATE: u64 = 100;
 const PARTITIONS: i32 = 6;
 
@@ -109,13 +109,13 @@ pub(crate) enum Part {
     Memory,
     /// Produce, large batches and small.
     Produce,
-    /// Answers while a gigabyte is written.
+    /// Response latency while a gigabyte is written.
     Busy,
     /// Consume.
     Consume,
     /// Latencies.
     Latency,
-    /// Latencies while other programs use the processors.
+    /// Latencies under CPU contention.
     Shared,
     /// 1,000 partitions created.
     Partitions,
@@ -144,7 +144,7 @@ pub(crate) fn round(
         target.start(peers, &TOPICS)?
     };
     let rest: [(Part, Case); 11] = [
-        // First, while the target has no memory that it could use again.
+        // Runs first, before the target has freed memory to reuse.
         (Part::Memory, memory),
         (Part::Produce, produce),
         (Part::Busy, busy),
@@ -158,7 +158,7 @@ pub(crate) fn round(
         (Part::Compaction, compaction),
     ];
     rest.into_iter().filter(|(part, _)| measured(*part)).try_for_each(|(_, case)| {
-        // The disk is done with one part before the next begins.
+        // Flush the disk between parts.
         Command::new("sync").status()?;
         case(target, &running, scale, samples)
     })
@@ -171,15 +171,14 @@ const AS_A_PROCESS: &str = "start to first acknowledged record, as a process";
 const FIRST_IN_PROCESS: &str = "the first of those starts, in process";
 const FIRST_AS_A_PROCESS: &str = "the first of those starts, as a process";
 
-/// Starts the target several times, one behind the other, and leaves the last one running: the
-/// first start finds what the machine has dropped from memory since the last round, the others do
-/// not.
+/// Starts the target several times in sequence and leaves the last instance running. Only the first
+/// start has cold caches.
 fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) -> Result<Running> {
     let count = if target == Target::Kafka { scale.starts.min(2) } else { scale.starts };
     let (mut in_process, mut as_process) = (Vec::new(), Vec::new());
     let mut last = None;
     for _ in 0..count {
-        // The one before is gone before the next one starts.
+        // Stop the previous instance first.
         drop(last.take());
         if matches!(target, Target::Klamm | Target::KlammFile) {
             in_process.push(millis(in_process::start(target == Target::KlammFile)?));
@@ -205,7 +204,7 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
         samples.add(target, median_row, "ms", report::median(&times));
         samples.add(target, first_row, "ms", times[0]);
     }
-    // What start-up needed and gives back is not idle memory.
+    // Wait for startup memory to be released.
     std::thread::sleep(Duration::from_secs(1));
     samples.add(target, "memory when idle", "MiB", running.resident_kib()? as f64 / 1024.0);
     Ok(running)
@@ -224,9 +223,9 @@ fn memory(target: Target, running: &Running, scale: Scale, samples: &mut Samples
         return Ok(());
     }
     let leaders = warm(target, running, KEPT)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let mut grows = |row, batches: usize, write: &dyn Fn(usize) -> Result<()>| {
-        // What serving them takes is no part of it.
+        // Warm up, to exclude the memory used for request handling.
         write(batches / 4)?;
         let before = running.resident_kib()?;
         write(batches)?;
@@ -268,10 +267,10 @@ fn produce(target: Target, running: &Running, scale: Scale, samples: &mut Sample
 
 fn busy(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = warm(target, running, BUSY)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
     let slowest =
-        busy::answers(address, || Ok(Spent::default()), write)?.pop().context("nothing was asked")?;
+        busy::answers(address, || Ok(Spent::default()), write)?.pop().context("no request was sent")?;
     samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest.took));
     done(target, running, BUSY)
 }
@@ -289,7 +288,7 @@ fn consume(target: Target, running: &Running, _: Scale, samples: &mut Samples) -
 
 fn latency(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = ready(target, running, LATENCY)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let flow = load::Flow { value: 1024, per_second: LATENCY_RATE, count: scale.latency_records };
     for (histogram, what) in [
         (flow.acknowledged(address, LATENCY.name)?, "acks=all, 3 replicas, latency"),
@@ -305,7 +304,7 @@ fn latency(target: Target, running: &Running, scale: Scale, samples: &mut Sample
 
 fn shared(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = ready(target, running, LATENCY)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let count = scale.latency_records / 4;
     let flow = load::Flow { value: 1024, per_second: SHARED_RATE, count };
     let strangers = Strangers::start()?;
@@ -360,7 +359,7 @@ fn commits(target: Target, running: &Running, scale: Scale, samples: &mut Sample
 
 fn groups(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let bootstrap = running.bootstrap();
-    // The mock's members need no topic, and making this one would be in its start.
+    // The mock's members need no topic, and creating this one would add to its startup time.
     if target.creates_topics() {
         ready(target, running, GROUP)?;
     }
@@ -389,7 +388,7 @@ fn compaction(target: Target, _: &Running, scale: Scale, samples: &mut Samples) 
     Ok(())
 }
 
-/// Measures a row that not every target can answer; why one cannot goes to stderr.
+/// Measures a row that some targets do not support. Errors go to stderr.
 fn note(
     target: Target,
     samples: &mut Samples,
@@ -423,8 +422,8 @@ fn ready(target: Target, running: &Running, topic: Topic) -> Result<cluster::Lea
     cluster::leaders(running.bootstrap(), topic.name, usize::try_from(topic.partitions)?)
 }
 
-/// As [`ready`], and every leader has taken a record: a broker learns of its leadership after the
-/// metadata names it.
+/// Like [`ready`], and also produces a record to every leader, because a broker may learn of its
+/// leadership after the metadata shows it.
 fn warm(target: Target, running: &Running, topic: Topic) -> Result<cluster::Leaders> {
     let leaders = ready(target, running, topic)?;
     for (address, partitions) in &leaders {
@@ -444,7 +443,7 @@ fn done(target: Target, running: &Running, topic: Topic) -> Result<()> {
 
 fn first_acknowledged(running: &Running) -> Result<()> {
     let leaders = cluster::leaders(running.bootstrap(), FIRST.name, 1)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     load::produce_once(address, FIRST.name, 0)?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What the load needs to know of a cluster: its leaders, and topics to write to.
+//! Leader discovery and topic management for the load generator.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use klamm_wire::messages::{
 use crate::wire::Connection;
 
 const READY: Duration = Duration::from_secs(120);
-/// Kafka's `REQUEST_TIMED_OUT`: it goes on creating the partitions behind the answer.
+/// Kafka's `REQUEST_TIMED_OUT`. Partition creation continues after this response.
 const REQUEST_TIMED_OUT: i16 = 7;
 
 /// A topic's partitions by the address of their leader.
@@ -31,7 +31,7 @@ fn metadata(bootstrap: &str, topic: Option<&str>) -> Result<MetadataResponse> {
         .with_allow_auto_topic_creation(false);
     match Connection::open(first)?.call(ApiKey::Metadata, 9, &RequestKind::Metadata(request))? {
         ResponseKind::Metadata(response) => Ok(response),
-        other => bail!("asked for metadata, got {other:?}"),
+        other => bail!("expected a Metadata response, got {other:?}"),
     }
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn leaders(bootstrap: &str, topic: &str, partitions: usize) -> Result
     }
 }
 
-/// A connection to the broker that answers for the controller: kfake insists on being asked there.
+/// Connects to the broker advertised as controller, which kfake requires.
 fn controller(bootstrap: &str) -> Result<Connection> {
     let response = metadata(bootstrap, None)?;
     let broker = response

@@ -1,4 +1,4 @@
-//! A log of many small records with few keys, compacted.
+//! Benchmarks compaction of a log with many small records and few keys.
 
 use std::time::{Duration, Instant};
 
@@ -11,36 +11,35 @@ use crate::wire::{Connection, Prepared};
 use crate::{cluster, load, memory};
 
 const TOPIC: &str = "bench-compaction";
-/// How often each key is written.
+/// The number of writes per key.
 const ROUNDS: usize = 10;
 const RECORDS_A_BATCH: usize = 100;
 const VALUE: [u8; 16] = [0x6b; 16];
 const WINDOW: usize = 32;
 
-/// What a compaction took.
+/// The cost of a compaction.
 pub(crate) struct Compaction {
     /// From the command until the log is compacted.
     pub took: Duration,
-    /// Most memory that the process had meanwhile, in KiB: the log's own where that is in memory,
-    /// and both sides of the load's.
+    /// The peak resident memory in KiB. Includes an in-memory log, and both the client and server
+    /// side.
     pub peak_kib: u64,
 }
 
-/// Writes each of `keys` keys ten times, through a socket, to one partition inside this process;
-/// then compacts its log.
+/// Writes each of `keys` keys ten times to one partition over a socket, then compacts the log.
 ///
-/// Inside this process, and no peer beside it: Kafka's protocol cannot ask for a compaction.
+/// Runs in-process and only for klamm, because the Kafka protocol cannot trigger a compaction.
 pub(crate) fn compact(files: bool, keys: usize) -> Result<Compaction> {
     let folder = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
     let mut topic = TopicSpec::new(TOPIC, 1, 1);
     topic.config.insert("cleanup.policy".into(), "compact".into());
-    // The cleaner does not come before it is asked to.
+    // Keep the cleaner from running until it is triggered.
     let builder =
         klamm::Cluster::builder().brokers(1).topic_spec(topic).config("log.cleaner.backoff.ms", "86400000");
     let builder = if files { builder.data_dir(folder.path().join("data")) } else { builder };
     let cluster = builder.start_blocking()?;
     let leaders = cluster::leaders(&cluster.bootstrap_servers(), TOPIC, 1)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     load::pump(Connection::open(address)?, &keyed(keys)?, WINDOW, ROUNDS)?;
     cluster.faults().roll_now(TOPIC, 0)?;
     // A record in the segment that is not compacted, to read up to.
@@ -50,15 +49,15 @@ pub(crate) fn compact(files: bool, keys: usize) -> Result<Compaction> {
     let start = Instant::now();
     let mut trace = cluster.trace();
     cluster.faults().compact_now(TOPIC, 0)?;
-    // On files the command comes back before the disk has it.
+    // With file storage, the command returns before the I/O completes.
     let compacted = |kind: &TraceKind| matches!(kind, TraceKind::LogCompacted { partition, .. } if *partition.topic == *TOPIC);
-    trace.find(|event| compacted(&event.kind)).context("the cluster ended before its log was compacted")?;
+    trace.find(|event| compacted(&event.kind)).context("the cluster stopped before its log was compacted")?;
     let took = start.elapsed();
     let peak_kib = memory::peak_kib()?;
 
     let (written, left) = (keys * ROUNDS, keys + RECORDS_A_BATCH);
     let (_, read) = load::consume(&leaders, TOPIC, i64::try_from(written + RECORDS_A_BATCH)?)?;
-    ensure!(read == left as u64, "{read} records are left of {written}, and not {left}");
+    ensure!(read == left as u64, "{read} of {written} records remain, expected {left}");
     cluster.stop();
     Ok(Compaction { took, peak_kib })
 }

@@ -1,4 +1,4 @@
-//! klamm inside the process that uses it.
+//! Benchmarks the startup of an in-process cluster.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use crate::{cluster, load};
 
 const TOPIC: &str = "first";
 
-/// From the call that starts a cluster until a record is acknowledged by three replicas, through a
+/// Measures the time from starting a cluster until three replicas acknowledge a record sent over a
 /// socket.
 pub(crate) fn start(files: bool) -> Result<Duration> {
     let folder = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
@@ -20,7 +20,7 @@ pub(crate) fn start(files: bool) -> Result<Duration> {
         ..ServerSettings::default()
     })?;
     let leaders = cluster::leaders(&server.bootstrap_servers(), TOPIC, 1)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     load::produce_once(address, TOPIC, 0)?;
     let took = start.elapsed();
     server.stop();

@@ -1,5 +1,5 @@
-//! How many instructions a request takes: `cargo xtask bench --instructions`. Unlike a time, the
-//! number hardly depends on what else the machine does.
+//! `cargo xtask bench --instructions`: counts instructions per request, which unlike time barely
+//! depends on machine load.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -12,12 +12,11 @@ use crate::coordinators::{commits, transactions};
 use crate::load::{self, Shape};
 
 const TOPIC: &str = "counted";
-/// How often something is asked for, in the first run and in the second: what both have in common
-/// is no part of the result.
+/// The operation counts of two runs. Taking their difference removes the fixed cost.
 const TIMES: (usize, usize) = (300, 1_500);
 
-/// One after the other, from one client. Six producers commit transactions, and six groups offsets.
-/// Partitions are made by one request.
+/// The workloads. Records come sequentially from one client, transactions from six producers and
+/// offset commits from six groups. One request creates all partitions.
 const ASKED: [(&str, Ask); 5] = [
     ("a record of 1 KiB, acks=all, 1 replica", |bootstrap, times| produce(bootstrap, 1, times)),
     ("a record of 1 KiB, acks=all, 3 replicas", |bootstrap, times| produce(bootstrap, 3, times)),
@@ -40,10 +39,9 @@ const ASKED: [(&str, Ask); 5] = [
 
 type Ask = fn(&str, usize) -> Result<()>;
 
-/// A table of what is asked for, and how many instructions the whole process runs for it. Those of
-/// the kernel are not counted.
+/// Returns a table of the process's user-space instructions per operation.
 pub(crate) fn count(klamm: &Path) -> Result<String> {
-    let mut table = String::from("| what is asked for | instructions |\n|---|--:|\n");
+    let mut table = String::from("| operation | instructions |\n|---|--:|\n");
     for (what, ask) in ASKED {
         let run = |times| total(&profile(klamm, |bootstrap| ask(bootstrap, times))?);
         let more = run(TIMES.1)?.saturating_sub(run(TIMES.0)?);
@@ -59,7 +57,7 @@ fn produce(bootstrap: &str, replicas: i16, times: usize) -> Result<()> {
     Ok(())
 }
 
-/// All instructions of a profile.
+/// Returns a profile's total instruction count.
 fn total(profile: &str) -> Result<u64> {
     let line = profile.lines().find_map(|line| line.strip_prefix("totals: "));
     line.and_then(|total| total.trim().parse().ok()).context("a profile without its total")

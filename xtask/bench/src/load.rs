@@ -20,7 +20,7 @@ use crate::wire::{Connection, Prepared};
 const PRODUCE: i16 = 9;
 const FETCH: i16 = 12;
 
-/// What is written.
+/// The shape of a produce workload.
 #[derive(Clone, Copy)]
 pub(crate) struct Shape {
     /// Bytes of each record's value.
@@ -65,7 +65,9 @@ pub(crate) fn produce_request(
 }
 
 fn check_produced(response: &ResponseKind) -> Result<i64> {
-    let ResponseKind::Produce(response) = response else { bail!("asked to produce, got {response:?}") };
+    let ResponseKind::Produce(response) = response else {
+        bail!("expected a Produce response, got {response:?}")
+    };
     let answer = response
         .responses
         .first()
@@ -75,8 +77,7 @@ fn check_produced(response: &ResponseKind) -> Result<i64> {
     Ok(answer.base_offset)
 }
 
-/// One produce, with whatever retries a cluster that is just starting needs; returns the record's
-/// offset.
+/// Produces one record, retrying while the cluster starts, and returns its offset.
 pub(crate) fn produce_once(address: &str, topic: &str, partition: i32) -> Result<i64> {
     let shape = Shape { value: 100, records: 1, acks: -1, window: 1 };
     let prepared = shape.prepare(topic, partition)?;
@@ -118,16 +119,15 @@ pub(crate) fn produce(leaders: &Leaders, topic: &str, shape: Shape, batches: usi
     Ok(start.elapsed())
 }
 
-/// Keeps `window` requests in flight until each prepared request was sent `each` times and all are
-/// answered.
+/// Keeps `window` requests in flight until each prepared request has completed `each` times.
 pub(crate) fn pump(
     mut connection: Connection,
     prepared: &[Prepared],
     window: usize,
     each: usize,
 ) -> Result<()> {
-    // A burst of what is free in the window goes out in one system call, bounded so that large
-    // batches do not fill both sides' socket buffers.
+    // Fill the window in one system call, bounded so that large batches do not fill both socket
+    // buffers.
     const BURST_BYTES: usize = 1 << 20;
     let total = each * prepared.len();
     let (mut sent, mut answered) = (0, 0);
@@ -180,7 +180,9 @@ fn fetch_request(topic: &str, partitions: &[(i32, i64)], max_wait_ms: i32) -> Re
 }
 
 fn fetched(response: ResponseKind) -> Result<FetchResponse> {
-    let ResponseKind::Fetch(response) = response else { bail!("asked to fetch, got {response:?}") };
+    let ResponseKind::Fetch(response) = response else {
+        bail!("expected a Fetch response, got {response:?}")
+    };
     ensure!(response.error_code == 0, "fetch failed with error {}", response.error_code);
     for partition in response.responses.iter().flat_map(|t| &t.partitions) {
         ensure!(
@@ -236,8 +238,8 @@ pub(crate) fn consume(leaders: &Leaders, topic: &str, records: i64) -> Result<(D
                             }
                         }
                         positions.retain(|p| p.1 < records);
-                        // What was asked for last comes first next time, or the total limit would
-                        // starve the tail.
+                        // Rotate the partitions, or the response size limit would starve the last
+                        // ones.
                         let moved = positions.len().min(8);
                         positions.rotate_left(moved);
                     }
@@ -252,11 +254,11 @@ pub(crate) fn consume(leaders: &Leaders, topic: &str, records: i64) -> Result<(D
     Ok((start.elapsed(), total.into_inner()))
 }
 
-/// The histogram of a wait, in nanoseconds.
+/// A latency histogram, in nanoseconds.
 type Latencies = Histogram<u64>;
 
-/// A steady flow of one-record batches to one partition, with acks=all. A wait is counted from when
-/// a record was *due*, so that a stall is not hidden by the sends that it held up.
+/// A fixed-rate stream of single-record batches to one partition, with acks=all. Latency counts
+/// from the scheduled send time, to avoid coordinated omission.
 #[derive(Clone, Copy)]
 pub(crate) struct Flow {
     /// Bytes of each record's value.
@@ -277,13 +279,13 @@ impl Flow {
         start + Duration::from_nanos(i * 1_000_000_000 / self.per_second)
     }
 
-    /// The waits until each record is acknowledged; nobody reads them.
+    /// Measures acknowledgement latency, without a consumer.
     pub(crate) fn acknowledged(self, address: &str, topic: &str) -> Result<Latencies> {
         produce_once(address, topic, 0)?;
         self.send(address, topic, Instant::now() + Duration::from_millis(20))
     }
 
-    /// The waits until a consumer that was already waiting holds each record.
+    /// Measures end-to-end latency to a waiting consumer.
     pub(crate) fn consumed(self, address: &str, topic: &str) -> Result<Latencies> {
         let first = produce_once(address, topic, 0)? + 1;
         let start = Instant::now() + Duration::from_millis(20);

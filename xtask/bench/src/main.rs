@@ -1,6 +1,6 @@
-//! klamm beside its peers, on one machine, in one run, under one load generator.
+//! Benchmarks klamm against other Kafka implementations, on one machine with one load generator.
 //!
-//! Started by `cargo xtask bench`, which builds this and `klamm` for release.
+//! Started by `cargo xtask bench`, which builds this and `klamm` with optimizations.
 
 mod busy;
 mod callgrind;
@@ -31,21 +31,21 @@ use report::Samples;
 use target::{Peers, Target};
 
 #[derive(Parser)]
-#[command(name = "cargo xtask bench", about = "Measure klamm beside its peers")]
+#[command(name = "cargo xtask bench", about = "Benchmark klamm against other Kafka implementations")]
 struct Arguments {
-    /// What to measure; everything when left out.
+    /// Targets to measure (default: all).
     #[arg(long, value_enum, value_delimiter = ',', conflicts_with = "write")]
     only: Vec<Target>,
-    /// Which groups of rows; all when left out.
+    /// Benchmark groups to run (default: all).
     #[arg(long, value_enum, value_delimiter = ',', conflicts_with = "write")]
     parts: Vec<Part>,
-    /// How often each target is started and measured.
+    /// Number of times to start and measure each target.
     #[arg(long, default_value_t = 3)]
     rounds: u32,
-    /// A tenth of the load: to see that everything runs, not to compare.
+    /// Use a tenth of the load, as a smoke test.
     #[arg(long, conflicts_with = "write")]
     quick: bool,
-    /// Measure the simulator instead, and no peer.
+    /// Benchmark only the simulator.
     #[arg(long, conflicts_with_all = ["only", "parts", "write"])]
     sim: bool,
     /// Measure nothing, but write down which functions a cluster runs through, so that the linker
@@ -55,7 +55,7 @@ struct Arguments {
     /// Count the instructions that klamm runs for a request instead. Needs valgrind.
     #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim", "layout"])]
     instructions: bool,
-    /// Measure instead what the gaps are made of, in the rows where klamm does not lead.
+    /// Analyze the cases where klamm is not the fastest.
     #[arg(long, conflicts_with_all = ["parts", "sim", "layout", "instructions"])]
     gaps: bool,
     /// Put the table into docs/reference/performance.md.
@@ -102,7 +102,7 @@ fn main() -> Result<()> {
                 eprintln!("{}: {error:#}", target.name());
             }
         }
-        // After each round, so that a run that is cut short has not measured for nothing.
+        // Write after each round, so that an interrupted run keeps its results.
         if arguments.write {
             write(&root.join("docs/reference/performance.md"), command, &samples.markdown(&targets))?;
         }
@@ -111,15 +111,15 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Replaces what stands between the marks of a command's table in the document.
+/// Replaces the text between a command's table markers in the document.
 fn write(path: &Path, command: &str, table: &str) -> Result<()> {
     let begin = format!("<!-- table: cargo xtask bench {command} -->\n");
     const END: &str = "<!-- end of table -->";
     let path = PathBuf::from(path);
     let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
     let (before, rest) =
-        text.split_once(&begin).context("docs/reference/performance.md has no mark where the table begins")?;
-    let (_, after) = rest.split_once(END).context("docs/reference/performance.md has no mark where the table ends")?;
+        text.split_once(&begin).context("docs/reference/performance.md has no table start marker")?;
+    let (_, after) = rest.split_once(END).context("docs/reference/performance.md has no table end marker")?;
     std::fs::write(&path, format!("{before}{begin}\n{table}\n{END}{after}"))?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What the kernel says of a process's memory.
+//! Reads process memory usage from `/proc`.
 
 use anyhow::{Context, Result};
 
@@ -12,7 +12,7 @@ pub(crate) fn peak_kib() -> Result<u64> {
     field("self", "VmHWM:")
 }
 
-/// Measures the peak from here on.
+/// Resets the peak resident memory.
 pub(crate) fn forget_peak() -> Result<()> {
     std::fs::write("/proc/self/clear_refs", "5").context("cannot reset the peak of resident memory")
 }

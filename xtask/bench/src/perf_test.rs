@@ -1,4 +1,4 @@
-//! `kafka-producer-perf-test`: what a real client sees.
+//! Measures a real client's throughput with `kafka-producer-perf-test`.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ pub(crate) fn produce(bootstrap: &str, topic: &str, records: u32) -> Result<f64>
     tool.args(["--topic", topic, "--record-size", "1024", "--throughput", "-1"]);
     tool.args(["--num-records", &records.to_string()]);
     tool.args(["--bootstrap-server", bootstrap, "--command-property", "acks=all"]);
-    // A target that the client cannot talk to is known as one in ten seconds.
+    // Fail within ten seconds if the client cannot use the target.
     tool.arg("max.block.ms=10000");
     let logs = klamm_tests::workspace::cache().join("logs");
     let output = klamm_tests::process::run("producer-perf-test", tool, &logs, DEADLINE)?;

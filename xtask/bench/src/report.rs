@@ -27,12 +27,12 @@ pub(crate) struct Samples {
 }
 
 impl Samples {
-    /// Notes one measurement.
+    /// Records a measurement.
     pub(crate) fn add(&mut self, target: Target, row: &str, unit: &'static str, value: f64) {
         self.cell(target, row, unit).values.push(value);
     }
 
-    /// Notes that a target cannot do this.
+    /// Records that a target does not support a case.
     pub(crate) fn cannot(&mut self, target: Target, row: &str, unit: &'static str, why: &'static str) {
         self.cell(target, row, unit).cannot = Some(why);
     }
@@ -56,7 +56,7 @@ impl Samples {
         })
     }
 
-    /// For a terminal.
+    /// Renders the table for a terminal.
     pub(crate) fn table(&self, targets: &[Target]) -> Table {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN).set_header(Self::columns(targets));
@@ -69,7 +69,7 @@ impl Samples {
         table
     }
 
-    /// For `docs/reference/performance.md`.
+    /// Renders the table for `docs/reference/performance.md`.
     pub(crate) fn markdown(&self, targets: &[Target]) -> String {
         let mut out = format!("| {} |\n|---|---|", Self::columns(targets).join(" | "));
         out.push_str(&"--:|".repeat(targets.len()));
@@ -97,7 +97,7 @@ impl Cell {
     }
 }
 
-/// The middle one of some values, of which there is at least one.
+/// Returns the median of a non-empty slice.
 pub(crate) fn median(values: &[f64]) -> f64 {
     let mut values = values.to_vec();
     values.sort_by(f64::total_cmp);

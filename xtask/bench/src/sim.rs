@@ -1,5 +1,5 @@
-//! How fast simulated time passes: a busy cluster of three brokers, and whole seeds with every
-//! invariant checked.
+//! Benchmarks the simulator: a busy three-broker cluster, and complete seeds with all invariants
+//! checked.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,10 @@ use klamm_world::{
     BrokerSpec, ClientSpec, Command, ConsumerSpec, Input, LinkSettings, ProducerSpec, World, WorldSettings,
 };
 
-/// What was measured, a line each.
+/// Runs the benchmarks and returns one line per result.
 pub(crate) fn measure(quick: bool) -> String {
     let (seconds, runs) = if quick { (600, 3) } else { (3_600, 9) };
-    // The runs are alike to the last event; only the machine differs.
+    // The runs are deterministic, so only their duration varies.
     let (mut took, mut events) = (Vec::new(), 0);
     for _ in 0..runs {
         let (run, count) = busy(seconds);
@@ -58,8 +58,8 @@ pub(crate) fn measure(quick: bool) -> String {
     lines.join("\n")
 }
 
-/// Three brokers, a topic of three partitions and replicas, a producer that waits for all and one
-/// that does not, and a consumer: how long they took, and how many events that was.
+/// Simulates three brokers, a topic with three partitions and replicas, an `acks=all` and an
+/// `acks=1` producer, and a consumer. Returns the elapsed time and event count.
 fn busy(seconds: u64) -> (Duration, u64) {
     let settings = WorldSettings {
         seed: 1,

@@ -1,4 +1,4 @@
-//! What the kernel says of the time of threads.
+//! Reads thread CPU time from `/proc`.
 
 use std::iter::Sum;
 use std::path::Path;
@@ -6,24 +6,24 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-/// Time of threads, added up.
+/// The summed scheduler times of threads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Spent {
-    /// On a processor.
+    /// Time spent on a CPU.
     pub running: Duration,
-    /// Ready to run, while others had the processors.
+    /// Time spent waiting in the run queue.
     pub queued: Duration,
 }
 
 impl Spent {
-    /// By the threads that a process has now.
+    /// Returns the sum over a process's current threads.
     pub(crate) fn by_process(pid: u32) -> Result<Self> {
         let threads = std::fs::read_dir(format!("/proc/{pid}/task"))?.flatten();
-        // One may have ended meanwhile.
+        // A thread may have exited in the meantime.
         Ok(threads.filter_map(|thread| Self::by_thread(&thread.path()).ok()).sum())
     }
 
-    /// By the thread that asks.
+    /// Returns the times of the calling thread.
     pub(crate) fn by_this_thread() -> Result<Self> {
         Self::by_thread(Path::new("/proc/thread-self"))
     }
@@ -35,7 +35,7 @@ impl Spent {
         Ok(Self { running: next()?, queued: next()? })
     }
 
-    /// What was added since `before`.
+    /// Returns the difference from `before`.
     pub(crate) const fn since(self, before: Self) -> Self {
         Self {
             running: self.running.saturating_sub(before.running),

@@ -1,16 +1,15 @@
-//! Programs that use the processors and have nothing to do with a cluster, as on a machine that
-//! runs many tests at once.
+//! Background processes that create CPU contention, as on a machine running many tests in parallel.
 
 use std::process::{Child, Command, Stdio};
 use std::thread::available_parallelism;
 
 use anyhow::{Context, Result};
 
-/// They run until this is dropped.
+/// CPU-bound processes, killed on drop.
 pub(crate) struct Strangers(Vec<Child>);
 
 impl Strangers {
-    /// Two for each processor.
+    /// Starts two processes per CPU.
     pub(crate) fn start() -> Result<Self> {
         let mut strangers = Self(Vec::new());
         for _ in 0..2 * available_parallelism()?.get() {

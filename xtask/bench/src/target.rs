@@ -1,4 +1,4 @@
-//! What is measured: klamm and its peers, each as processes of their own.
+//! The benchmark targets: klamm and other implementations, each in separate processes.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -12,7 +12,7 @@ use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use crate::memory;
 use crate::spent::Spent;
 
-/// Something that speaks Kafka's protocol.
+/// A Kafka protocol implementation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, clap::ValueEnum)]
 pub(crate) enum Target {
     /// klamm, memory disk.
@@ -29,7 +29,7 @@ pub(crate) enum Target {
     Mock,
 }
 
-/// What keeps the internal topics at one replica.
+/// The settings that give the internal topics one replica.
 const ONE_COPY: [&str; 3] = [
     "offsets.topic.replication.factor=1",
     "transaction.state.log.replication.factor=1",
@@ -58,17 +58,17 @@ impl Target {
         }
     }
 
-    /// Whether topics can be created over the wire. The mock's are made when it starts.
+    /// Returns whether the target supports CreateTopics. The mock's topics are created at startup.
     pub(crate) const fn creates_topics(self) -> bool {
         !matches!(self, Self::Mock)
     }
 
-    /// How many replicas a topic gets for which so many are asked.
+    /// Returns the replication factor to use instead of the requested one.
     pub(crate) const fn replicas(self, asked: i16) -> i16 {
         if matches!(self, Self::KlammOneCopy) { 1 } else { asked }
     }
 
-    /// Starts it and waits until it says where it listens.
+    /// Starts the target and waits for its bootstrap address.
     pub(crate) fn start(self, peers: &Peers, topics: &[Topic]) -> Result<Running> {
         let directory = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
         let guard = match self {
@@ -83,7 +83,13 @@ impl Target {
                 }
                 Guard::Process(command.spawn_listening(|line| {
                     let line: serde_json::Value = serde_json::from_str(line)?;
-                    Ok((line["bootstrap"].as_str().context("no bootstrap in klamm's line")?.to_owned(), None))
+                    Ok((
+                        line["bootstrap"]
+                            .as_str()
+                            .context("no bootstrap address in klamm's output")?
+                            .to_owned(),
+                        None,
+                    ))
                 })?)
             }
             Self::Kafka => Guard::Kafka(ApacheKafka::start(&KafkaSettings {
@@ -119,13 +125,13 @@ impl Target {
     }
 }
 
-/// A peer's line: its addresses, and how many seconds its library took to start.
+/// Parses a peer's output line: its addresses and its library's startup time in seconds.
 fn peer_line(line: &str) -> Result<(String, Option<Duration>)> {
     let (bootstrap, seconds) = line.split_once(' ').context("no time in the peer's line")?;
     Ok((bootstrap.to_owned(), Some(Duration::from_secs_f64(seconds.parse()?))))
 }
 
-/// Where the programs are.
+/// The paths of the target programs.
 pub(crate) struct Peers {
     pub klamm: PathBuf,
     pub sources: PathBuf,
@@ -134,8 +140,7 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    /// Builds the peers' small programs into `cache`. A peer whose toolchain is missing is left
-    /// out, by name.
+    /// Builds the peer programs into `cache`. Skips and reports a peer whose toolchain is missing.
     pub(crate) fn build(sources: PathBuf, cache: &Path, wanted: &[Target]) -> Result<Self> {
         let klamm = std::env::current_exe()?.with_file_name("klamm");
         let wants_klamm =
@@ -174,7 +179,7 @@ fn available(name: &str, built: Option<Result<PathBuf>>) -> Option<PathBuf> {
     match built? {
         Ok(path) => Some(path),
         Err(error) => {
-            eprintln!("{name} is left out: {error:#}");
+            eprintln!("skipping {name}: {error:#}");
             None
         }
     }
@@ -211,7 +216,7 @@ impl Running {
         }
     }
 
-    /// How long the library inside a peer's program took to start, without the program itself.
+    /// Returns the startup time of a peer's library, excluding process startup.
     pub(crate) const fn own_start(&self) -> Option<Duration> {
         match &self.guard {
             Guard::Process(process) => process.own_start,
@@ -224,7 +229,7 @@ impl Running {
         self.pids().into_iter().map(memory::resident_kib).sum()
     }
 
-    /// What the threads of all its processes have spent until now.
+    /// Returns the CPU time of all the target's processes so far.
     pub(crate) fn spent(&self) -> Result<Spent> {
         self.pids().into_iter().map(Spent::by_process).sum()
     }
@@ -239,7 +244,7 @@ impl Running {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Their standard input closes with us as well; the kill is for the slow.
+        // The process also exits when its stdin closes, but may be slow to do so.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -253,7 +258,7 @@ trait SpawnListening {
 }
 
 impl SpawnListening for Command {
-    /// Starts a program whose first line on stdout says where it listens.
+    /// Starts a program that prints its address on the first line of stdout.
     fn spawn_listening(
         &mut self,
         read: impl FnOnce(&str) -> Result<(String, Option<Duration>)>,
@@ -264,7 +269,7 @@ impl SpawnListening for Command {
         let mut line = String::new();
         BufReader::new(stdout).read_line(&mut line)?;
         if line.trim().is_empty() {
-            bail!("{self:?} ended without saying where it listens");
+            bail!("{self:?} exited without printing its address");
         }
         (process.bootstrap, process.own_start) = read(line.trim())?;
         Ok(process)

@@ -1,5 +1,4 @@
-//! A thin blocking client: frames out, frames in, nothing between. The same for every target, so
-//! that the broker is measured.
+//! A minimal blocking client, shared by all targets so that only the broker is measured.
 
 use std::io::{BufReader, IoSlice, Read, Write};
 use std::net::TcpStream;
@@ -64,7 +63,7 @@ impl Connection {
         Self::with_buffer(address, 1 << 18)
     }
 
-    /// One of very many: with a small buffer.
+    /// Opens a connection with a small buffer, for cases with many connections.
     pub(crate) fn small(address: &str) -> Result<Self> {
         Self::with_buffer(address, 1 << 12)
     }
@@ -108,7 +107,7 @@ impl Connection {
         self.reader.read_exact(&mut length).context("no response")?;
         let length = usize::try_from(i32::from_be_bytes(length))?;
         let mut frame = BytesMut::zeroed(length);
-        self.reader.read_exact(&mut frame).context("half a response")?;
+        self.reader.read_exact(&mut frame).context("truncated response")?;
         Ok(frame.freeze())
     }
 

@@ -1,7 +1,7 @@
-//! What the gaps are made of, in the rows where klamm does not lead: `cargo xtask bench --gaps`.
+//! `cargo xtask bench --gaps`: analyzes the cases where klamm is not the fastest.
 //!
-//! The same loads, with the processor time that the target spends on them, and with a klamm that
-//! keeps one copy of a record as its peers do.
+//! Runs the same workloads, measuring the target's CPU time, and adds a single-replica klamm, since
+//! the other targets store one copy.
 
 use std::time::{Duration, Instant};
 
@@ -23,13 +23,13 @@ pub(crate) const TARGETS: [Target; 4] = [Target::Klamm, Target::KlammOneCopy, Ta
 /// Runs every case once against a fresh `target`.
 pub(crate) fn round(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) -> Result<()> {
     let running = target.start(peers, &TOPICS)?;
-    // The mock serves none of the last three.
+    // The mock does not support the last three.
     let cases: [Case; 5] = [one_record, versions, transactions, partitions, join];
     let served = if target == Target::Mock { &cases[..2] } else { &cases };
     served.iter().try_for_each(|case| case(target, &running, scale, samples))
 }
 
-/// What comes of `work`, and the processor time that the target spent meanwhile.
+/// Returns the result of `work` and the CPU time that the target used during it.
 fn spending<T>(running: &Running, work: impl FnOnce() -> Result<T>) -> Result<(T, Duration)> {
     let before = running.spent()?;
     let result = work()?;
@@ -42,7 +42,7 @@ fn micros_each(all: Duration, count: usize) -> f64 {
 
 fn one_record(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = warm(target, running, LATENCY)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let flow = load::Flow { value: 1024, per_second: LATENCY_RATE, count: scale.latency_records / 2 };
     let (waits, spent) = spending(running, || flow.acknowledged(address, LATENCY.name))?;
     samples.add(target, "one record every 2 ms: p50", "µs", waits.value_at_quantile(0.5) as f64 / 1e3);
@@ -58,11 +58,11 @@ fn one_record(target: Target, running: &Running, scale: Scale, samples: &mut Sam
 
 fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = warm(target, running, BUSY)?;
-    let (address, _) = leaders.first_key_value().context("a topic without a leader")?;
+    let (address, _) = leaders.first_key_value().context("the topic has no leader")?;
     let write = || load::produce(&leaders, BUSY.name, LARGE_BATCHES, scale.busy_batches).map(drop);
     let spent = || [running.spent(), Spent::by_this_thread()].into_iter().sum();
     let answers = busy::answers(address, spent, write)?;
-    let slowest = answers.last().context("nothing was asked")?;
+    let slowest = answers.last().context("no request was sent")?;
     samples.add(
         target,
         "ApiVersions while 1 GB is produced: p50",
@@ -82,7 +82,7 @@ fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Sampl
 fn transactions(target: Target, running: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     let leaders = warm(target, running, COORDINATED)?;
     let commit = |count| transactions::commit(running.bootstrap(), &leaders, COORDINATED.name, count);
-    // The coordinators' topic is made, and loaded.
+    // Create and load the coordinator's topic first.
     commit(scale.transactions / 10)?;
     let (took, spent) = spending(running, || commit(scale.transactions))?;
     samples.add(target, "transactions", "k/s", scale.transactions as f64 / took.as_secs_f64() / 1e3);

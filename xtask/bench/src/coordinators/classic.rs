@@ -1,4 +1,4 @@
-//! A classic group: every member of a stable group has to join again because one more came.
+//! Benchmarks a classic group rebalance, in which all members rejoin because one was added.
 
 use std::time::{Duration, Instant};
 
@@ -21,15 +21,14 @@ const SYNC: i16 = 3;
 const HEARTBEAT: i16 = 3;
 const GROUP: &str = "bench-classic";
 
-/// Makes a group of `size` members stable, lets one more join, and returns how long it takes until
-/// all of them have what the leader assigns. Nobody waits for a heartbeat interval: members ask as
-/// soon as they can.
+/// Creates a stable group of `size` members, adds one, and returns the time until all have their
+/// assignment. Members do not wait for the heartbeat interval.
 pub(crate) fn rebalance(bootstrap: &str, topic: &str, size: usize) -> Result<Duration> {
     let coordinator = find(bootstrap, GROUP, Kind::Group)?;
     let mut members: Vec<Member> =
         (0..size).map(|_| Member::new(&coordinator, topic)).collect::<Result<_>>()?;
     settle(&coordinator, &mut members)?;
-    // Not before: a group waits for everybody who has an id and has not joined.
+    // Create it only now: a group waits for pending members that have an ID but have not joined.
     let newcomer = Member::new(&coordinator, topic)?;
 
     let start = Instant::now();
@@ -89,7 +88,7 @@ impl Member {
     }
 
     fn answer(&mut self) -> Result<ResponseKind> {
-        let asked = self.asked.take().context("nothing was asked")?;
+        let asked = self.asked.take().context("no request is in flight")?;
         self.connection.receive_for(&asked)
     }
 
@@ -110,13 +109,12 @@ impl Member {
     fn joined(&mut self) -> Result<JoinGroupResponse> {
         match self.answer()? {
             ResponseKind::JoinGroup(response) => Ok(response),
-            other => bail!("asked to join, got {other:?}"),
+            other => bail!("expected a JoinGroup response, got {other:?}"),
         }
     }
 }
 
-/// Makes a stable group: the first member's join opens it, and it joins again once all others are
-/// waiting for it.
+/// Stabilizes the group: the first member creates it, then rejoins once all others are waiting.
 fn settle(coordinator: &str, members: &mut [Member]) -> Result<()> {
     let size = members.len();
     let (first, others) = members.split_first_mut().context("a group without members")?;
@@ -131,7 +129,7 @@ fn settle(coordinator: &str, members: &mut [Member]) -> Result<()> {
     finish(members)
 }
 
-/// Waits until the coordinator knows that many members.
+/// Waits until the group has `size` members.
 fn wait_for_members(coordinator: &str, size: usize) -> Result<()> {
     let mut connection = Connection::open(coordinator)?;
     let request =
@@ -140,7 +138,7 @@ fn wait_for_members(coordinator: &str, size: usize) -> Result<()> {
     while Instant::now() < deadline {
         let ResponseKind::DescribeGroups(response) = connection.call(ApiKey::DescribeGroups, 4, &request)?
         else {
-            bail!("not the answer to DescribeGroups")
+            bail!("expected a DescribeGroups response")
         };
         if response.groups.first().is_some_and(|group| group.members.len() == size) {
             return Ok(());
@@ -150,7 +148,7 @@ fn wait_for_members(coordinator: &str, size: usize) -> Result<()> {
     bail!("the group did not reach {size} members")
 }
 
-/// Takes the answers to all joins, and syncs.
+/// Receives all JoinGroup responses, then syncs.
 fn finish(members: &mut [Member]) -> Result<()> {
     let mut leader = None;
     let size = members.len();
@@ -187,13 +185,13 @@ fn sync(members: &mut [Member], leader: usize) -> Result<()> {
             ResponseKind::SyncGroup(r) => {
                 ensure!(r.error_code == 0, "a sync failed with error {}", r.error_code)
             }
-            other => bail!("asked to sync, got {other:?}"),
+            other => bail!("expected a SyncGroup response, got {other:?}"),
         }
     }
     Ok(())
 }
 
-/// Every member asks until it hears that the group rebalances.
+/// Sends heartbeats for each member until it gets `REBALANCE_IN_PROGRESS`.
 fn wait_for_rebalance(members: &mut [Member]) -> Result<()> {
     for member in &mut *members {
         loop {
@@ -203,7 +201,7 @@ fn wait_for_rebalance(members: &mut [Member]) -> Result<()> {
                 .with_member_id(member.id.clone());
             member.ask(ApiKey::Heartbeat, HEARTBEAT, &RequestKind::Heartbeat(request))?;
             let ResponseKind::Heartbeat(response) = member.answer()? else {
-                bail!("not a heartbeat's answer")
+                bail!("expected a Heartbeat response")
             };
             match ErrorCode::from_code(response.error_code) {
                 Some(ErrorCode::RebalanceInProgress) => break,

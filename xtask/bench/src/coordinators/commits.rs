@@ -1,4 +1,4 @@
-//! Offset commits, pipelined, each of one partition, by several groups at once.
+//! Benchmarks pipelined single-partition offset commits from several concurrent groups.
 
 use std::time::{Duration, Instant};
 
@@ -76,8 +76,8 @@ fn commit_of(group: &str, topic: &str) -> RequestKind {
 
 fn answer(connection: &mut Connection, request: &Prepared) -> Result<Result<(), i16>> {
     let ResponseKind::OffsetCommit(response) = connection.receive_for(request)? else {
-        bail!("not the answer to a commit")
+        bail!("expected an OffsetCommit response")
     };
-    let partition = response.topics.first().and_then(|t| t.partitions.first()).context("an empty answer")?;
+    let partition = response.topics.first().and_then(|t| t.partitions.first()).context("empty response")?;
     Ok(if partition.error_code == 0 { Ok(()) } else { Err(partition.error_code) })
 }

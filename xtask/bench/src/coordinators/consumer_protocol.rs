@@ -1,5 +1,5 @@
-//! A group of the consumer protocol (KIP-848): one more member comes, and heartbeats carry
-//! partitions to it.
+//! Benchmarks a consumer protocol (KIP-848) rebalance, in which heartbeats move partitions to a new
+//! member.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -19,14 +19,13 @@ use crate::wire::{Connection, Prepared};
 const VERSION: i16 = 1;
 const GROUP: &str = "bench-consumer-protocol";
 const STABLE: Duration = Duration::from_secs(120);
-/// How long a stable group rests before the newcomer comes: longer than
-/// `group.consumer.assignment.interval.ms` (a second), for which a coordinator computes no further
-/// assignment after one. What is left of it is not what is measured.
+/// The pause before the new member joins. It exceeds `group.consumer.assignment.interval.ms` (1 s),
+/// the minimum time between assignments, to keep that out of the measurement.
 const REST: Duration = Duration::from_millis(1_500);
 
-/// Makes a group of `size` members stable over a topic of `partitions` partitions. What it returns
-/// lets one more join, and tells how long it takes until each partition is with one member and all
-/// members are in one epoch. Nobody waits for a heartbeat interval.
+/// Creates a stable group of `size` members on a topic with `partitions` partitions. The returned
+/// closure adds a member and measures the time until every partition has one owner and all members
+/// share an epoch. Members do not wait for the heartbeat interval.
 pub(crate) fn stable_group(
     bootstrap: &str,
     topic: &'static str,
@@ -49,8 +48,7 @@ pub(crate) fn stable_group(
     })
 }
 
-/// Rounds of heartbeats, in each of which every member does what the last one told it, until
-/// nothing is left to do.
+/// Sends rounds of heartbeats until all members have reconciled their assignments.
 fn settle(members: &mut [Member], partitions: usize) -> Result<()> {
     let deadline = Instant::now() + STABLE;
     loop {
@@ -76,7 +74,7 @@ struct Member {
     id: String,
     epoch: i32,
     assigned: BTreeMap<Uuid, Vec<i32>>,
-    /// Whether the coordinator is still to be told what is owned.
+    /// Whether the next heartbeat must report the owned partitions.
     changed: bool,
     asked: Option<Prepared>,
 }
@@ -116,7 +114,7 @@ impl Member {
             until(|| match self.connection.call(ApiKey::ConsumerGroupHeartbeat, VERSION, &request)? {
                 ResponseKind::ConsumerGroupHeartbeat(r) if r.error_code == 0 => Ok(Ok(r)),
                 ResponseKind::ConsumerGroupHeartbeat(r) => Ok(Err(r.error_code)),
-                other => bail!("asked for a heartbeat, got {other:?}"),
+                other => bail!("expected a ConsumerGroupHeartbeat response, got {other:?}"),
             })?;
         self.take(response);
         Ok(())
@@ -141,9 +139,9 @@ impl Member {
     }
 
     fn answer(&mut self) -> Result<()> {
-        let asked = self.asked.take().context("nothing was asked")?;
+        let asked = self.asked.take().context("no request is in flight")?;
         let ResponseKind::ConsumerGroupHeartbeat(response) = self.connection.receive_for(&asked)? else {
-            bail!("not a heartbeat's answer")
+            bail!("expected a ConsumerGroupHeartbeat response")
         };
         if response.error_code != 0 {
             bail!("a heartbeat failed with error {}", response.error_code);

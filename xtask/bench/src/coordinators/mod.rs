@@ -1,4 +1,4 @@
-//! Rows about what a coordinator keeps: commits, transactions, groups.
+//! Coordinator benchmarks: offset commits, transactions and groups.
 
 pub(crate) mod classic;
 pub(crate) mod commits;
@@ -17,14 +17,14 @@ use crate::wire::Connection;
 const READY: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_millis(2);
 
-/// What a key names, as FindCoordinator counts it.
+/// The FindCoordinator key type.
 #[derive(Clone, Copy)]
 pub(crate) enum Kind {
     Group = 0,
     Transaction = 1,
 }
 
-/// The address of a key's coordinator, once there is one.
+/// Waits for a key's coordinator and returns its address.
 fn find(bootstrap: &str, key: &str, kind: Kind) -> Result<String> {
     let first = bootstrap.split(',').next().unwrap_or(bootstrap);
     let mut connection = Connection::open(first)?;
@@ -34,11 +34,11 @@ fn find(bootstrap: &str, key: &str, kind: Kind) -> Result<String> {
     until(|| match connection.call(ApiKey::FindCoordinator, 3, &request)? {
         ResponseKind::FindCoordinator(r) if r.error_code == 0 => Ok(Ok(format!("{}:{}", &*r.host, r.port))),
         ResponseKind::FindCoordinator(r) => Ok(Err(r.error_code)),
-        other => bail!("asked for a coordinator, got {other:?}"),
+        other => bail!("expected a FindCoordinator response, got {other:?}"),
     })
 }
 
-/// Tries until there is no error, or one that time does not mend.
+/// Retries until success, a non-retriable error or the timeout.
 fn until<T>(mut attempt: impl FnMut() -> Result<Result<T, i16>>) -> Result<T> {
     let deadline = Instant::now() + READY;
     loop {

@@ -1,7 +1,7 @@
-//! Transactions of one record each, one behind the other, by several producers at once.
+//! Benchmarks sequential single-record transactions from several concurrent producers.
 //!
-//! The producers speak the versions that every target has (AddPartitionsToTxn, then Produce, then
-//! EndTxn), so that all are asked the same.
+//! The producers use API versions that every target supports (AddPartitionsToTxn, Produce, EndTxn),
+//! so all targets get the same requests.
 
 use std::time::{Duration, Instant};
 
@@ -75,7 +75,7 @@ impl Producer {
                 Ok(Ok((r.producer_id.0, r.producer_epoch)))
             }
             ResponseKind::InitProducerId(r) => Ok(Err(r.error_code)),
-            other => bail!("asked for a producer id, got {other:?}"),
+            other => bail!("expected an InitProducerId response, got {other:?}"),
         })?;
         let added =
             AddPartitionsToTxnTopic::default().with_name(topic.clone()).with_partitions(vec![partition]);
@@ -106,13 +106,11 @@ impl Producer {
         until(|| match self.coordinator.call(ApiKey::AddPartitionsToTxn, 3, &self.add)? {
             ResponseKind::AddPartitionsToTxn(r) => {
                 let results = r.results_by_topic_v3_and_below;
-                let partition = results
-                    .first()
-                    .and_then(|t| t.results_by_partition.first())
-                    .context("an empty answer")?;
+                let partition =
+                    results.first().and_then(|t| t.results_by_partition.first()).context("empty response")?;
                 Ok(coded(partition.partition_error_code))
             }
-            other => bail!("asked to add a partition, got {other:?}"),
+            other => bail!("expected an AddPartitionsToTxn response, got {other:?}"),
         })?;
         let record = self.record()?;
         until(|| match self.leader.call(ApiKey::Produce, 9, &record)? {
@@ -121,15 +119,15 @@ impl Producer {
                     .responses
                     .first()
                     .and_then(|t| t.partition_responses.first())
-                    .context("an empty answer")?;
+                    .context("empty response")?;
                 Ok(coded(partition.error_code))
             }
-            other => bail!("asked to produce, got {other:?}"),
+            other => bail!("expected a Produce response, got {other:?}"),
         })?;
         self.sequence += 1;
         until(|| match self.coordinator.call(ApiKey::EndTxn, 3, &self.end)? {
             ResponseKind::EndTxn(r) => Ok(coded(r.error_code)),
-            other => bail!("asked to end a transaction, got {other:?}"),
+            other => bail!("expected an EndTxn response, got {other:?}"),
         })
     }
 

@@ -1,14 +1,14 @@
-//! `cargo xtask bench`: builds klamm as a release has it, and the load generator, and runs the
-//! latter.
+//! `cargo xtask bench`: builds klamm and the load generator with release optimizations, and runs
+//! the benchmarks.
 
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 
-/// As what a release hands out, with names for what runs.
+/// The Cargo profile: release settings, with symbols.
 const PROFILE: &str = "measured";
 
-/// What `cargo xtask bench` takes.
+/// Arguments of `cargo xtask bench`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// Passed on to the load generator; `--help` lists them.

@@ -1,5 +1,4 @@
-//! Runs the workspace's tests: those of several crates side by side, for many have one test that
-//! takes longer than all their others.
+//! Runs the workspace's test binaries in parallel, because many are dominated by one long test.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -10,18 +9,18 @@ use std::time::Instant;
 use anyhow::{Context as _, bail, ensure};
 use serde_json::Value;
 
-/// A program that cargo made of tests.
+/// A test binary.
 struct Binary {
-    /// Its crate's folder, where cargo would run it.
+    /// The crate directory, which cargo uses as the working directory.
     home: PathBuf,
     file: PathBuf,
 }
 
-/// Builds the tests, and runs them. Those in `alone` have the machine to themselves, after the
-/// others.
+/// Builds and runs the tests. Those of the crate in `alone` run last, with no others in parallel.
 ///
 /// # Errors
-/// When something does not build, or at the end when a test failed.
+///
+/// Fails if the build or any test fails.
 pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
     build.args(["--no-run", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
     let built = build.output().context("cargo")?;
@@ -43,7 +42,7 @@ pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
         }
     }
     let (last, beside): (Vec<_>, Vec<_>) = binaries.into_iter().partition(|binary| binary.home == alone);
-    let klamm = klamm.context("cargo built no klamm beside the tests")?;
+    let klamm = klamm.context("cargo did not build the klamm binary")?;
     let lanes = std::thread::available_parallelism().map_or(1, usize::from).min(beside.len());
     let mut failed = side_by_side(beside, &klamm, lanes)?;
     failed.extend(side_by_side(last, &klamm, 1)?);
@@ -51,8 +50,8 @@ pub(crate) fn run(mut build: Command, alone: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Runs so many at a time, which find `klamm` built; the names of those that failed. What each one
-/// says is printed when it ends.
+/// Runs `lanes` binaries at a time with a prebuilt `klamm`, and returns the names of those that
+/// failed. Prints each one's output when it exits.
 fn side_by_side(binaries: Vec<Binary>, klamm: &Path, lanes: usize) -> anyhow::Result<Vec<String>> {
     let waiting = Mutex::new(binaries.into_iter());
     let next = || waiting.lock().ok()?.next();
@@ -64,7 +63,7 @@ fn side_by_side(binaries: Vec<Binary>, klamm: &Path, lanes: usize) -> anyhow::Re
             run.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
             run.env("KLAMM_BINARY", klamm);
             if lanes == 1 && std::env::var_os("RUST_TEST_THREADS").is_none() {
-                // Clients in real time are mostly waiting.
+                // Real-client tests mostly wait, so use more threads than CPUs.
                 let processors = std::thread::available_parallelism().map_or(1, usize::from);
                 run.env("RUST_TEST_THREADS", (2 * processors).to_string());
             }

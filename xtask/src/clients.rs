@@ -1,4 +1,4 @@
-//! `cargo xtask clients`: other people's client programs against Apache Kafka, klamm or any
+//! `cargo xtask clients`: runs third-party client programs against Apache Kafka, klamm or any
 //! cluster.
 
 use std::time::Instant;
@@ -8,7 +8,7 @@ use klamm_tests::clients::{self, CLIENTS, Client};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::serve::Serve;
 
-/// What `cargo xtask clients` takes.
+/// Arguments of `cargo xtask clients`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// `kafka` (Apache Kafka from its Maven jars), `klamm` (three brokers), or the HOST:PORT of a
@@ -20,7 +20,7 @@ pub(crate) struct Arguments {
     only: Vec<String>,
 }
 
-/// A cluster that ends when the last program has run.
+/// The cluster under test, stopped after the last program.
 enum Target {
     Kafka(ApacheKafka),
     Klamm(Serve),
@@ -33,7 +33,7 @@ impl Target {
             "kafka" => Self::Kafka(ApacheKafka::start(&KafkaSettings::default())?),
             "klamm" => Self::Klamm(Serve::start(&[])?),
             address if address.contains(':') => Self::Given(address.to_owned()),
-            other => bail!("`{other}` is no target: kafka, klamm or HOST:PORT"),
+            other => bail!("invalid target `{other}`: expected kafka, klamm or HOST:PORT"),
         })
     }
 
@@ -54,7 +54,7 @@ impl Target {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "the verdicts are this command's result")]
+#[expect(clippy::print_stdout, reason = "the results are this command's output")]
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let chosen: Vec<Client> = match arguments.only.as_slice() {
         [] => CLIENTS.to_vec(),
@@ -65,7 +65,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     for client in chosen {
         let started = Instant::now();
         match client.run(target.bootstrap()) {
-            Ok(line) => println!("{line} ({:.1?} in all)", started.elapsed()),
+            Ok(line) => println!("{line} ({:.1?} total)", started.elapsed()),
             Err(error) => {
                 println!("FAIL {}: {error:#}", client.name);
                 failed.push(client.name);

@@ -1,11 +1,10 @@
-//! `cargo xtask conformance`: builds klamm and the comparison with Apache Kafka, and runs the
-//! latter.
+//! `cargo xtask conformance`: builds and runs the conformance tests against Apache Kafka.
 
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 
-/// What `cargo xtask conformance` takes.
+/// Arguments of `cargo xtask conformance`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// Passed on to the comparison; `--help` lists them.
@@ -18,6 +17,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let mut compare = Command::new(cargo);
     compare.args(["run", "--quiet", "-p", "klamm-conformance", "--"]).args(&arguments.arguments);
     compare.current_dir(klamm_tests::workspace::root());
-    ensure!(compare.status().context("cannot run cargo")?.success(), "klamm does not answer as Kafka does");
+    ensure!(compare.status().context("cannot run cargo")?.success(), "klamm's responses differ from Kafka's");
     Ok(())
 }

@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 
-/// What `cargo xtask kafka` takes.
+/// Arguments of `cargo xtask kafka`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// How many nodes, each broker and controller at once.
+    /// Number of nodes, each both broker and controller.
     #[arg(long, default_value_t = 3)]
     brokers: u16,
-    /// Where to keep logs and properties; a temporary folder when left out.
+    /// Directory for logs and properties (default: a temporary directory).
     #[arg(long)]
     dir: Option<PathBuf>,
     /// A server property, KEY=VALUE; may be repeated.
@@ -28,8 +28,8 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     }
     let kafka = ApacheKafka::start(&settings)?;
     println!("{}", kafka.bootstrap());
-    // Ends on Enter; with no terminal behind it, stays until a signal comes (its nodes die with
-    // it).
+    // Exit on Enter. If stdin is closed, run until a signal arrives; the nodes die with this
+    // process.
     if std::io::stdin().read_line(&mut String::new())? == 0 {
         loop {
             std::thread::park();

@@ -18,7 +18,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 
 #[derive(Parser)]
-#[command(name = "cargo xtask", about = "klamm's own tools")]
+#[command(name = "cargo xtask", about = "Development tasks for klamm")]
 struct Arguments {
     #[command(subcommand)]
     task: Task,
@@ -26,31 +26,31 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Measure klamm beside its peers.
+    /// Benchmark klamm against other Kafka implementations.
     #[command(disable_help_flag = true)]
     Bench(bench::Arguments),
-    /// Run other people's client programs against Apache Kafka, klamm or a running cluster.
+    /// Run third-party client programs against Apache Kafka, klamm or a running cluster.
     Clients(clients::Arguments),
     /// Generate the Rust schemas of Kafka's internal records from a Kafka source tree.
     Codegen(codegen::Arguments),
-    /// Compare klamm's answers with Apache Kafka's, request by request.
+    /// Compare klamm's responses with Apache Kafka's, request by request.
     #[command(disable_help_flag = true)]
     Conformance(conformance::Arguments),
     /// Run Apache Kafka from its Maven jars, until Enter or a signal.
     Kafka(kafka::Arguments),
-    /// Write `dist/`, all that a release hands out.
+    /// Build all release artifacts into `dist/`.
     Release(release::Arguments),
-    /// Run scenario files on Apache Kafka itself, in real time.
+    /// Run scenario files against Apache Kafka, in real time.
     #[command(disable_help_flag = true)]
     Scenarios(scenarios::Arguments),
-    /// Write the site: the studio, the course and the manual, in `target/site`.
+    /// Build the site (studio, course and manual) into `target/site`.
     Site,
-    /// Build the page in which brokers run: `target/studio/index.html`.
+    /// Build the web UI into `target/studio/index.html`.
     Studio(studio::Arguments),
     /// Run every check and test: formatting, tidiness, clippy, unit, property, integration and
     /// real-client tests.
     Test(test::Arguments),
-    /// Check the rules of this repository that no compiler knows.
+    /// Check the repository conventions that the compiler does not enforce.
     Tidy,
 }
 

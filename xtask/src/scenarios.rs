@@ -1,10 +1,10 @@
-//! `cargo xtask scenarios`: the scenario files on Apache Kafka itself.
+//! `cargo xtask scenarios`: runs the scenario files against Apache Kafka.
 
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 
-/// What `cargo xtask scenarios` takes.
+/// Arguments of `cargo xtask scenarios`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// Passed on to the runner; `--help` lists them.
@@ -16,6 +16,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut runner = Command::new(cargo);
     runner.args(["run", "--quiet", "-p", "klamm-scenarios-on-kafka", "--"]).args(&arguments.arguments);
-    ensure!(runner.status().context("cannot run cargo")?.success(), "Kafka does not do as the files say");
+    ensure!(runner.status().context("cannot run cargo")?.success(), "some scenarios failed on Kafka");
     Ok(())
 }

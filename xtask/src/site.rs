@@ -1,9 +1,8 @@
-//! `cargo xtask site`: the studio, the course and the manual as files for any web server, or for
-//! none.
+//! `cargo xtask site`: builds the studio, course and manual as static files.
 
 use klamm_tests::{engine, studio, workspace};
 
-#[expect(clippy::print_stdout, reason = "where the site is, is this command's result")]
+#[expect(clippy::print_stdout, reason = "the site's path is this command's output")]
 pub(crate) fn run() -> anyhow::Result<()> {
     let folder = workspace::root().join("target/site");
     studio::site(&studio::build(engine::READERS)?, &folder)?;

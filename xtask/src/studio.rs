@@ -1,23 +1,22 @@
-//! `cargo xtask studio`: the page in which brokers run.
+//! `cargo xtask studio`: builds the web UI.
 
 use std::fs;
 
 use anyhow::ensure;
 use klamm_tests::{engine, studio, workspace};
 
-/// How much a person may have to download for it, in bytes. Servers compress pages, and programs
-/// have it compressed.
+/// The maximum compressed size in bytes. The web UI is both served and embedded compressed.
 const MOST: usize = 1_500_000;
 
-/// What `cargo xtask studio` takes.
+/// Arguments of `cargo xtask studio`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Put the page into every klamm that is built from this folder from now on
+    /// Embed the web UI in future klamm builds from this checkout
     #[arg(long)]
     keep: bool,
 }
 
-#[expect(clippy::print_stdout, reason = "where the page is, is this command's result")]
+#[expect(clippy::print_stdout, reason = "the web UI's path is this command's output")]
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let page = studio::build(engine::READERS)?;
     let packed = fs::read(page.with_added_extension("gz"))?;
@@ -28,14 +27,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         size as f64 / 1e6,
         whole as f64 / 1e6
     );
-    ensure!(size <= MOST, "the page has {size} bytes when it is compressed, and is to have at most {MOST}");
+    ensure!(size <= MOST, "the compressed web UI is {size} bytes, over the limit of {MOST}");
     if arguments.keep {
         fs::write(workspace::root().join("crates/klamm-page/page.html.gz"), packed)?;
     }
     Ok(())
 }
 
-/// Builds the page, and puts it into every program that is built from now on.
+/// Builds the web UI and embeds it in future builds.
 pub(crate) fn keep() -> anyhow::Result<()> {
     run(&Arguments { keep: true })
 }

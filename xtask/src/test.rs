@@ -1,4 +1,4 @@
-//! `cargo xtask test`: everything that must hold before a change goes in.
+//! `cargo xtask test`: all checks that must pass before a change is merged.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +9,7 @@ use klamm_tests::{engine, toolchain, workspace};
 
 use crate::{binaries, tidy};
 
-/// The crates without clock, thread, file or socket.
+/// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
     "klamm-wire",
@@ -55,17 +55,16 @@ const STEPS: &[Step] = &[
     ("formatting", formatting),
     ("tidy", tidy_up),
     ("core crates are pure", purity),
-    ("the page's engine builds", wasm),
+    ("WebAssembly build", wasm),
     ("clippy", clippy),
     ("fuzz targets", fuzz_targets),
     ("documentation", documentation),
 ];
 
-/// How much is tested.
+/// Arguments of `cargo xtask test`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Leave out what needs other people's clients, or Kafka itself: the tests in `tests/it` and
-    /// `tests/scenarios`
+    /// Skip the tests that need third-party clients or Kafka (`tests/it` and `tests/scenarios`)
     #[arg(long)]
     fast: bool,
 }
@@ -88,14 +87,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     if failed.is_empty() {
-        eprintln!("==> everything holds");
+        eprintln!("==> all checks passed");
         return Ok(());
     }
     bail!("failed: {}", failed.join(", "))
 }
 
-/// Says what is missing. In CI on Debian as root, installs it; a test that still misses its program
-/// fails there.
+/// Reports missing toolchains, and installs them in CI when running as root on Debian. In CI, a
+/// test whose toolchain is still missing fails.
 fn toolchains() -> anyhow::Result<()> {
     let missing: Vec<_> = PROGRAMS.iter().filter(|(program, _)| !toolchain::has(program)).collect();
     if missing.is_empty() {
@@ -155,7 +154,7 @@ fn wasm(_: &Path) -> anyhow::Result<()> {
         eprintln!("SKIPPED: {error}");
         return Ok(());
     }
-    // The tests of the page find it built.
+    // The browser tests reuse this build.
     engine::build(engine::TESTS).map(drop)
 }
 
@@ -163,8 +162,8 @@ fn clippy(root: &Path) -> anyhow::Result<()> {
     call(cargo(root).args(["clippy", "--locked", "--workspace", "--all-targets", "--", "--deny", "warnings"]))
 }
 
-/// They are outside the workspace, for to run them takes a nightly compiler; to build them does
-/// not.
+/// Checks the fuzz targets, which are outside the workspace because running them needs nightly.
+/// They build on stable.
 fn fuzz_targets(root: &Path) -> anyhow::Result<()> {
     if toolchain::skip("fuzz targets", &["c++"]) {
         return Ok(());
@@ -179,7 +178,7 @@ fn fuzz_targets(root: &Path) -> anyhow::Result<()> {
     ]))
 }
 
-/// Links lead somewhere, in private comments too.
+/// Checks for broken doc links, including in private items.
 fn documentation(root: &Path) -> anyhow::Result<()> {
     let mut doc = cargo(root);
     doc.args(["doc", "--locked", "--quiet", "--workspace", "--no-deps", "--document-private-items"]);
@@ -192,7 +191,7 @@ fn tests(root: &Path) -> anyhow::Result<()> {
     tests_of(root, &["--workspace"])
 }
 
-/// Unit and property tests, and those of each crate's own doors.
+/// Runs unit tests, property tests and each crate's own integration tests.
 fn fast_tests(root: &Path) -> anyhow::Result<()> {
     tests_of(root, &["--workspace", "--exclude", "klamm-tests", "--exclude", "klamm-scenarios-on-kafka"])
 }
@@ -200,13 +199,13 @@ fn fast_tests(root: &Path) -> anyhow::Result<()> {
 fn tests_of(root: &Path, packages: &[&str]) -> anyhow::Result<()> {
     let mut tests = cargo(root);
     tests.args(["test", "--locked"]).args(packages);
-    // Tests with real clients run in real time, so they have the machine to themselves.
+    // Real-client tests run in real time, so nothing else runs in parallel with them.
     let ran = binaries::run(tests, &root.join("tests"));
     let examples = call(cargo(root).args(["test", "--locked", "--doc"]).args(packages));
     ran.and(examples)
 }
 
-/// `cargo` in the workspace, as the one that runs this program.
+/// Returns a command for the current `cargo` in the workspace.
 fn cargo(root: &Path) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(root);
@@ -220,5 +219,5 @@ fn call(command: &mut Command) -> anyhow::Result<()> {
         return Ok(());
     }
     let arguments: Vec<_> = command.get_args().map(|argument| argument.to_string_lossy()).collect();
-    bail!("{program} {} ended with {status}", arguments.join(" "))
+    bail!("{program} {} failed with {status}", arguments.join(" "))
 }

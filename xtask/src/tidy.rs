@@ -1,13 +1,13 @@
-//! `cargo xtask tidy`: rules of this repository that no compiler knows.
+//! `cargo xtask tidy`: repository conventions that the compiler does not enforce.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 
-/// How many columns a comment's line has at most, but for rows of a table.
+/// The maximum width of a comment line, except for table rows.
 const COMMENT: usize = 100;
-/// What must not be in a Rust file. Written in two halves, so that this file may be checked too.
+/// Patterns banned from Rust files. Each is split in two so that this file passes the check.
 const BANNED: &[(&str, &str, &str)] = &[
     ("to", "do!(", "finish it"),
     ("unimple", "mented!(", "finish it"),
@@ -18,7 +18,7 @@ const BANNED: &[(&str, &str, &str)] = &[
     ("#![al", "low(", "use #![expect(…, reason = \"…\")]"),
 ];
 
-/// The parts of the broker, from the ground up: each may name those before it, and no other.
+/// The broker's layers, lowest first. Each may depend only on earlier ones.
 const BROKER: &[&str] = &[
     "config",
     "storage",
@@ -40,7 +40,7 @@ const BROKER: &[&str] = &[
     "outside",
 ];
 
-/// Checks everything, and says all that is wrong.
+/// Runs all checks and reports every violation.
 pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     let mut wrong = Vec::new();
     let mut rust = Vec::new();
@@ -57,7 +57,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
         },
     })?;
     if rust.is_empty() {
-        bail!("{} holds no Rust files", root.display());
+        bail!("{} contains no Rust files", root.display());
     }
     for path in &rust {
         let (name, text) = (relative(root, path), read(path)?);
@@ -73,7 +73,10 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     for path in manifests.iter().filter(|path| is_member(root, path)) {
         let text = read(path)?;
         if !text.contains("[lints]\nworkspace = true") {
-            wrong.push(format!("{}: a member takes the workspace's lints", relative(root, path)));
+            wrong.push(format!(
+                "{}: a workspace member must inherit the workspace lints",
+                relative(root, path)
+            ));
         }
     }
     if wrong.is_empty() { Ok(()) } else { bail!("untidy:\n  {}", wrong.join("\n  ")) }
@@ -81,7 +84,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
 
 fn check_rust(name: &str, text: &str, wrong: &mut Vec<String>) {
     if !text.trim_start().starts_with("//!") {
-        wrong.push(format!("{name}: a module begins with what it is for (`//!`)"));
+        wrong.push(format!("{name}: a module must start with a `//!` comment"));
     }
     for (number, line) in text.lines().enumerate() {
         let is_row = line.contains("//! |") || line.contains("/// |");
@@ -97,14 +100,14 @@ fn check_rust(name: &str, text: &str, wrong: &mut Vec<String>) {
     }
 }
 
-/// A part of the broker names only parts that stand below it.
+/// Checks that a broker module depends only on lower layers.
 fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
     let part = place.split(['/', '.']).next().unwrap_or_default();
     if part == "lib" {
         return;
     }
     let Some(level) = BROKER.iter().position(|known| *known == part) else {
-        wrong.push(format!("{name}: say in `BROKER` ({}) which parts `{part}` stands on", file!()));
+        wrong.push(format!("{name}: add to `BROKER` ({}) the layer `{part}`", file!()));
         return;
     };
     for (number, line) in text.lines().enumerate() {
@@ -113,8 +116,9 @@ fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
             let other = named.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
             if !BROKER[..=level].contains(&other) {
                 wrong.push(format!(
-                    "{name}:{}: `{part}` names `{other}`, which does not stand below it. Hand `{part}` what it needs as \
-                     an argument, or have it return what is to be done, for `broker.rs` to pass on",
+                    "{name}:{}: `{part}` depends on `{other}`, which is not a lower layer. Pass \
+                     `{part}` what it needs as an argument, or return an action for `broker.rs` to \
+                     dispatch",
                     number + 1
                 ));
             }
@@ -122,7 +126,7 @@ fn check_part(name: &str, place: &str, text: &str, wrong: &mut Vec<String>) {
     }
 }
 
-/// A link to a file of the repository leads to a file.
+/// Checks that relative links point to existing files.
 fn check_links(root: &Path, path: &Path, text: &str, wrong: &mut Vec<String>) {
     for (number, line) in text.lines().enumerate() {
         for part in line.split("](").skip(1) {
@@ -133,14 +137,14 @@ fn check_links(root: &Path, path: &Path, text: &str, wrong: &mut Vec<String>) {
             let folder = path.parent().unwrap_or(root);
             if !folder.join(target).exists() {
                 let name = relative(root, path);
-                wrong.push(format!("{name}:{}: the link to {target} leads nowhere", number + 1));
+                wrong.push(format!("{name}:{}: broken link to {target}", number + 1));
             }
         }
     }
 }
 
-/// A crate's clippy.toml replaces the root's, so that the sans-IO crates each carry the whole list
-/// of what is banned.
+/// Checks that each sans-IO crate has the same full `clippy.toml`, since a crate's file replaces
+/// the root's.
 fn check_clippy(root: &Path, paths: &[PathBuf], wrong: &mut Vec<String>) -> anyhow::Result<()> {
     let crates: Vec<_> = paths.iter().filter(|path| path.starts_with(root.join("crates"))).collect();
     for name in crate::test::CORE {
@@ -159,7 +163,8 @@ fn check_clippy(root: &Path, paths: &[PathBuf], wrong: &mut Vec<String>) -> anyh
     Ok(())
 }
 
-/// The manifests of workspace members; the root's and those of packages that stand alone are not.
+/// Returns whether a manifest belongs to a workspace member, as opposed to the root or a standalone
+/// package.
 fn is_member(root: &Path, path: &Path) -> bool {
     let name = relative(root, path);
     let depth = name.matches('/').count();
@@ -167,7 +172,7 @@ fn is_member(root: &Path, path: &Path) -> bool {
         || (depth == 1 && (name.starts_with("tests/") || name.starts_with("xtask/")))
 }
 
-/// Visits every file of the repository, in order; what is built, fetched or hidden is left out.
+/// Visits all repository files in order, skipping build output, dependencies and hidden files.
 fn walk(folder: &Path, visit: &mut impl FnMut(&Path)) -> anyhow::Result<()> {
     let mut entries: Vec<_> =
         fs::read_dir(folder).with_context(|| folder.display().to_string())?.collect::<Result<_, _>>()?;
@@ -225,12 +230,12 @@ mod tests {
             "use crate::config::BrokerConfig;\n// crate::share\nuse crate::replication::Replication;\n";
         check_part("storage/mod.rs", "storage/mod.rs", text, &mut wrong);
         assert_eq!(wrong.len(), 1, "{wrong:?}");
-        assert!(wrong[0].starts_with("storage/mod.rs:3: `storage` names `replication`"), "{wrong:?}");
+        assert!(wrong[0].starts_with("storage/mod.rs:3: `storage` depends on `replication`"), "{wrong:?}");
         wrong.clear();
         check_part("broker.rs", "broker.rs", text, &mut wrong);
         assert_eq!(wrong, [""; 0]);
         check_part("new/mod.rs", "new/mod.rs", text, &mut wrong);
-        assert_eq!(wrong.len(), 1, "a part that has no place yet");
+        assert_eq!(wrong.len(), 1, "a module missing from the layer list is reported");
     }
 
     #[test]
@@ -241,6 +246,6 @@ mod tests {
         let mut wrong = Vec::new();
         let text = "[a](here.md#part) [b](https://example.org/x) [c](gone.md)";
         check_links(folder.path(), &page, text, &mut wrong);
-        assert_eq!(wrong, ["page.md:1: the link to gone.md leads nowhere"]);
+        assert_eq!(wrong, ["page.md:1: broken link to gone.md"]);
     }
 }

@@ -1,5 +1,5 @@
-//! The table that `klamm_wire::addresses` walks an answer with: for each API and version, the way
-//! to every address of a node.
+//! Generates the table that `klamm_wire::addresses` uses to find node addresses in a response, for
+//! each API and version.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,14 +10,14 @@ use super::limits::{Ops, size, structure};
 use super::rust::BANNER;
 use super::schema::{Field, Message, Type};
 
-/// Answers whose hosts are those of applications (`application.server` of Kafka Streams), not of
+/// Responses whose hosts belong to applications (`application.server` in Kafka Streams), not
 /// brokers.
 const OF_APPLICATIONS: &[&str] = &["StreamsGroupDescribeResponse", "StreamsGroupHeartbeatResponse"];
 
 /// The module `addresses/table.rs`.
 pub(super) fn table(messages: &[Message]) -> Result<String> {
     let mut table = Table::default();
-    // The first program is that of every answer without an address.
+    // Program 0 is for responses without an address.
     table.index_of(Vec::new());
     let mut answers = BTreeMap::new();
     for message in messages.iter().filter(|message| message.kind == "response") {
@@ -31,7 +31,7 @@ pub(super) fn table(messages: &[Message]) -> Result<String> {
     table.render(&answers)
 }
 
-/// The programs, each once.
+/// The deduplicated programs.
 #[derive(Default)]
 struct Table {
     programs: BTreeMap<Vec<String>, usize>,
@@ -44,7 +44,7 @@ impl Table {
         *self.programs.entry(ops).or_insert(next)
     }
 
-    /// The program of a whole answer, its header included, up to the last address.
+    /// Builds the program for a response, from its header to its last address.
     fn answer(&mut self, message: &Message, version: i16) -> Result<usize> {
         let (mut last, mut is_tagged) = (None, false);
         for (at, field) in message.fields.iter().enumerate() {
@@ -62,7 +62,7 @@ impl Table {
         if is_flexible {
             ops.push(self.tags(Vec::new()));
         }
-        // Tagged fields come behind all others.
+        // Tagged fields follow all other fields.
         let fields = if is_tagged { &message.fields } else { &message.fields[..=last] };
         let mut body = self.program(message, fields, version, false)?;
         if is_flexible && !is_tagged {
@@ -77,8 +77,8 @@ impl Table {
         format!("Tags({})", *self.tags.entry(tags).or_insert(next))
     }
 
-    /// What the fields of a struct look like in one version. `named` says whether a node was named
-    /// around it.
+    /// Builds the ops for a struct's fields in one version. `named` is whether an enclosing struct
+    /// has a node ID.
     fn program(
         &mut self,
         message: &Message,
@@ -91,7 +91,7 @@ impl Table {
         let has_address = has_address(message, fields, version)?;
         let named = named || has_address && fields.iter().filter(there).any(is_node);
         if is_address(fields, version) && !named {
-            bail!("whose address is this? Nothing around it names a node");
+            bail!("found an address without an enclosing node ID");
         }
         let mut ops = Ops::default();
         for field in fields.iter().filter(there) {
@@ -104,7 +104,7 @@ impl Table {
                 let compact = message.flexible.contains(version);
                 ops.push(if compact { "CompactHost" } else { "Host" }.to_owned());
             } else if is_address(fields, version) && field.name == "Port" {
-                let Type::Primitive(kind) = &field.kind else { bail!("a port is a number") };
+                let Type::Primitive(kind) = &field.kind else { bail!("a port must be a number") };
                 ops.push(format!("Port({})", size(kind)?));
             } else {
                 self.field(&mut ops, message, field, version, named)?;
@@ -135,8 +135,7 @@ impl Table {
         named: bool,
     ) -> Result<()> {
         let compact = message.flexible.contains(version);
-        // Before an address in versions that are not flexible there never was one that is not
-        // compact.
+        // In non-flexible versions, no field with a 4-byte length precedes an address.
         let many = |bytes: usize| match compact {
             true => Ok(format!("Compact({bytes})")),
             false => Err(anyhow!("{}: a length of four bytes is not supported", field.name)),
@@ -147,7 +146,9 @@ impl Table {
                 "string" | "bytes" | "records" => ops.push(many(1)?),
                 fixed => ops.skip(size(fixed)?),
             },
-            Type::Struct(_) if field.nullable.contains(version) => bail!("{}: it may be null", field.name),
+            Type::Struct(_) if field.nullable.contains(version) => {
+                bail!("{}: nullable structs are not supported", field.name)
+            }
             Type::Struct(name) => {
                 let program = self.program(message, structure(message, name)?, version, named)?;
                 program.into_iter().for_each(|op| ops.push(op));
@@ -217,7 +218,7 @@ fn is_address(fields: &[Field], version: i16) -> bool {
     has("Host") && has("Port")
 }
 
-/// Whether a field is of an address, or has one in it, however deep.
+/// Returns whether a field is part of an address, or contains one at any depth.
 fn leads(message: &Message, fields: &[Field], field: &Field, version: i16) -> Result<bool> {
     if !field.versions.contains(version) {
         return Ok(false);
@@ -242,8 +243,8 @@ fn has_address(message: &Message, fields: &[Field], version: i16) -> Result<bool
 mod tests {
     use klamm_tests::{PATIENCE, java, process, toolchain, workspace};
 
-    /// A Kafka whose answers have an address in a new place fails this, until the table is written
-    /// anew: `KLAMM_WRITE_TABLES=1 cargo test -p xtask addresses`.
+    /// Fails when a Kafka version moves or adds an address. Regenerate the table with
+    /// `KLAMM_WRITE_TABLES=1 cargo test -p xtask addresses`.
     #[test]
     fn the_table_is_what_the_schemas_of_kafka_say() {
         if toolchain::skip("the schemas of kafka-clients", &java::PROGRAMS) {
@@ -253,7 +254,7 @@ mod tests {
         let jar = class_path
             .split(':')
             .find(|jar| jar.contains("/kafka-clients-"))
-            .expect("Kafka's client is there");
+            .expect("kafka-clients is on the class path");
         let folder = tempfile::tempdir().unwrap();
         let mut unpack = std::process::Command::new("jar");
         unpack.args(["--extract", "--file", jar, "common/message"]).current_dir(folder.path());
@@ -268,6 +269,9 @@ mod tests {
             std::fs::copy(&new, &committed).unwrap();
         }
         let read = |file| std::fs::read_to_string(file).unwrap();
-        assert!(read(new) == read(committed), "the table is old; write it anew, and see what is new in it");
+        assert!(
+            read(new) == read(committed),
+            "the table is outdated; regenerate it with KLAMM_WRITE_TABLES=1 and review the diff"
+        );
     }
 }

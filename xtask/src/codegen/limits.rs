@@ -1,5 +1,5 @@
-//! The table that `klamm_wire::limits` walks a request with: for each request and version, what
-//! lies where.
+//! Generates the table that `klamm_wire::limits` uses to scan a request: the field layout of each
+//! API and version.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -24,7 +24,7 @@ pub(super) fn table(messages: &[Message]) -> Result<String> {
     table.render(&requests)
 }
 
-/// The programs, each once.
+/// The deduplicated programs.
 #[derive(Default)]
 struct Table {
     programs: BTreeMap<Vec<String>, usize>,
@@ -37,7 +37,7 @@ impl Table {
         *self.programs.entry(ops).or_insert(next)
     }
 
-    /// What the fields of a struct look like in one version.
+    /// Builds the ops for a struct's fields in one version.
     fn program(&mut self, message: &Message, fields: &[Field], version: i16) -> Result<Vec<String>> {
         let flexible = message.flexible.contains(version);
         let mut ops = Ops::default();
@@ -152,7 +152,7 @@ impl Table {
     }
 }
 
-/// Ops in the making, fixed sizes joined.
+/// A builder for ops that merges adjacent fixed-size skips.
 #[derive(Default)]
 pub(super) struct Ops {
     done: Vec<String>,

@@ -1,9 +1,8 @@
-//! `cargo xtask codegen KAFKA KAFKA_3_9`: reads the message schemas in Kafka's source trees and
-//! writes what `kafka-protocol` does not have: the schemas of the internal topics, requests and
-//! responses in versions newer or older than its own, and the tables that bound requests before
-//! they are decoded, and that lead to the addresses in answers.
+//! `cargo xtask codegen KAFKA KAFKA_3_9`: generates what `kafka-protocol` lacks from the message
+//! schemas in Kafka's source trees: internal topic records, newer and older request and response
+//! versions, and the tables that bound requests before decoding and locate addresses in responses.
 //!
-//! Only names, types, versions and defaults are taken over. The tree itself is never committed.
+//! Only names, types, versions and defaults are copied. The source tree is never committed.
 
 mod addresses;
 mod limits;
@@ -19,20 +18,20 @@ use anyhow::{Context, Result, bail};
 
 use schema::Message;
 
-/// Where the schemas come from.
+/// Arguments of `cargo xtask codegen`.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// The root of a Kafka source tree.
     kafka: PathBuf,
-    /// The root of Kafka 3.9's, the last that has the versions which Kafka 4 has dropped.
+    /// The root of a Kafka 3.9 source tree, the last with the API versions that Kafka 4 removed.
     kafka_3_9: PathBuf,
-    /// The folder to write to.
+    /// The output directory.
     #[arg(long, default_value = "crates/klamm-wire/src")]
     out: PathBuf,
 }
 
-/// The requests of which `kafka-protocol` lacks a version that klamm serves. They and their
-/// responses are written whole.
+/// The APIs for which `kafka-protocol` lacks a version that klamm supports. Their requests and
+/// responses are generated in full.
 const BESIDE: &[&str] = &[
     "AddRaftVoter",
     "AlterReplicaLogDirs",
@@ -60,8 +59,7 @@ const BESIDE: &[&str] = &[
     "WriteTxnMarkers",
 ];
 
-/// Those of them that klamm serves in the versions of Kafka 3.9 too, to clients of its older
-/// profiles.
+/// The subset that klamm also supports in Kafka 3.9's versions, for its older profiles.
 const REACHING_BACK: &[&str] = &[
     "AlterReplicaLogDirs",
     "CreateTopics",
@@ -75,18 +73,18 @@ const REACHING_BACK: &[&str] = &[
     "WriteTxnMarkers",
 ];
 
-/// Where requests and responses lie in Kafka's tree.
+/// The directory of request and response schemas in Kafka's tree.
 const REQUESTS: &str = "clients/src/main/resources/common/message";
 
-/// A folder of generated modules, and where its schemas lie in Kafka's tree.
+/// A directory of generated modules, and the location of its schemas in Kafka's tree.
 struct Room {
-    /// Where it is, below the folder that is written to.
+    /// The path, relative to the output directory.
     folder: &'static str,
     about: &'static str,
     source: &'static str,
-    /// Which schemas to take.
+    /// The filter for schema names.
     wanted: fn(&str) -> bool,
-    /// What ties the schemas together.
+    /// The kind of dispatch code to generate.
     index: records::Index,
 }
 
@@ -168,7 +166,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 }
 
 impl Arguments {
-    /// The messages in a folder of Kafka's tree, each with every version that klamm serves.
+    /// Reads the messages in a directory of Kafka's tree, with every version that klamm supports.
     fn messages(&self, folder: &str) -> Result<Vec<Message>> {
         let mut messages = read_messages(&self.kafka.join(folder))?;
         if folder != REQUESTS {
@@ -190,7 +188,7 @@ fn read_messages(folder: &Path) -> Result<Vec<Message>> {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     files.sort();
     if files.is_empty() {
-        bail!("{} holds no schemas", folder.display());
+        bail!("{} contains no schemas", folder.display());
     }
     let read = |file: &PathBuf| -> Result<Option<Message>> {
         schema::parse(&fs::read_to_string(file)?).with_context(|| format!("in {}", file.display()))
@@ -205,7 +203,7 @@ fn write(file: &Path, text: &str) -> Result<()> {
     fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))?;
     let status = Command::new("rustfmt").args(["--edition", "2024"]).arg(file).status()?;
     if !status.success() {
-        bail!("rustfmt refused {}", file.display());
+        bail!("rustfmt failed on {}", file.display());
     }
     Ok(())
 }

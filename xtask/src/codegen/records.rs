@@ -1,5 +1,4 @@
-//! What ties the schemas of a folder together: the module list, and the enums that dispatch on a
-//! record's type.
+//! Generates a directory's `mod.rs`: the module list, and the enums that dispatch on record type.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,7 +8,7 @@ use anyhow::{Context, Result};
 use super::rust::{BANNER, snake};
 use super::schema::Message;
 
-/// The kind of dispatch a folder needs.
+/// The kind of dispatch code for a directory.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Index {
     /// None.
@@ -18,12 +17,11 @@ pub(super) enum Index {
     Keys(&'static str),
     /// Metadata records, framed.
     Metadata,
-    /// Requests and responses, each in its own module beside those of `kafka-protocol`, which they
-    /// stand before.
+    /// Requests and responses, each in its own module, shadowing those of `kafka-protocol`.
     Messages,
 }
 
-/// The folder's `mod.rs`.
+/// Generates the directory's `mod.rs`.
 pub(super) fn index(about: &str, messages: &[Message], index: Index) -> Result<String> {
     let mut out = format!("//! {about}.\n\n{BANNER}\n");
     for message in messages {
@@ -52,7 +50,7 @@ fn messages_beside(messages: &[Message]) -> String {
     out
 }
 
-/// Top-level structs, and the nested ones whose name is theirs alone in the folder.
+/// Re-exports top-level structs, and nested ones whose name is unique in the directory.
 fn reexports(messages: &[Message]) -> Result<String> {
     let mut count: BTreeMap<&str, usize> = BTreeMap::new();
     for name in messages.iter().flat_map(|message| message.structs.keys()) {

@@ -1,4 +1,4 @@
-//! One schema as a Rust module: structs, their defaults, and how they are read and written.
+//! Generates a Rust module from one schema: structs, defaults, encoding and decoding.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail};
 
 use super::schema::{Field, Message, Type, Versions};
 
-/// What stands at the top of each generated file.
+/// The header of each generated file.
 pub(super) const BANNER: &str = "// Written by `cargo xtask codegen`; changes belong there.\n";
 
 /// The whole module of a message.
@@ -64,7 +64,7 @@ pub(super) fn message(message: &Message) -> Result<String> {
     Ok(out + &body)
 }
 
-/// What `kafka-protocol` has a type of its own for, by Kafka's `entityType`.
+/// The `kafka-protocol` newtypes, by Kafka's `entityType`.
 const ENTITIES: &[(&str, &str)] = &[
     ("brokerId", "BrokerId"),
     ("groupId", "GroupId"),
@@ -129,7 +129,7 @@ fn setters(out: &mut String, name: &str, fields: &[Field]) -> Result<()> {
     Ok(())
 }
 
-/// A byte in front tells whether the struct is there.
+/// Generates the codec of a nullable struct, which has a leading presence byte.
 fn nullable_struct(out: &mut String, name: &str) -> Result<()> {
     writeln!(
         out,
@@ -195,7 +195,7 @@ fn write_fn(out: &mut String, message: &Message, name: &str, fields: &[Field]) -
     Ok(())
 }
 
-/// Refuses to lose a field which the version cannot carry, unless Kafka says that it may go.
+/// Generates an error for a set field that the version lacks, unless the field is ignorable.
 fn missing(out: &mut String, name: &str, field: &Field) -> Result<()> {
     if field.ignorable {
         return Ok(());
@@ -261,8 +261,7 @@ fn tags(tagged: &[&Field], message: &Message) -> Result<String> {
         let guard = condition.map_or_else(String::new, |condition| format!(" if {condition}"));
         writeln!(arms, "{tag}{guard} => value.{} = Field::read(field, form)?,", snake(&field.name))?;
     }
-    // Kafka refuses a tag that it knows of another version, and ignores those that it does not
-    // know.
+    // Kafka rejects a known tag in the wrong version, and ignores unknown tags.
     if !guarded.is_empty() {
         let tags = guarded.join(", ");
         let error = "SchemaError::TagNotInVersion { tag, version: form.version }";
@@ -273,7 +272,7 @@ fn tags(tagged: &[&Field], message: &Message) -> Result<String> {
     ))
 }
 
-/// The test that a version has the field; `None` when each valid version does.
+/// Returns the condition for a version to have the field, or `None` if all valid versions do.
 fn condition(versions: Versions, valid: Versions) -> Option<String> {
     match (versions.min > valid.min, versions.max < valid.max) {
         (false, false) => None,
@@ -295,7 +294,7 @@ fn about(field: &Field, message: &Message) -> String {
     out + "."
 }
 
-/// A range of versions as far as the message has them.
+/// Formats a version range, clipped to the message's versions.
 fn clipped(versions: Versions, valid: Versions) -> String {
     let versions = if versions.max > valid.max { Versions { max: valid.max, ..versions } } else { versions };
     versions.to_string()
@@ -340,7 +339,7 @@ fn plain_type(field: &Field, kind: &Type) -> Result<String> {
     })
 }
 
-/// What a field starts with: Kafka's default.
+/// Returns the expression for Kafka's default of a field.
 fn default(field: &Field) -> Result<String> {
     if is_nullable(field) {
         return match field.default.as_deref() {
@@ -353,7 +352,7 @@ fn default(field: &Field) -> Result<String> {
     value_default(field)
 }
 
-/// What a field starts with where it is not null.
+/// Returns the expression for a field's non-null default.
 fn value_default(field: &Field) -> Result<String> {
     if let (Type::Primitive(_), Some(entity)) = (&field.kind, entity(field)) {
         return Ok(match field.default.as_deref() {
@@ -403,7 +402,7 @@ fn number(text: &str) -> Result<i64> {
     }
 }
 
-/// The test that a field has another value than its default.
+/// Returns the condition for a field to differ from its default.
 fn is_set(field: &Field) -> Result<String> {
     let name = snake(&field.name);
     if is_nullable(field) && default(field)? == "None" {

@@ -30,7 +30,7 @@ pub(super) struct Field {
     pub(super) tag: Option<u32>,
     pub(super) ignorable: bool,
     pub(super) default: Option<String>,
-    /// What a field of a request or response names, such as `topicName`.
+    /// The `entityType` of a request or response field, such as `topicName`.
     pub(super) entity: Option<String>,
     /// Whether a nullable field starts as null.
     pub(super) starts_null: bool,
@@ -38,7 +38,7 @@ pub(super) struct Field {
     pub(super) never_compact: bool,
 }
 
-/// What a field holds.
+/// A field's type.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Type {
     Primitive(String),
@@ -109,8 +109,7 @@ pub(super) fn parse(text: &str) -> Result<Option<Message>> {
     let kind = string(&json, "type")?.to_owned();
     if !is_request_or_response(&kind) {
         for field in structs.values_mut().flatten().chain(&mut fields) {
-            // What Kafka writes for itself has neither types for what is named, nor empty values
-            // where null may stand.
+            // Internal records use no entity newtypes, and their nullable fields default to null.
             field.entity = None;
             field.starts_null = true;
         }
@@ -136,8 +135,7 @@ impl Message {
         is_request_or_response(&self.kind)
     }
 
-    /// Takes over the versions before its own first one from an older schema of the same message,
-    /// and the fields that only they have.
+    /// Merges in the earlier versions and removed fields of an older schema of the same message.
     pub(super) fn reach_back(&mut self, mut old: Self) {
         self.versions.min = self.versions.min.min(old.versions.min);
         add_dropped(&mut self.fields, old.fields);
@@ -147,7 +145,7 @@ impl Message {
     }
 }
 
-/// Adds the fields that are not there any more, each behind the one that it stood behind.
+/// Inserts each removed field after its former predecessor.
 fn add_dropped(fields: &mut Vec<Field>, old: Vec<Field>) {
     let mut next = 0;
     for field in old {
@@ -210,7 +208,7 @@ fn kind(text: &str) -> Type {
 }
 
 impl Type {
-    /// The struct that a field holds, alone or in an array.
+    /// Returns the name of the struct type, or of the array's element struct.
     pub(super) fn struct_name(&self) -> Option<&str> {
         match self {
             Self::Primitive(_) => None,
@@ -224,8 +222,7 @@ fn string<'a>(json: &'a Value, key: &str) -> Result<&'a str> {
     json[key].as_str().ok_or_else(|| anyhow!("no {key:?}"))
 }
 
-/// No string in a schema holds `//` except in words about URLs, which stand behind a quote on the
-/// same line.
+/// Removes whole-line comments only, because strings may contain `//` in URLs.
 fn without_comments(text: &str) -> String {
     text.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
 }

@@ -1,4 +1,4 @@
-//! The program, for whoever wants nothing else: a static binary in a tarball.
+//! Packages the standalone static binary as a tarball.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,28 +8,28 @@ use anyhow::{Context as _, ensure};
 
 use super::{Release, call, cargo};
 
-/// Without the first two a binary asks for the C library of the machine that it is built on, and is
-/// moved about in memory when it starts. The third is what the profile says. Cargo forgets that for
-/// a package of which the profile says more, and leaves four megabytes of names in it.
+/// The first two flags link libc statically and avoid relocations at startup. The third repeats the
+/// profile's `strip`, which Cargo drops for a package with profile overrides, leaving 4 MB of
+/// symbols.
 const FLAGS: &str = "-C target-feature=+crt-static -C relocation-model=static -C strip=symbols";
 
-/// How large the program may become, in bytes.
+/// The maximum binary size, in bytes.
 const MOST: u64 = 25_000_000;
 
-/// Builds the program for this machine's kind.
+/// Builds the binary for the host platform.
 pub(super) fn build(root: &Path) -> anyhow::Result<PathBuf> {
     let target = host()?;
     let mut build = cargo(root);
     build.args(["build", "--locked", "--profile", "dist", "--package", "klamm-cli", "--target", &target]);
     if target.contains("linux") {
-        // With a target named, these are not for programs that run during the build.
+        // With an explicit target, these flags do not apply to build scripts.
         build.env_remove("RUSTFLAGS").env_remove("CARGO_ENCODED_RUSTFLAGS");
         build.env(format!("CARGO_TARGET_{}_RUSTFLAGS", target.to_uppercase().replace('-', "_")), FLAGS);
     }
     call(&mut build)?;
     let program = root.join("target").join(&target).join("dist/klamm");
     let size = fs::metadata(&program)?.len();
-    ensure!(size <= MOST, "{} has {size} bytes, and is to have at most {MOST}", program.display());
+    ensure!(size <= MOST, "{} is {size} bytes, over the limit of {MOST}", program.display());
     Ok(program)
 }
 
@@ -44,14 +44,14 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
         fs::copy(release.root.join(file), inside.join(file)).with_context(|| file.to_owned())?;
     }
     let archive = release.dist.join(format!("{name}.tar.gz"));
-    // The same files make the same bytes.
+    // Make the archive reproducible.
     let mut tar = Command::new("tar");
     tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--mtime=2000-01-01 00:00Z"]);
     tar.args(["--use-compress-program=gzip -9n", "--create", "--file"]).arg(archive);
     call(tar.arg("--directory").arg(folder.path()).arg(name))
 }
 
-/// What the compiler builds for when it is told nothing.
+/// Returns the host target triple.
 fn host() -> anyhow::Result<String> {
     let output = Command::new("rustc").arg("-vV").output().context("rustc")?;
     let text = String::from_utf8(output.stdout)?;

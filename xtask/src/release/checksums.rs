@@ -6,10 +6,10 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-/// Where they stand, as `sha256sum --check` reads them.
+/// The checksum file, in the format of `sha256sum --check`.
 pub(super) const FILE: &str = "SHA256SUMS";
 
-/// Writes them for each file below `dist`.
+/// Writes the checksums of all files under `dist`.
 pub(super) fn write(dist: &Path) -> anyhow::Result<()> {
     let mut files = Vec::new();
     list(dist, dist, &mut files)?;

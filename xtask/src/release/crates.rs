@@ -1,4 +1,4 @@
-//! The crates, as a registry takes them.
+//! Packages the crates for a registry.
 
 use std::fs;
 
@@ -22,12 +22,12 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Builds each crate from what was packed, and asks for everything that a registry asks for.
+/// Builds each packaged crate and runs the registry's checks, with `cargo publish --dry-run`.
 pub(super) fn verify(release: &Release) -> anyhow::Result<()> {
     call(cargo(&release.root).args(["publish", "--workspace", "--locked", "--dry-run"]))
 }
 
-/// The packages whose manifests do not say `publish = false`.
+/// Lists the packages without `publish = false`.
 fn published(release: &Release) -> anyhow::Result<Vec<String>> {
     let metadata =
         cargo(&release.root).args(["metadata", "--locked", "--no-deps", "--format-version=1"]).output()?;

@@ -1,4 +1,4 @@
-//! The container image's folder: its recipe, and the program.
+//! The container build context: the `Containerfile` and the binary.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! The Java package: jars with the program, the sources and the Javadoc, in a Maven repository.
+//! The Java package: jars with the binary, sources and Javadoc, in a Maven repository.
 
 use std::fs;
 
@@ -6,7 +6,7 @@ use klamm_tests::java;
 
 use super::{Release, call};
 
-/// Writes the repository `maven/`, from which a build takes the package, or another repository.
+/// Writes the Maven repository `maven/`.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     let binaries = tempfile::tempdir()?;
     let platform = format!("{}-{}", std::env::consts::OS, std::env::consts::ARCH);

@@ -1,4 +1,4 @@
-//! The JavaScript package, and one with the program that it takes along on this kind of machine.
+//! The JavaScript package, and its platform-specific binary package.
 
 use std::process::Command;
 
@@ -23,7 +23,7 @@ pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// This kind of machine, as Node calls it.
+/// Returns Node's name for the host platform.
 fn machine() -> String {
     let system = if cfg!(target_os = "macos") { "darwin" } else { std::env::consts::OS };
     let processor = match std::env::consts::ARCH {

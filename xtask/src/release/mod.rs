@@ -1,7 +1,7 @@
-//! `cargo xtask release`: writes `dist/`, all that a release hands out.
+//! `cargo xtask release`: builds all release artifacts into `dist/`.
 //!
-//! Each file is made by the tools of those who use it, and passes the checks of the place where it
-//! would be published. Nothing is published here.
+//! Each artifact is built with its ecosystem's tools and must pass its registry's checks. Nothing
+//! is published.
 
 mod binary;
 mod checksums;
@@ -21,36 +21,36 @@ use klamm_tests::{install, workspace};
 
 use crate::studio;
 
-/// What a release is made of.
+/// Arguments of `cargo xtask release`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    /// Pack this klamm instead of building one
+    /// Package this klamm binary instead of building one
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Where to write; what is there is deleted
+    /// Output directory; its contents are deleted
     #[arg(long, value_name = "DIR", default_value = "dist")]
     to: PathBuf,
-    /// Then build each crate as a registry has it, and install everything in empty projects, from
-    /// its sources too: an hour on two cores
+    /// Also verify each packaged crate and install everything in empty projects, including from
+    /// source (an hour on two cores)
     #[arg(long)]
     check: bool,
 }
 
-/// What the parts of a release are made from.
+/// The inputs shared by all packaging steps.
 #[derive(Debug)]
 struct Release {
     /// The repository.
     root: PathBuf,
-    /// The folder that is written.
+    /// The output directory.
     dist: PathBuf,
-    /// The program.
+    /// The `klamm` binary.
     binary: PathBuf,
-    /// The version of everything.
+    /// The version of all artifacts.
     version: &'static str,
 }
 
 impl Release {
-    /// What has been written with this ending so far.
+    /// Lists the artifacts with this extension.
     fn files(&self, ending: &str) -> anyhow::Result<Vec<PathBuf>> {
         let files = fs::read_dir(&self.dist)?.map(|entry| Ok(entry?.path()));
         let files: Vec<PathBuf> = files.collect::<anyhow::Result<_>>()?;
@@ -83,36 +83,39 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         crates::verify(&release)?;
         install::everything(&release.dist)?;
     }
-    eprintln!("==> {} is written", release.dist.display());
+    eprintln!("==> wrote {}", release.dist.display());
     Ok(())
 }
 
-/// Makes a folder anew. Only one that was written here, or is empty, is deleted.
+/// Recreates the output directory. Deletes it only if it is empty or contains a previous release.
 fn empty(dist: &Path) -> anyhow::Result<()> {
     let is_other =
         dist.is_dir() && !dist.join(checksums::FILE).exists() && fs::read_dir(dist)?.next().is_some();
     if is_other {
-        bail!("{} holds something that is no release; name another folder with --to", dist.display());
+        bail!(
+            "{} contains files that are not from a release; choose another directory with --to",
+            dist.display()
+        );
     }
     if dist.exists() {
         fs::remove_dir_all(dist)?;
     }
     fs::create_dir_all(dist)?;
-    // Should the release fail halfway, the next one may still delete it.
+    // Mark the directory now, so that the next run can delete it if this one fails.
     fs::write(dist.join(checksums::FILE), "")?;
     Ok(())
 }
 
-/// Runs a command, and says which one failed.
+/// Runs a command, and includes it in the error if it fails.
 fn call(command: &mut Command) -> anyhow::Result<()> {
     let line = format!("{command:?}");
     eprintln!("==> {line}");
     let status = command.status().with_context(|| line.clone())?;
-    if status.success() { Ok(()) } else { bail!("{line} ended with {status}") }
+    if status.success() { Ok(()) } else { bail!("{line} failed with {status}") }
 }
 
-/// `cargo` in the workspace, as the one that runs this program. Whatever folder it was told to
-/// build in, what it makes for a release is in `target`.
+/// Returns a command for the current `cargo` in the workspace, with the target directory forced to
+/// `target`.
 fn cargo(root: &Path) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(root).env("CARGO_TARGET_DIR", root.join("target"));

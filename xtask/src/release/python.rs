@@ -1,10 +1,10 @@
-//! The Python package: a wheel with the program inside.
+//! The Python package: a wheel that bundles the binary.
 
 use std::process::Command;
 
 use super::{Release, call};
 
-/// Writes `klamm-VERSION-py3-none-PLATFORM.whl`, as an index of packages takes it.
+/// Writes `klamm-VERSION-py3-none-PLATFORM.whl`.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {
     let tools = release.root.join("target/release-tools/python");
     let python = tools.join("bin/python");

@@ -1,11 +1,11 @@
-//! The version of a release: everything in it has the same.
+//! Checks that all packages of a release have the same version.
 
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 
-/// Where a package of another language says its version, and what stands before it.
+/// Each non-Rust manifest, and the text that precedes its version.
 const MANIFESTS: &[(&str, &str)] = &[
     ("packages/go/binary.go", "const Version = \""),
     ("packages/java/pom.xml", "\n  <version>"),
@@ -13,13 +13,15 @@ const MANIFESTS: &[(&str, &str)] = &[
     ("packages/python/pyproject.toml", "\nversion = \""),
 ];
 
-/// Finds packages that have another version than the binary: they would refuse it, or warn of it.
+/// Fails if a package's version differs from the binary's, since the package would reject the
+/// binary or warn.
 pub(super) fn agree(root: &Path, version: &str) -> anyhow::Result<()> {
     for (manifest, before) in MANIFESTS {
         let text = fs::read_to_string(root.join(manifest)).with_context(|| (*manifest).to_owned())?;
-        let (_, after) = text.split_once(before).with_context(|| format!("{manifest} says no version"))?;
+        let (_, after) =
+            text.split_once(before).with_context(|| format!("no version found in {manifest}"))?;
         let its = after.split(['"', '<']).next().unwrap_or_default();
-        ensure!(its == version, "{manifest} is of version {its}, and klamm of {version}");
+        ensure!(its == version, "{manifest} has version {its}, but klamm has version {version}");
     }
     Ok(())
 }
@@ -33,6 +35,6 @@ mod tests {
         let root = klamm_tests::workspace::root();
         agree(&root, env!("CARGO_PKG_VERSION")).unwrap();
         let error = agree(&root, "9.9.9").unwrap_err().to_string();
-        assert!(error.ends_with("and klamm of 9.9.9"), "{error}");
+        assert!(error.ends_with("but klamm has version 9.9.9"), "{error}");
     }
 }

@@ -1,4 +1,4 @@
-//! Chromium, driven by Playwright: what a person sees of the pages that klamm writes.
+//! Browser tests of the web UI and HTML reports, using Playwright and Chromium.
 
 use std::path::Path;
 use std::process::Command;
@@ -11,79 +11,82 @@ use crate::{PATIENCE, clients, process, toolchain, workspace};
 /// The programs that have to be on `PATH`.
 pub const PROGRAMS: [&str; 3] = ["chromium", "node", "npm"];
 
-/// Runs `tests/browser/page.js` over a scenario's page, and the JSON of the same run; gives back
-/// its last line, which begins with `OK`.
+/// Runs `tests/browser/page.js` on a scenario's HTML report and the JSON of the same run. Returns
+/// the script's `OK` line.
 ///
 /// # Errors
-/// When a program is missing, or the page shows anything else than the JSON says; with the end of
-/// the script's output.
+///
+/// Fails if a program is missing or the report differs from the JSON. The error includes the
+/// output's tail.
 pub fn step_through(page: &Path, json: &Path) -> Result<String> {
     run("page", &[page, json])
 }
 
-/// Runs `tests/browser/engine.js`: the engine in a page, against what the command printed of the
-/// scenarios below `root`; gives back its last line, which begins with `OK`.
+/// Runs `tests/browser/engine.js`, which compares the WebAssembly engine with the CLI's output for
+/// the scenarios under `root`. Returns the script's `OK` line.
 ///
 /// # Errors
-/// When a program is missing, or the engine tells anything else than the command; with the end of
-/// the script's output.
+///
+/// Fails if a program is missing or the results differ. The error includes the output's tail.
 pub fn run_scenarios(module: &Path, root: &Path, json: &Path) -> Result<String> {
     run("engine", &[module, root, json])
 }
 
-/// Runs `tests/browser/studio.js`, which uses the studio as a person does and writes what was
-/// played there to `mine`; gives back its last line, which is `OK`.
+/// Runs `tests/browser/studio.js`, which operates the studio and saves the resulting scenario to
+/// `mine`. Returns the script's `OK` line.
 ///
 /// # Errors
-/// When a program is missing, or the page does anything else than it should; with the end of the
-/// script's output.
+///
+/// Fails if a program is missing or a check fails. The error includes the output's tail.
 pub fn learn(page: &Path, mine: &Path) -> Result<String> {
     run("studio", &[page, mine])
 }
 
-/// Runs `tests/browser/stage.js`, which looks at what the studio shows of a cluster; gives back its
-/// last line, which is `OK`.
+/// Runs `tests/browser/stage.js`, which checks the studio's cluster view. Returns the script's `OK`
+/// line.
 ///
 /// # Errors
-/// When a program is missing, or the page shows anything else than it should; with the end of the
-/// script's output.
+///
+/// Fails if a program is missing or a check fails. The error includes the output's tail.
 pub fn watch(page: &Path) -> Result<String> {
     run("stage", &[page])
 }
 
-/// Runs `tests/browser/served.js`, which follows a cluster of this `klamm` in its page; gives back
-/// its last line, which is `OK`.
+/// Runs `tests/browser/served.js`, which watches a live cluster of this `klamm` binary in the web
+/// UI. Returns the script's `OK` line.
 ///
 /// # Errors
-/// As [`learn`].
+///
+/// Fails if a program is missing or a check fails.
 pub fn follow(klamm: &Path, page: &Path) -> Result<String> {
     run("served", &[klamm, page])
 }
 
-/// Runs `tests/browser/recorded.js`, which looks at a recorded run; gives back its last line, which
-/// is `OK`.
+/// Runs `tests/browser/recorded.js`, which views a recording. Returns the script's `OK` line.
 ///
 /// # Errors
-/// As [`learn`].
+///
+/// Fails if a program is missing or a check fails.
 pub fn look_back(page: &Path, recording: &Path) -> Result<String> {
     run("recorded", &[page, recording])
 }
 
-/// Runs `tests/browser/report.js`, which opens the page that a failing test has left; gives back
-/// its last line, which is `OK`.
+/// Runs `tests/browser/report.js`, which opens a failed test's HTML report. Returns the script's
+/// `OK` line.
 ///
 /// # Errors
-/// As [`learn`].
+///
+/// Fails if a program is missing or a check fails.
 pub fn open_report(page: &Path) -> Result<String> {
     run("report", &[page])
 }
 
-/// Runs `tests/browser/course.js`, which takes the course in the site as a person does; gives back
-/// its last line, which is `OK`.
+/// Runs `tests/browser/course.js`, which steps through the site's course. Returns the script's `OK`
+/// line.
 ///
 /// # Errors
-/// When a program is missing, or a page does anything else than it should; with the end of the
-/// script's output.
+///
+/// Fails if a program is missing or a check fails. The error includes the output's tail.
 pub fn take_course(site: &Path) -> Result<String> {
     run("course", &[site])
 }

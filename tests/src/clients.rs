@@ -1,5 +1,4 @@
-//! Other people's clients, each a program in `tests/clients`: how it is installed, started and
-//! judged.
+//! Installs and runs the third-party client programs in `tests/clients`, and checks their results.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,24 +8,25 @@ use anyhow::{Context, Result, bail};
 
 use crate::{java, process, toolchain, workspace};
 
-/// How long one program may take. It gives up by itself a little earlier, with a better message.
+/// The timeout for one program. The program times out slightly earlier by itself, with a better
+/// message.
 pub const DEADLINE: Duration = Duration::from_secs(440);
 
-/// The variable that says after how many seconds a program gives up, and what it says here. By
-/// itself, a program gives up after 200.
+/// The environment variable for a program's own timeout in seconds (default 200), and the value
+/// used here.
 const GIVES_UP: (&str, &str) = ("KLAMM_CLIENT_DEADLINE", "400");
 
-/// How long installing one language's packages may take. librdkafka is compiled, beside other
-/// tests.
+/// The timeout for installing one language's packages, which may compile librdkafka while other
+/// tests run.
 const INSTALL: Duration = Duration::from_secs(900);
 
 /// A client program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Client {
-    /// Its name, as `--only` takes it and as its last line gives it.
+    /// The name used by `--only` and in the program's last output line.
     pub name: &'static str,
     language: Language,
-    /// What is started: a main class, a script, or a binary.
+    /// The main class, script or binary.
     program: &'static str,
 }
 
@@ -41,7 +41,7 @@ enum Language {
 }
 
 impl Language {
-    /// Where its packages are under the cache.
+    /// Returns the cache subdirectory for this language's packages.
     fn home(self) -> &'static str {
         match self {
             Self::Go => "go",
@@ -54,7 +54,7 @@ impl Language {
     }
 }
 
-/// Every client program there is.
+/// All client programs.
 pub const CLIENTS: [Client; 11] = [
     Client { name: "kcat", language: Language::Kcat, program: "kcat.py" },
     Client { name: "confluent-kafka", language: Language::Python, program: "confluent.py" },
@@ -69,18 +69,19 @@ pub const CLIENTS: [Client; 11] = [
     Client { name: "rdkafka", language: Language::Rust, program: "rdkafka" },
 ];
 
-/// The program called `name`.
+/// Finds a client program by name.
 ///
 /// # Errors
-/// When there is none; the error lists those there are.
+///
+/// Fails if the name is unknown. The error lists the valid names.
 pub fn find(name: &str) -> Result<Client> {
     let names = || CLIENTS.map(|client| client.name).join(", ");
     let found = CLIENTS.into_iter().find(|client| client.name == name);
-    found.with_context(|| format!("no client program is called `{name}`; there are {}", names()))
+    found.with_context(|| format!("unknown client program `{name}`; expected one of: {}", names()))
 }
 
 impl Client {
-    /// The programs that have to be on `PATH`, and the libraries, as [`toolchain::has`] takes them.
+    /// Returns the required programs and libraries, in the format of [`toolchain::has`].
     pub fn toolchain(self) -> &'static [&'static str] {
         match self.language {
             Language::Go => &["go"],
@@ -92,18 +93,18 @@ impl Client {
         }
     }
 
-    /// Installs and builds what the program needs; quick when that was done before.
+    /// Installs and builds the program's dependencies. The result is cached.
     ///
     /// # Errors
-    /// When a toolchain is missing or an installation fails.
+    ///
+    /// Fails if a toolchain is missing or an installation fails.
     pub fn prepare(self) -> Result<()> {
         if let Some(program) = toolchain::missing(self.toolchain()) {
             bail!("`{program}` is not installed");
         }
         let cache = workspace::cache();
         std::fs::create_dir_all(&cache)?;
-        // Tests run side by side, in processes of their own too: one installation of a language at
-        // a time.
+        // Tests run in parallel, also across processes, so lock each language's installation.
         let lock = std::fs::File::create(cache.join(format!("{}.lock", self.language.home())))?;
         lock.lock()?;
         match self.language {
@@ -116,28 +117,31 @@ impl Client {
         .with_context(|| format!("cannot prepare {}", self.name))
     }
 
-    /// The command that runs the program against `bootstrap` (`host:port,…`).
+    /// Returns the command that runs the program against `bootstrap` (`host:port,…`).
     ///
     /// # Errors
-    /// When Kafka's class path cannot be resolved.
+    ///
+    /// Fails if Kafka's class path cannot be resolved.
     pub fn command(self, bootstrap: &str) -> Result<Command> {
         command(self.language, self.program, bootstrap)
     }
 
-    /// Prepares and runs the program; gives back its last line, which begins with `OK`.
+    /// Prepares and runs the program, and returns its final `OK` line.
     ///
     /// # Errors
-    /// When it cannot be prepared, is not done by the deadline, or says anything but `OK`; with the
-    /// end of its output.
+    ///
+    /// Fails if preparation fails, or the program times out or does not print `OK`. The error
+    /// includes the output's tail.
     pub fn run(self, bootstrap: &str) -> Result<String> {
         self.run_with(bootstrap, &[])
     }
 
-    /// As [`Client::run`], with environment variables: `KLAMM_CLIENT_KEEP=1` leaves topics and
-    /// groups behind.
+    /// Like [`Client::run`], with environment variables. `KLAMM_CLIENT_KEEP=1` keeps topics and
+    /// groups.
     ///
     /// # Errors
-    /// As [`Client::run`].
+    ///
+    /// See [`Client::run`].
     pub fn run_with(self, bootstrap: &str, environment: &[(&str, &str)]) -> Result<String> {
         self.prepare()?;
         let started = Instant::now();
@@ -150,20 +154,22 @@ impl Client {
     }
 }
 
-/// Prepares and starts a program that is not one of [`CLIENTS`] but lies beside them:
-/// `JavaFailover` and the like.
+/// Prepares and starts an extra program, such as `JavaFailover`, that shares the toolchain of one
+/// of [`CLIENTS`].
 ///
 /// # Errors
-/// As [`Client::prepare`].
+///
+/// See [`Client::prepare`].
 pub fn start_beside(neighbour: &str, program: &'static str, arguments: &[&str]) -> Result<process::Running> {
     start_beside_with(neighbour, program, arguments, &[])
 }
 
-/// As [`start_beside`], with environment variables: `KLAMM_CLIENT_DEADLINE` says after how many
-/// seconds it gives up.
+/// Starts an extra program with environment variables. `KLAMM_CLIENT_DEADLINE` sets its timeout in
+/// seconds.
 ///
 /// # Errors
-/// As [`Client::prepare`].
+///
+/// See [`Client::prepare`].
 pub fn start_beside_with(
     neighbour: &str,
     program: &'static str,
@@ -178,17 +184,18 @@ pub fn start_beside_with(
     process::Running::start(&format!("{program}-{}", unique()), command, &workspace::cache().join("logs"))
 }
 
-/// Reads the verdict of a program that has ended: its last line, unless that is anything but `OK`.
+/// Returns the final `OK` line of a finished program.
 ///
 /// # Errors
-/// When it says anything but `OK`; with the end of its output.
+///
+/// Fails if the program failed or its last line is not `OK`. The error includes the output's tail.
 pub fn judge(name: &str, finished: &process::Finished, elapsed: Duration) -> Result<String> {
     let line = finished.stdout.lines().last().unwrap_or_default().to_owned();
     if finished.status.success() && (line == "OK" || line.starts_with("OK ")) {
         return Ok(line);
     }
     bail!(
-        "{name} ended with {} after {elapsed:.1?}: {line}\n{}\n{}",
+        "{name} failed with {} after {elapsed:.1?}: {line}\n{}\n{}",
         finished.status,
         process::tail(&finished.stdout),
         process::tail(&finished.stderr)
@@ -207,8 +214,7 @@ fn command(language: Language, program: &str, bootstrap: &str) -> Result<Command
         Language::Node => {
             let home = cache.join("node");
             let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "x64" };
-            // The pinned Node, where there is one for this machine: an older one of the system's
-            // own has no zstd.
+            // Prefer the pinned Node if this platform has one: older system versions lack zstd.
             let pinned = home.join(format!("node_modules/node-linux-{arch}/bin/node"));
             let mut node = Command::new(if pinned.exists() { pinned } else { "node".into() });
             node.arg("--no-warnings").arg(home.join(program));
@@ -228,17 +234,18 @@ fn command(language: Language, program: &str, bootstrap: &str) -> Result<Command
     Ok(command)
 }
 
-/// Distinguishes runs of one program in one log folder.
+/// Returns a unique suffix for log file names.
 pub(crate) fn unique() -> String {
     static COUNT: std::sync::atomic::AtomicU32 = std::sync::atomic::AtomicU32::new(0);
     let count = COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
     format!("{}-{count}", std::process::id())
 }
 
-/// Runs `install` unless the last run was for the same content of `sources`.
+/// Runs `install` unless `sources` are unchanged since the last run.
 ///
 /// # Errors
-/// When a source cannot be read, or `install` fails.
+///
+/// Fails if a source cannot be read or `install` fails.
 pub fn once(stamp: &Path, sources: &[PathBuf], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let mut wanted = String::new();
     for source in sources {
@@ -256,7 +263,7 @@ fn run(name: &str, command: Command) -> Result<()> {
     process::run(name, command, &workspace::cache().join("logs"), INSTALL).map(drop)
 }
 
-/// A virtual environment with the pinned packages.
+/// Creates a virtual environment with the pinned packages.
 fn python() -> Result<()> {
     let (home, requirements) =
         (workspace::cache().join("python"), workspace::clients().join("python/requirements.txt"));
@@ -270,7 +277,7 @@ fn python() -> Result<()> {
     })
 }
 
-/// Both Go programs; Go's own cache makes this quick the second time.
+/// Builds the Go programs. Go's build cache makes repeated builds fast.
 fn go() -> Result<()> {
     let home = workspace::cache().join("go");
     std::fs::create_dir_all(&home)?;
@@ -289,8 +296,8 @@ fn node() -> Result<()> {
     npm(&workspace::clients().join("node"), &workspace::cache().join("node"))
 }
 
-/// Copies the scripts in `sources` to `home`, beside their packages, since Node looks for packages
-/// where the script lies.
+/// Copies the scripts in `sources` to `home` and installs their packages there, since Node resolves
+/// packages relative to the script.
 pub(crate) fn npm(sources: &Path, home: &Path) -> Result<()> {
     std::fs::create_dir_all(home)?;
     for entry in std::fs::read_dir(sources)? {
@@ -307,12 +314,12 @@ pub(crate) fn npm(sources: &Path, home: &Path) -> Result<()> {
     })
 }
 
-/// A Cargo project of its own: librdkafka's C sources are nobody else's business.
+/// Builds the Rust client, a separate Cargo project that keeps librdkafka out of the workspace.
 fn rust() -> Result<()> {
     let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     build.args(["build", "--quiet", "--locked", "--target-dir"]).arg(workspace::cache().join("rust"));
     build.current_dir(workspace::clients().join("rust"));
-    // librdkafka's sources are there sooner when nobody makes them quick.
+    // librdkafka compiles faster without optimization.
     build.envs([("CFLAGS", "-O0"), ("CXXFLAGS", "-O0")]);
     run("cargo", build)
 }

@@ -1,4 +1,4 @@
-//! klamm's engine for web pages, as WebAssembly.
+//! Builds klamm's WebAssembly engine for the web UI.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -7,13 +7,14 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::workspace;
 
-/// What it is compiled for.
+/// The compilation target.
 pub const TARGET: &str = "wasm32-unknown-unknown";
 
-/// Sees to it that the compiler has the target.
+/// Installs the compilation target if it is missing.
 ///
 /// # Errors
-/// When it has not, and cannot get it.
+///
+/// Fails if the target cannot be installed.
 pub fn add_target() -> Result<()> {
     let sysroot = Command::new("rustc").args(["--print", "sysroot"]).output().context("rustc")?;
     let sysroot = String::from_utf8(sysroot.stdout)?;
@@ -23,32 +24,33 @@ pub fn add_target() -> Result<()> {
     let added = Command::new("rustup").args(["target", "add", TARGET]).status();
     ensure!(
         added.is_ok_and(|status| status.success()),
-        "the compiler lacks the target {TARGET}, and `rustup target add {TARGET}` does not bring it"
+        "the Rust target {TARGET} is missing, and `rustup target add {TARGET}` failed"
     );
     Ok(())
 }
 
-/// For whom the engine is built: the name of its profile, and of its folder in `target`.
+/// A build variant: the Cargo profile and the output directory under `target`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Audience {
     profile: &'static str,
     folder: &'static str,
 }
 
-/// Those who download it: it is small.
+/// The release build, optimized for download size.
 pub const READERS: Audience = Audience { profile: "page", folder: "studio" };
-/// Tests: it is there sooner.
+/// The test build, which compiles faster.
 pub const TESTS: Audience = Audience { profile: "page-test", folder: "studio-test" };
 
-/// Builds the engine, and returns where it is: `klamm.wasm` in the audience's folder.
+/// Builds the engine and returns the path of `klamm.wasm`.
 ///
 /// # Errors
-/// When it does not compile.
+///
+/// Fails if compilation fails.
 pub fn build(audience: Audience) -> Result<PathBuf> {
     add_target()?;
     let root = workspace::root();
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // Only here is it a module by itself. Elsewhere the crate is a library like any other.
+    // The crate is a `cdylib` only here. Elsewhere it is a regular library.
     cargo.args(["rustc", "--locked", "--package", "klamm-wasm", "--lib", "--crate-type", "cdylib"]);
     cargo.args([
         "--target",
@@ -57,7 +59,7 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
         audience.profile,
         "--message-format=json-render-diagnostics",
     ]);
-    // Else the linker leaves room for larger numbers than there are: a fifteenth of the module.
+    // Without this the linker pads relocations, which take up a fifteenth of the module.
     cargo.args(["--", "-C", "link-arg=--compress-relocations"]);
     let built = cargo.current_dir(&root).stderr(Stdio::inherit()).output().context("cargo")?;
     ensure!(built.status.success(), "klamm-wasm does not build for {TARGET}");
@@ -66,7 +68,7 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
         let files = message["filenames"].as_array()?.iter().filter_map(|file| file.as_str());
         files.map(PathBuf::from).find(|file| file.extension().is_some_and(|extension| extension == "wasm"))
     });
-    let module = module.context("cargo told of no module")?;
+    let module = module.context("cargo reported no .wasm artifact")?;
     let folder = root.join("target").join(audience.folder);
     std::fs::create_dir_all(&folder)?;
     let to = folder.join("klamm.wasm");
@@ -74,10 +76,9 @@ pub fn build(audience: Audience) -> Result<PathBuf> {
     Ok(to)
 }
 
-/// Puts a copy of `file` in the place of `old`. Whoever reads that meanwhile has all of one of
-/// them, and others may be doing the same.
+/// Atomically replaces `old` with a copy of `file`. Safe with concurrent readers and writers.
 fn replace(old: &Path, file: &Path) -> Result<()> {
-    let next = tempfile::NamedTempFile::new_in(old.parent().context("a file without a folder")?)?;
+    let next = tempfile::NamedTempFile::new_in(old.parent().context("the path has no parent directory")?)?;
     std::fs::copy(file, &next)?;
     Ok(next.into_temp_path().persist(old)?)
 }

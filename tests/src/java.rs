@@ -1,4 +1,4 @@
-//! Java: Apache Kafka's class path from Maven, and the program that stands on it.
+//! Resolves Apache Kafka's class path with Maven, and compiles and runs Java programs on it.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -11,17 +11,17 @@ use anyhow::{Context, Result};
 use crate::clients::once;
 use crate::{process, workspace};
 
-/// What has to be on `PATH` for anything here.
+/// The programs required on `PATH`.
 pub const PROGRAMS: [&str; 3] = ["java", "javac", "mvn"];
 
-/// One resolution at a time: two Mavens writing one file would tear it.
+/// Serializes Maven runs, which write to the same file.
 static RESOLVING: Mutex<()> = Mutex::new(());
 
-/// `mvn` in `packages/java`. All write to one folder there, so nobody else has it until the file is
-/// dropped.
+/// Returns an `mvn` command for `packages/java`, and a lock on its shared build directory.
 ///
 /// # Errors
-/// When the lock cannot be had.
+///
+/// Fails if the lock cannot be acquired.
 pub fn package() -> Result<(Command, File)> {
     std::fs::create_dir_all(workspace::cache())?;
     let lock = File::create(workspace::cache().join("package-java.lock"))?;
@@ -31,25 +31,27 @@ pub fn package() -> Result<(Command, File)> {
     Ok((maven, lock))
 }
 
-/// The class path of `tests/clients/java/pom.xml`: Kafka's client, tools and broker.
+/// Returns the class path of `tests/clients/java/pom.xml`: Kafka's client, tools and broker.
 ///
-/// Resolved by Maven once per content of the pom, then read from `tests/clients/.cache/java`.
+/// It is cached in `tests/clients/.cache/java` until the POM changes.
 ///
 /// # Errors
-/// When Maven is missing or cannot resolve.
+///
+/// Fails if Maven is missing or resolution fails.
 pub fn classpath() -> Result<String> {
     resolve("pom.xml", "classpath", None)
 }
 
-/// The same with another release of Kafka than the pom's, such as `3.9.1`.
+/// Returns the class path for another Kafka release, such as `3.9.1`.
 ///
 /// # Errors
-/// As [`classpath`].
+///
+/// See [`classpath`].
 pub fn classpath_of(release: &str) -> Result<String> {
     resolve("pom.xml", &format!("classpath-{release}"), Some(release))
 }
 
-/// The class path of a pom in `tests/clients/java`, kept in the file `name` of the cache.
+/// Resolves the class path of a POM in `tests/clients/java`, cached in the file `name`.
 fn resolve(pom: &str, name: &str, release: Option<&str>) -> Result<String> {
     let _one = RESOLVING.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let pom = workspace::clients().join("java").join(pom);
@@ -101,15 +103,16 @@ fn command_on(classpath: &str) -> Command {
     java
 }
 
-/// Where [`compile`] puts class files.
+/// Returns the output directory of [`compile`].
 fn classes() -> PathBuf {
     workspace::cache().join("java/classes")
 }
 
-/// Compiles `tests/clients/java/*.java`; quick when that was done before.
+/// Compiles `tests/clients/java/*.java`, unless unchanged.
 ///
 /// # Errors
-/// When javac is missing or finds fault.
+///
+/// Fails if javac is missing or compilation fails.
 pub fn compile() -> Result<()> {
     let folder = workspace::clients().join("java");
     let mut sources: Vec<PathBuf> = std::fs::read_dir(&folder)?

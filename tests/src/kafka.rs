@@ -1,5 +1,5 @@
-//! Apache Kafka itself, started from its Maven jars: the yardstick for the client programs,
-//! conformance and the bench.
+//! Runs Apache Kafka from its Maven jars, as the reference for client programs, conformance tests
+//! and benchmarks.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,24 +15,23 @@ use crate::{java, probe, wait_until};
 
 const CLUSTER_ID: &str = "klammTestCluster00000A";
 
-/// How to run Kafka. The default is three brokers tuned to start quickly; a benchmark wants its own
-/// `jvm` and `heap_mb`.
+/// Kafka cluster settings. The default is three brokers tuned for fast startup; benchmarks should
+/// set `jvm` and `heap_mb`.
 #[derive(Debug, Clone)]
 pub struct KafkaSettings {
-    /// How many nodes, each broker and controller at once (KRaft's combined mode).
+    /// The number of nodes, in KRaft combined mode (broker and controller).
     pub brokers: u16,
     /// The heap of each node, in MiB.
     pub heap_mb: u32,
-    /// Further options of the virtual machine.
+    /// Extra JVM options.
     pub jvm: Vec<String>,
-    /// Server properties laid over the ones every node gets.
+    /// Server properties that override the defaults.
     pub properties: BTreeMap<String, String>,
-    /// A user and their password, where the properties have everybody log in with PLAIN.
+    /// The user name and password, if the properties require SASL/PLAIN.
     pub user: Option<(&'static str, &'static str)>,
-    /// The folder for logs, properties and output; a temporary one that is deleted at the end when
-    /// `None`.
+    /// The directory for logs, properties and output. `None` uses a temporary directory.
     pub dir: Option<PathBuf>,
-    /// How long the cluster may take to be ready.
+    /// The startup timeout.
     pub deadline: Duration,
 }
 
@@ -61,11 +60,12 @@ pub struct ApacheKafka {
 }
 
 impl ApacheKafka {
-    /// Formats the storage, starts every node and waits until each knows all the others.
+    /// Formats the storage, starts all nodes and waits until each lists all brokers.
     ///
     /// # Errors
-    /// When Java or Maven is missing, or a node ends or is not ready by the deadline; the error
-    /// shows its last lines.
+    ///
+    /// Fails if Java or Maven is missing, or a node exits or times out. The error includes the
+    /// output's tail.
     pub fn start(settings: &KafkaSettings) -> Result<Self> {
         let temporary = match settings.dir {
             Some(_) => None,
@@ -74,7 +74,7 @@ impl ApacheKafka {
         let dir = match (&settings.dir, &temporary) {
             (Some(dir), _) => dir.clone(),
             (None, Some(temporary)) => temporary.path().to_path_buf(),
-            (None, None) => bail!("no folder for Kafka"),
+            (None, None) => bail!("no directory for Kafka"),
         };
         std::fs::create_dir_all(&dir)?;
         let class_path = java::classpath()?;
@@ -118,7 +118,7 @@ impl ApacheKafka {
         });
         if let Some(node) = ended.and_then(|index| self.nodes.get(index)) {
             bail!(
-                "a Kafka node ended:\n{}\n{}",
+                "a Kafka node exited:\n{}\n{}",
                 process::tail(&node.stdout()),
                 process::tail(&node.stderr())
             );
@@ -135,8 +135,8 @@ impl ApacheKafka {
         &self.bootstrap
     }
 
-    /// Where clients have to log in at node 1: its listener `LOGIN`. It has one if a property is
-    /// about it (`listener.name.login.…`).
+    /// Returns the address of node 1's SASL listener `LOGIN`, which exists if any
+    /// `listener.name.login.…` property is set.
     pub fn login(&self) -> Option<&str> {
         self.login.as_deref()
     }
@@ -151,13 +151,14 @@ impl ApacheKafka {
         log_dir(&self.dir, node)
     }
 
-    /// Stops every node with SIGTERM and waits for all of them.
+    /// Stops all nodes with SIGTERM and waits for them.
     ///
-    /// Without the others a combined-mode node cannot finish its controlled shutdown, so the last
-    /// ones are killed after a few seconds: nothing of the data outlives a test.
+    /// A combined-mode node cannot finish its controlled shutdown without the others, so the last
+    /// ones are killed after a few seconds. The data is discarded anyway.
     ///
     /// # Errors
-    /// When the operating system will not tell how a process ended.
+    ///
+    /// Fails if an exit status cannot be read.
     pub fn stop(mut self) -> Result<()> {
         let stopping: Vec<_> = self
             .nodes
@@ -171,14 +172,14 @@ impl ApacheKafka {
     }
 }
 
-/// Where a node listens.
+/// A node's listener ports.
 struct Ports {
     clients: u16,
     controller: u16,
     login: u16,
 }
 
-/// The ports of every node. All are held until all are known, so no two are equal.
+/// Allocates distinct ports for all nodes, by keeping each bound until all are known.
 fn free_ports(nodes: u16) -> Result<Vec<Ports>> {
     let bind = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
     let held = (0..nodes).map(|_| Ok([bind()?, bind()?, bind()?])).collect::<Result<Vec<_>>>()?;
@@ -189,7 +190,7 @@ fn free_ports(nodes: u16) -> Result<Vec<Ports>> {
     held.iter().map(ports).collect()
 }
 
-/// Whether there is a listener where clients have to log in.
+/// Returns whether a SASL listener is configured.
 fn has_login(settings: &KafkaSettings) -> bool {
     settings.properties.keys().any(|key| key.starts_with("listener.name.login."))
 }
@@ -254,8 +255,8 @@ fn properties(settings: &KafkaSettings, dir: &Path, node: u16, ports: &[Ports]) 
     })
 }
 
-/// Controllers elect one of them before an authorizer has read what it allows: it must know them
-/// for super users. So nodes log in to controllers.
+/// Controllers elect a leader before the authorizer has loaded its ACLs, so nodes must authenticate
+/// to them as super users.
 const KNOWN_NODES: [(&str, &str); 5] = [
     ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT"),
     ("sasl.mechanism.controller.protocol", "PLAIN"),
@@ -268,8 +269,8 @@ const KNOWN_NODES: [(&str, &str); 5] = [
     ("super.users", "User:node"),
 ];
 
-/// Formats node 1 with Kafka's own tool and gives the others a copy under their own names: one
-/// virtual machine started instead of one a node.
+/// Formats node 1 with `StorageTool` and copies the result to the other nodes with their own IDs.
+/// This starts one JVM instead of one per node.
 fn format_storage(settings: &KafkaSettings, dir: &Path, class_path: &str) -> Result<()> {
     let mut format = Command::new("java");
     format.args([
@@ -282,8 +283,8 @@ fn format_storage(settings: &KafkaSettings, dir: &Path, class_path: &str) -> Res
     format.args(["format", "--cluster-id", CLUSTER_ID, "--config"]).arg(properties_file(dir, 1));
     process::run("kafka-format", format, dir, crate::PATIENCE)?;
     let formatted = log_dir(dir, 1);
-    let meta =
-        std::fs::read_to_string(formatted.join("meta.properties")).context("Kafka formatted nothing")?;
+    let meta = std::fs::read_to_string(formatted.join("meta.properties"))
+        .context("StorageTool did not write meta.properties")?;
     for node in 2..=settings.brokers {
         let copy = log_dir(dir, node);
         std::fs::create_dir_all(&copy)?;
@@ -301,17 +302,17 @@ fn format_storage(settings: &KafkaSettings, dir: &Path, class_path: &str) -> Res
     Ok(())
 }
 
-/// Gives another node the records with which the metadata of a new cluster begins, the levels of
-/// its features among them. Kafka formats them into the log directory, and since 4.4 into the
-/// metadata log's own.
+/// Copies the bootstrap metadata records, including feature levels, to another node. Kafka writes
+/// them to the log directory, or since 4.4 to the metadata log's directory.
 ///
 /// # Errors
-/// When a file cannot be copied.
+///
+/// Fails if a file cannot be copied.
 pub fn copy_bootstrap(formatted: &Path, to: &Path) -> Result<()> {
     for file in ["bootstrap.checkpoint", "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"] {
         let (from, to) = (formatted.join(file), to.join(file));
         if from.exists() {
-            std::fs::create_dir_all(to.parent().context("a file lies in a folder")?)?;
+            std::fs::create_dir_all(to.parent().context("the path has no parent directory")?)?;
             std::fs::copy(from, to)?;
         }
     }

@@ -1,8 +1,8 @@
-//! Helpers for the cross-crate and real-client tests: Apache Kafka as a yardstick, other people's
-//! clients as programs, and the `klamm` binary as a process.
+//! Helpers for cross-crate and real-client tests: Apache Kafka as the reference, third-party client
+//! programs, and the `klamm` binary as a process.
 //!
-//! Nothing here names one of klamm's own crates, so that `cargo xtask clients` and `cargo xtask
-//! bench` can use it without building the cluster.
+//! This library uses none of klamm's crates, so `cargo xtask clients` and `cargo xtask bench` can
+//! use it without building the cluster.
 
 pub mod browser;
 pub mod clients;
@@ -21,14 +21,13 @@ pub mod workspace;
 
 use std::time::{Duration, Instant};
 
-/// How long anything may take that a test waits for. No test takes so long, unless something hangs:
-/// a machine that is busy with much else must not fail one.
+/// The default timeout in tests. It is generous so that only a hang reaches it, even on a busy
+/// machine.
 pub const PATIENCE: Duration = Duration::from_secs(100);
 
-/// Polls `condition` until it gives a value or `deadline` has passed; `None` then.
+/// Polls `condition` until it returns a value, or returns `None` after `deadline`.
 ///
-/// It yields the processor for a moment between two looks, so a condition that holds already costs
-/// nothing.
+/// Sleeps only between attempts, so it returns immediately if the condition is already met.
 pub fn wait_until<T>(deadline: Duration, mut condition: impl FnMut() -> Option<T>) -> Option<T> {
     let end = Instant::now() + deadline;
     loop {

@@ -1,7 +1,6 @@
-//! One question asked by hand: how many brokers does a cluster say it has?
+//! A readiness probe that counts a cluster's brokers.
 //!
-//! Written against the bytes, so that waiting for a cluster does not depend on any client under
-//! test.
+//! It encodes requests by hand, so it does not depend on any client under test.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -9,21 +8,23 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
-/// The number of brokers in `bootstrap`'s answer to Metadata v1 for no topic at all.
+/// Returns the number of brokers in the response to a Metadata v1 request for no topics.
 ///
 /// # Errors
-/// When nobody listens there, or the answer is not one.
+///
+/// Fails if the connection fails or the response is malformed.
 pub fn brokers(bootstrap: &str) -> Result<usize> {
     brokers_as(None, bootstrap)
 }
 
-/// As [`brokers`], asked by a user who logs in with a password.
+/// Like [`brokers`], authenticating with SASL/PLAIN.
 ///
 /// # Errors
-/// As [`brokers`], or when the user is not let in.
+///
+/// Fails if [`brokers`] would, or authentication fails.
 pub fn brokers_as(user: Option<(&str, &str)>, bootstrap: &str) -> Result<usize> {
     let first = bootstrap.split(',').next().unwrap_or(bootstrap);
-    let mut stream = TcpStream::connect(first).with_context(|| format!("nobody listens on {first}"))?;
+    let mut stream = TcpStream::connect(first).with_context(|| format!("cannot connect to {first}"))?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     if let Some((user, password)) = user {
         let chosen = ask(&mut stream, 17, 1, b"\0\x05PLAIN")?;
@@ -31,7 +32,7 @@ pub fn brokers_as(user: Option<(&str, &str)>, bootstrap: &str) -> Result<usize> 
         let token = format!("\0{user}\0{password}").into_bytes();
         let sized = [&u32::try_from(token.len())?.to_be_bytes()[..], &token].concat();
         let known = ask(&mut stream, 36, 0, &sized)?;
-        ensure!(known.starts_with(&[0, 0]), "{user} is not let in");
+        ensure!(known.starts_with(&[0, 0]), "authentication failed for {user}");
     }
     // An empty list of topics.
     let answer = ask(&mut stream, 3, 1, &[0; 4])?;
@@ -39,7 +40,7 @@ pub fn brokers_as(user: Option<(&str, &str)>, bootstrap: &str) -> Result<usize> 
     Ok(usize::try_from(u32::from_be_bytes(count))?)
 }
 
-/// Sends a request's body; the body of the answer, which has at least four bytes.
+/// Sends a request body and returns the response body, which has at least four bytes.
 fn ask(stream: &mut TcpStream, key: u8, version: u8, body: &[u8]) -> Result<Vec<u8>> {
     // Correlation id 7, no client id.
     let head = [0, key, 0, version, 0, 0, 0, 7, 0xff, 0xff];
@@ -48,7 +49,7 @@ fn ask(stream: &mut TcpStream, key: u8, version: u8, body: &[u8]) -> Result<Vec<
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
     let length = usize::try_from(u32::from_be_bytes(length))?;
-    ensure!((8..1 << 20).contains(&length), "an answer of {length} bytes to a request with key {key}");
+    ensure!((8..1 << 20).contains(&length), "invalid response size of {length} bytes for API key {key}");
     let mut answer = vec![0; length];
     stream.read_exact(&mut answer)?;
     Ok(answer.split_off(4))

@@ -1,4 +1,4 @@
-//! Child processes with a deadline, whose output can be shown when they fail.
+//! Child processes with a timeout and captured output.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 
-/// A process whose stdout and stderr go to two files; killed with all that it started when dropped;
-/// what it leaves behind when it ends by itself is killed too.
+/// A process whose stdout and stderr go to files. Its process group is killed on drop, or when it
+/// exits.
 #[derive(Debug)]
 pub struct Running {
     child: Child,
@@ -17,7 +17,7 @@ pub struct Running {
     err: PathBuf,
 }
 
-/// How a process ended, and what it said.
+/// The exit status and output of a process.
 #[derive(Debug)]
 pub struct Finished {
     /// Its exit status.
@@ -29,14 +29,14 @@ pub struct Finished {
 }
 
 impl Running {
-    /// Starts `command` in a process group of its own, its output in `LOGS/NAME.out` and
-    /// `LOGS/NAME.err`.
+    /// Starts `command` in its own process group, writing to `LOGS/NAME.out` and `LOGS/NAME.err`.
     ///
     /// # Errors
-    /// When the program cannot be started or its output files cannot be made.
+    ///
+    /// Fails if the program cannot be started or the files cannot be created.
     pub fn start(name: &str, mut command: Command, logs: &Path) -> Result<Self> {
         use std::os::unix::process::CommandExt as _;
-        std::fs::create_dir_all(logs).with_context(|| format!("cannot make {}", logs.display()))?;
+        std::fs::create_dir_all(logs).with_context(|| format!("cannot create {}", logs.display()))?;
         let out = logs.join(format!("{name}.out"));
         let err = logs.join(format!("{name}.err"));
         command.stdin(Stdio::null()).stdout(File::create(&out)?).stderr(File::create(&err)?).process_group(0);
@@ -50,33 +50,34 @@ impl Running {
         self.child.id()
     }
 
-    /// What it has written to stdout so far.
+    /// Returns the stdout so far.
     pub fn stdout(&self) -> String {
         read_lossy(&self.out)
     }
 
-    /// What it has written to stderr so far.
+    /// Returns the stderr so far.
     pub fn stderr(&self) -> String {
         read_lossy(&self.err)
     }
 
-    /// The exit status, if it has ended. What it had started and left behind is ended with it.
+    /// Returns the exit status if the process has exited, and kills its remaining children.
     ///
     /// # Errors
-    /// When the operating system refuses to tell.
+    ///
+    /// Fails if the exit status cannot be read.
     pub fn try_wait(&mut self) -> Result<Option<ExitStatus>> {
-        // Until it is asked for, its group cannot become another's.
+        // The process group ID cannot be reused until the process is reaped.
         if has_ended(self.child.id()) {
             signal_group(self.child.id(), libc::SIGKILL);
         }
         Ok(self.child.try_wait()?)
     }
 
-    /// Waits for it to end; past `deadline` it is killed, and that is the error, with the tail of
-    /// its output.
+    /// Waits for the process to exit, and kills it after `deadline`.
     ///
     /// # Errors
-    /// When the deadline passes.
+    ///
+    /// Fails if it times out. The error includes the output's tail.
     pub fn finish(mut self, deadline: Duration) -> Result<Finished> {
         let Some(status) = self.wait(deadline)? else {
             let (stdout, stderr) = (self.stdout(), self.stderr());
@@ -85,36 +86,38 @@ impl Running {
         Ok(Finished { status, stdout: self.stdout(), stderr: self.stderr() })
     }
 
-    /// Asks it to end (SIGTERM) and waits; past `deadline` it is killed, and the answer is `None`.
+    /// Sends SIGTERM and waits. After `deadline`, kills the process and returns `None`.
     ///
     /// # Errors
-    /// When the operating system refuses to tell how it ended.
+    ///
+    /// Fails if the exit status cannot be read.
     pub fn terminate(mut self, deadline: Duration) -> Result<Option<ExitStatus>> {
         signal(self.child.id(), libc::SIGTERM);
         self.wait(deadline)
     }
 
-    /// Asks it to end (SIGTERM), and does not wait.
+    /// Sends SIGTERM without waiting.
     pub fn ask_to_end(&self) {
         signal(self.child.id(), libc::SIGTERM);
     }
 
-    /// Kills it and everything that it started (SIGKILL), and waits until it is gone.
+    /// Sends SIGKILL to the process group and waits.
     ///
     /// # Errors
-    /// When the operating system refuses to tell how it ended.
+    ///
+    /// Fails if the exit status cannot be read.
     pub fn kill(mut self) -> Result<()> {
         signal_group(self.child.id(), libc::SIGKILL);
         self.child.wait()?;
         Ok(())
     }
 
-    /// Lets it do nothing until it is resumed (SIGSTOP).
+    /// Pauses the process group (SIGSTOP).
     pub fn pause(&self) {
         signal_group(self.child.id(), libc::SIGSTOP);
     }
 
-    /// Lets it go on (SIGCONT).
+    /// Resumes the process group (SIGCONT).
     pub fn resume(&self) {
         signal_group(self.child.id(), libc::SIGCONT);
     }
@@ -143,22 +146,25 @@ impl Drop for Running {
 }
 
 impl Finished {
-    /// An error with the tail of the output, unless it ended with exit code 0.
+    /// Checks that the exit code is 0.
     ///
     /// # Errors
-    /// When it ended otherwise.
+    ///
+    /// Fails if it is not. The error includes the output's tail.
     pub fn success(self, name: &str) -> Result<Self> {
         if !self.status.success() {
-            bail!("{name} ended with {}\n{}\n{}", self.status, tail(&self.stdout), tail(&self.stderr));
+            bail!("{name} failed with {}\n{}\n{}", self.status, tail(&self.stdout), tail(&self.stderr));
         }
         Ok(self)
     }
 }
 
-/// Runs `command` to its end and gives back its stdout.
+/// Runs `command` to completion and returns its stdout.
 ///
 /// # Errors
-/// When it cannot be started, overruns `deadline` or fails; the error shows the end of its output.
+///
+/// Fails if it cannot be started, times out or exits with an error. The error includes the output's
+/// tail.
 pub fn run(name: &str, command: Command, logs: &Path, deadline: Duration) -> Result<String> {
     Ok(Running::start(name, command, logs)?.finish(deadline)?.success(name)?.stdout)
 }
@@ -168,8 +174,8 @@ pub fn is_alive(pid: u32) -> bool {
     signal(pid, 0)
 }
 
-/// A test run that is killed must not leave brokers behind: the kernel kills the child when the
-/// thread that started it is gone.
+/// Has the kernel kill the child when the spawning thread exits, so that a killed test run leaks no
+/// brokers.
 #[cfg(target_os = "linux")]
 pub(crate) fn die_with_parent(command: &mut Command) {
     use std::os::unix::process::CommandExt as _;
@@ -200,7 +206,7 @@ fn signal_group(pid: u32, signal_number: i32) {
     }
 }
 
-/// Whether a child has ended and nobody has asked for its exit status yet.
+/// Returns whether a child has exited but is not reaped yet.
 fn has_ended(pid: u32) -> bool {
     // SAFETY: all zeroes is a valid `siginfo_t`, which is plain data.
     let mut info: libc::siginfo_t = unsafe { std::mem::zeroed() };
@@ -229,18 +235,17 @@ mod tests {
     fn what_a_process_leaves_behind_ends_with_it() {
         let logs = tempfile::tempdir().unwrap();
         let mut shell = Command::new("sh");
-        // The child's output goes elsewhere, as that of a console consumer does; it says who it is,
-        // and the shell fails.
+        // The child redirects its output, as a console consumer does. The shell prints its PID and
+        // fails.
         shell.args(["-c", "sleep 600 >/dev/null & echo $!; exit 1"]);
         let finished = Running::start("leaver", shell, logs.path()).unwrap().finish(crate::PATIENCE).unwrap();
         assert!(!finished.status.success());
         let left: u32 = finished.stdout.trim().parse().unwrap();
         let gone = crate::wait_until(crate::PATIENCE, || (!is_running(left)).then_some(()));
-        assert!(gone.is_some(), "process {left} is still there");
+        assert!(gone.is_some(), "process {left} is still running");
     }
 
-    /// Whether a process runs; one that has ended may stay listed until somebody asks for its exit
-    /// status.
+    /// Returns whether a process exists and is not a zombie.
     fn is_running(pid: u32) -> bool {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"));
         is_alive(pid) && !stat.is_ok_and(|stat| stat.contains(") Z "))

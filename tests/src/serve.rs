@@ -19,12 +19,12 @@ pub struct Serve {
 }
 
 impl Serve {
-    /// Starts `klamm serve --json --port 0` with further `arguments` and waits until it accepts
+    /// Starts `klamm serve --json --port 0` with extra `arguments` and waits until it accepts
     /// connections.
     ///
     /// # Errors
-    /// When the binary cannot be built, ends, or says nothing in time; with what it wrote to
-    /// stderr.
+    ///
+    /// Fails if the binary cannot be built, exits or times out. The error includes its stderr.
     pub fn start(arguments: &[&str]) -> Result<Self> {
         Self::start_in(&[], arguments)
     }
@@ -48,7 +48,7 @@ impl Serve {
         .unwrap_or_default();
         let Ok(ready) = serde_json::from_str::<serde_json::Value>(line.trim()) else {
             bail!(
-                "klamm serve said {line:?} instead of one line of JSON\n{}",
+                "klamm serve printed {line:?} instead of one line of JSON\n{}",
                 process::tail(&process.stderr())
             );
         };
@@ -61,30 +61,31 @@ impl Serve {
         self.ready["bootstrap"].as_str().unwrap_or_default()
     }
 
-    /// Where its control API is, `http://host:port`; `None` without `--http`.
+    /// Returns the control API's URL, or `None` without `--http`.
     pub fn http(&self) -> Option<&str> {
         self.ready["http"].as_str()
     }
 
-    /// The line of JSON that said that it is up.
+    /// Returns the JSON line printed at startup.
     pub fn ready(&self) -> &serde_json::Value {
         &self.ready
     }
 
-    /// `host:port,…`, every broker by the further listener of this name.
+    /// Returns the bootstrap servers of the named listener.
     pub fn listener(&self, name: &str) -> Option<&str> {
         self.ready["listeners"][name].as_str()
     }
 
-    /// What it has logged so far.
+    /// Returns the log output so far.
     pub fn log(&self) -> String {
         self.process.stderr()
     }
 
-    /// Kills it, as a machine does that runs out of memory.
+    /// Kills the process with SIGKILL.
     ///
     /// # Errors
-    /// When the operating system refuses to tell how it ended.
+    ///
+    /// Fails if the exit status cannot be read.
     pub fn kill(self) -> Result<()> {
         self.process.kill()
     }
@@ -94,19 +95,21 @@ impl Serve {
         self.process.pid()
     }
 
-    /// Stops it as Ctrl-C does, and gives back how it ended.
+    /// Shuts down gracefully and returns the exit status.
     ///
     /// # Errors
-    /// When it does not end in time.
+    ///
+    /// Fails if the shutdown times out.
     pub fn stop(self) -> Result<ExitStatus> {
         self.process.terminate(PATIENCE)?.context("klamm serve did not stop on SIGTERM")
     }
 }
 
-/// The `klamm` binary, built once a process; `KLAMM_BINARY` names another one to use as it is.
+/// Returns the `klamm` binary, built once per process unless `KLAMM_BINARY` is set.
 ///
 /// # Errors
-/// When it does not compile.
+///
+/// Fails if compilation fails.
 pub fn binary() -> Result<PathBuf> {
     static BUILT: OnceLock<Result<PathBuf, String>> = OnceLock::new();
     let built = BUILT.get_or_init(|| build().map_err(|error| format!("{error:#}")));
@@ -126,5 +129,5 @@ fn build() -> Result<PathBuf> {
         let message: serde_json::Value = serde_json::from_str(line).ok()?;
         Some(PathBuf::from(message["executable"].as_str()?))
     });
-    executable.context("cargo build told of no executable")
+    executable.context("cargo build reported no executable")
 }

@@ -1,7 +1,7 @@
-//! Which languages this machine has.
+//! Detects installed toolchains.
 //!
-//! On a person's machine a missing toolchain skips the tests that need it, by name. Under `CI=true`
-//! it fails them: a machine that is set up wrong must not look like a green run.
+//! Locally, a missing toolchain skips the tests that need it. With `CI=true` it fails them, so that
+//! a misconfigured machine cannot pass.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -24,18 +24,19 @@ pub fn has(program: &str) -> bool {
     Command::new("pkg-config").args(["--exists", library]).status().is_ok_and(|status| status.success())
 }
 
-/// The first of `programs` that this machine does not [have](has).
+/// Returns the first of `programs` that is not installed.
 pub fn missing<'a>(programs: &[&'a str]) -> Option<&'a str> {
     programs.iter().copied().find(|program| !has(program))
 }
 
-/// Tells a test whether to skip itself because one of `programs` is missing, and says so on stderr.
+/// Returns whether to skip a test because one of `programs` is missing, and logs that to stderr.
 ///
 /// # Panics
-/// Under `CI=true`, where a missing toolchain is a failure.
+///
+/// Panics if a program is missing and `CI=true`.
 pub fn skip(test: &str, programs: &[&str]) -> bool {
     let Some(program) = missing(programs) else { return false };
-    assert!(!in_ci(), "{test}: `{program}` is not installed, and CI=true asks for every toolchain");
+    assert!(!in_ci(), "{test}: `{program}` is not installed, and CI=true requires every toolchain");
     eprintln!("SKIPPED {test}: `{program}` is not installed");
     true
 }

@@ -11,7 +11,7 @@ use crate::{PATIENCE, clients, java, process, wait_until, workspace};
 
 /// A tool of Kafka's, by the script that starts it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the scripts' names say it")]
+#[expect(missing_docs, reason = "the variants are named after Kafka's scripts")]
 pub enum Tool {
     Acls,
     BrokerApiVersions,
@@ -25,7 +25,7 @@ pub enum Tool {
     LeaderElection,
     LogDirs,
     MetadataQuorum,
-    /// None of Kafka's: `tests/clients/java/OpenTransaction.java`, in the same process.
+    /// Not a Kafka tool: `tests/clients/java/OpenTransaction.java`, run in the same process.
     OpenTransaction,
     ProducerPerfTest,
     ReassignPartitions,
@@ -67,16 +67,16 @@ pub struct Tools {
     child: Child,
     stdin: ChildStdin,
     answers: Receiver<Answer>,
-    /// The option that says where the cluster is, and its value.
+    /// The bootstrap option and its value.
     bootstrap: [String; 2],
 }
 
-/// How a tool ended, and what it printed.
+/// The exit code and output of a tool.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     /// Its exit code.
     pub code: i32,
-    /// What it printed, errors included.
+    /// The combined stdout and stderr.
     pub text: String,
 }
 
@@ -89,18 +89,20 @@ impl Tools {
         Self::start_with("--bootstrap-server", bootstrap, &[])
     }
 
-    /// As [`Tools::start`], with options of the virtual machine.
+    /// Like [`Tools::start`], with JVM options.
     ///
     /// # Errors
-    /// As [`Tools::start`].
+    ///
+    /// See [`Tools::start`].
     pub fn on_java_with(options: &[&str], bootstrap: &str) -> Result<Self> {
         Self::start_with("--bootstrap-server", bootstrap, options)
     }
 
-    /// As [`Tools::start`], of tools that ask controllers.
+    /// Like [`Tools::start`], using `--bootstrap-controller`.
     ///
     /// # Errors
-    /// As [`Tools::start`].
+    ///
+    /// See [`Tools::start`].
     pub fn at_controllers(bootstrap: &str) -> Result<Self> {
         Self::start_with("--bootstrap-controller", bootstrap, &[])
     }
@@ -129,15 +131,16 @@ impl Tools {
         Ok(Self { child, stdin, answers, bootstrap: [option, bootstrap].map(str::to_owned) })
     }
 
-    /// Runs a tool as its script does.
+    /// Runs a tool as its script would.
     ///
     /// # Errors
-    /// When it does not end in time.
+    ///
+    /// Fails if it times out.
     pub fn run(&mut self, tool: Tool, arguments: &[&str]) -> Result<Answer> {
         let mut words = vec![tool.class()];
         let bootstrap = self.bootstrap.iter().map(String::as_str);
         match (tool, arguments.split_first()) {
-            // Its first word is what to do.
+            // The subcommand must come first.
             (Tool::Cluster, Some((verb, rest))) => {
                 words.push(verb);
                 words.extend(bootstrap);
@@ -148,28 +151,33 @@ impl Tools {
                 words.extend(arguments);
             }
         }
-        ensure!(!words.iter().any(|word| word.contains(['\t', '\n'])), "no tabs or lines in {words:?}");
+        ensure!(
+            !words.iter().any(|word| word.contains(['\t', '\n'])),
+            "arguments must not contain tabs or newlines: {words:?}"
+        );
         writeln!(self.stdin, "{}", words.join("\t"))?;
         self.stdin.flush()?;
-        self.answers.recv_timeout(PATIENCE).with_context(|| format!("{tool:?} {arguments:?} does not end"))
+        self.answers.recv_timeout(PATIENCE).with_context(|| format!("{tool:?} {arguments:?} timed out"))
     }
 
-    /// Runs a tool that must end well, and gives back what it printed.
+    /// Runs a tool and returns its output.
     ///
     /// # Errors
-    /// When it ends with another code than 0; with what it printed.
+    ///
+    /// Fails if the exit code is not 0. The error includes the output.
     pub fn ok(&mut self, tool: Tool, arguments: &[&str]) -> Result<String> {
         let Answer { code, text } = self.run(tool, arguments)?;
         if code != 0 {
-            bail!("{tool:?} {} ended with {code}:\n{text}", arguments.join(" "));
+            bail!("{tool:?} {} exited with {code}:\n{text}", arguments.join(" "));
         }
         Ok(text)
     }
 
-    /// Runs a tool until what it prints satisfies `condition`, and gives that back.
+    /// Reruns a tool until its output satisfies `condition`, and returns that output.
     ///
     /// # Errors
-    /// When it does not within [`PATIENCE`]; with what it printed last.
+    ///
+    /// Fails if it times out. The error includes the last output.
     pub fn until(
         &mut self,
         tool: Tool,
@@ -183,7 +191,7 @@ impl Tools {
         });
         match found {
             Some(text) => Ok(text),
-            None => bail!("{tool:?} {} never printed what it should:\n{}", arguments.join(" "), last?),
+            None => bail!("{tool:?} {} never printed the expected output:\n{}", arguments.join(" "), last?),
         }
     }
 }
@@ -198,7 +206,7 @@ impl Drop for Tools {
 fn read(from: &mut impl std::io::BufRead) -> Result<Answer> {
     let mut line = String::new();
     from.read_line(&mut line)?;
-    let (code, length) = line.trim_end().split_once(' ').context("no answer")?;
+    let (code, length) = line.trim_end().split_once(' ').context("no response")?;
     let mut bytes = vec![0; length.parse()?];
     from.read_exact(&mut bytes)?;
     Ok(Answer { code: code.parse()?, text: String::from_utf8_lossy(&bytes).into_owned() })

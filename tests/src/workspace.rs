@@ -1,14 +1,14 @@
-//! Where things are in the repository.
+//! Paths in the repository.
 
 use std::path::{Path, PathBuf};
 
-/// The repository's root folder.
+/// Returns the repository root.
 pub fn root() -> PathBuf {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     here.parent().unwrap_or(here).to_path_buf()
 }
 
-/// `tests/clients`: one folder a language.
+/// Returns `tests/clients`, which has one directory per language.
 pub fn clients() -> PathBuf {
     root().join("tests/clients")
 }

@@ -1,7 +1,7 @@
-//! Aborted reads (G1a): somebody read a value whose send had certainly failed, or whose transaction
+//! Aborted reads (G1a): a consumer read a value whose send definitely failed, or whose transaction
 //! did not commit.
 //!
-//! A consumer at `read_uncommitted` may read what is aborted, but not what failed.
+//! A `read_uncommitted` consumer may read aborted values, but not failed ones.
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::Outcome;
@@ -18,7 +18,7 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
         let what =
             format!("{} read {} at {}@{}, which {why}", read.who, read.value, read.partition, read.offset);
         let allowed = !failed && !read.read_committed;
-        let allowed = allowed.then_some("read_uncommitted reads what is aborted too");
+        let allowed = allowed.then_some("read_uncommitted includes aborted records");
         found.push(Anomaly::new(Kind::AbortedRead, what, allowed));
     }
 }

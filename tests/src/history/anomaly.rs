@@ -1,15 +1,14 @@
-//! What can be wrong with a history.
+//! The anomalies that the checker reports.
 
 use std::fmt;
 
-/// One thing that is wrong with a history.
+/// An anomaly in a history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Anomaly {
-    /// What is wrong.
     pub kind: Kind,
-    /// What was seen, for a person.
+    /// A human-readable description.
     pub what: String,
-    /// Why Kafka may do that; `None` where it may not.
+    /// The reason that Kafka allows this anomaly, or `None` if it is a violation.
     pub allowed: Option<&'static str>,
 }
 
@@ -33,27 +32,28 @@ impl fmt::Display for Anomaly {
 /// The kinds of anomalies, under Jepsen's names where it has one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// An acknowledged value is below what was read, and nobody read it.
+    /// An acknowledged value was never read, although later offsets were.
     LostWrite,
-    /// An acknowledged value lies above what was read, though everything was read in the end.
+    /// An acknowledged value is beyond the last offset read, although the partition was read to its
+    /// end.
     Unseen,
     /// A value was read whose send failed, or whose transaction did not commit (Adya's G1a).
     AbortedRead,
-    /// A value was read before its transaction was asked to commit.
+    /// A value was read before its transaction's commit was requested.
     PrecommittedRead,
-    /// Some of a transaction was read, and some of it is not there.
+    /// Part of a transaction was read, and the rest is missing.
     TornTransaction,
-    /// One value lies at two offsets.
+    /// One value appears at two offsets.
     Duplicate,
     /// Two values were seen at one offset.
     InconsistentOffset,
-    /// A value was read that nobody sent there.
+    /// A value was read that was never sent to that partition.
     Unsent,
-    /// A consumer skipped a value that is there.
+    /// A consumer skipped an existing value.
     PollSkip,
-    /// A consumer went back without being told to.
+    /// A consumer's offset went backwards without a seek or reassignment.
     NonmonotonicPoll,
-    /// Two values of one producer lie in the wrong order.
+    /// Two values of one producer are out of order.
     NonmonotonicSend,
 }
 

@@ -1,31 +1,28 @@
-//! What a client did or saw.
+//! The events that clients record.
 
 use std::collections::BTreeMap;
 
-/// What clients wrote down, each line once what it tells was so: before a client does something,
-/// after it saw something. The lines of one client are in its order; when several share a program,
-/// those of the program are.
+/// The events recorded by clients. An operation is logged before it starts, and a result after it
+/// is observed. Events are ordered per client, and per program if clients share one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
-    /// The lines, in order.
+    /// The events, in order.
     pub events: Vec<Event>,
 }
 
-/// One line. `who` names a client: a producer or a consumer from its construction to its end.
+/// One history line. `who` identifies a producer or consumer instance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// A producer begins.
+    /// A producer was created.
     Producer {
-        /// Its name.
         who: String,
-        /// Whether it asks for acks=all.
+        /// Whether it uses `acks=all`.
         acks_all: bool,
         /// Whether it is idempotent.
         idempotent: bool,
     },
-    /// A consumer begins.
+    /// A consumer was created.
     Consumer {
-        /// Its name.
         who: String,
         /// Whether its isolation level is `read_committed`.
         read_committed: bool,
@@ -34,46 +31,33 @@ pub enum Event {
     Send {
         /// The producer.
         who: String,
-        /// The value; nothing else ever sends it.
+        /// The value, unique across all sends.
         value: u64,
         /// The partition, as `topic-0`.
         to: String,
-        /// The transaction in which it does, which no other producer names so.
+        /// The globally unique name of the transaction, if any.
         transaction: Option<String>,
     },
-    /// A producer was told what became of a value.
-    Sent {
-        /// The value.
-        value: u64,
-        /// What became of it.
-        outcome: Outcome,
-    },
-    /// An idempotent producer goes on in another epoch: what waited to be sent again will not be
-    /// known again.
+    /// A producer received the result of a send.
+    Sent { value: u64, outcome: Outcome },
+    /// An idempotent producer bumped its epoch, so pending retries are no longer deduplicated.
     Bumped {
         /// The producer.
         who: String,
     },
-    /// A producer is about to ask for the end of a transaction.
+    /// A producer is about to commit or abort a transaction.
     Asked {
-        /// The transaction.
         transaction: String,
-        /// Whether it asks to commit it.
+        /// `true` for a commit, `false` for an abort.
         commit: bool,
     },
-    /// A producer was told how a transaction ended.
-    Ended {
-        /// The transaction.
-        transaction: String,
-        /// How.
-        end: End,
-    },
-    /// A consumer's position in these partitions begins anew: they were assigned, revoked, or it is
-    /// about to seek.
+    /// A producer received the result of a transaction.
+    Ended { transaction: String, end: End },
+    /// A consumer's position in these partitions was reset by an assignment, a revocation or an
+    /// upcoming seek.
     Moved {
         /// The consumer.
         who: String,
-        /// The partitions.
         partitions: Vec<String>,
     },
     /// A consumer polled records.
@@ -83,12 +67,11 @@ pub enum Event {
         /// For each partition, its records in order.
         records: BTreeMap<String, Vec<Record>>,
     },
-    /// A consumer, having begun at the beginning of these partitions when all producers had ended,
-    /// read up to their ends.
+    /// A consumer read these partitions from start to end, after all producers finished.
     ReadAll {
         /// The consumer.
         who: String,
-        /// The partitions and the offsets of their ends.
+        /// The end offset of each partition.
         ends: BTreeMap<String, i64>,
     },
 }
@@ -96,33 +79,31 @@ pub enum Event {
 /// A record as a consumer saw it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Record {
-    /// Its offset.
     pub offset: i64,
-    /// Its value.
     pub value: u64,
 }
 
-/// What became of a send.
+/// The result of a send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
     /// It was acknowledged.
     Acked {
-        /// The offset, where the client was told.
+        /// The offset, if the client received it.
         offset: Option<i64>,
     },
-    /// It certainly is not in the log, and will not be.
+    /// The record is definitely not in the log, and never will be.
     Failed,
-    /// It may be in the log, or may still get there: a timeout, a lost connection.
+    /// The record may be in the log, now or later, as after a timeout or disconnect.
     Unknown,
 }
 
-/// How a transaction ended.
+/// The result of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum End {
     /// It was committed.
     Committed,
-    /// It was aborted, and what it wrote will never be seen.
+    /// It was aborted, so its records never become visible.
     Aborted,
-    /// One or the other.
+    /// It may have been committed or aborted.
     Unknown,
 }

@@ -15,7 +15,7 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
     for ((partition, offset), values) in values.into_iter().filter(|(_, values)| values.len() > 1) {
         let what = format!("at {partition}@{offset} there are {values:?}");
         let who = |value: &u64| known.sends.get(value).map_or("nobody", |send| send.who);
-        // What a leader acknowledged alone may be replaced by what its successor gets.
+        // A record acknowledged only by the leader may be overwritten after a failover.
         let allowed = values.iter().find_map(|value| known.may_lose(who(value)));
         found.push(Anomaly::new(Kind::InconsistentOffset, what, allowed));
     }

@@ -1,11 +1,11 @@
-//! What follows from a history: the sends, the transactions and the reads, put together.
+//! An index of a history's sends, transactions and reads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::event::{End, Event, History, Outcome};
 
-/// A history, put together.
+/// An indexed history.
 pub(super) struct Known<'a> {
     pub(super) history: &'a History,
     /// The sends, by value.
@@ -14,17 +14,16 @@ pub(super) struct Known<'a> {
     pub(super) transactions: BTreeMap<&'a str, Transaction>,
     /// Every record that was polled, in order.
     pub(super) reads: Vec<Read<'a>>,
-    /// Where each value was seen, by whichever client.
+    /// The partitions and offsets at which any client saw each value.
     pub(super) places: BTreeMap<u64, BTreeSet<(&'a str, i64)>>,
-    /// Which values a `read_committed` consumer saw.
+    /// The values seen by a `read_committed` consumer.
     pub(super) seen_committed: BTreeSet<u64>,
-    /// For each partition, up to where (exclusive) somebody who only sees what is committed has
-    /// read.
+    /// For each partition, the exclusive offset up to which a `read_committed` consumer has read.
     pub(super) read_up_to: BTreeMap<&'a str, i64>,
-    /// The partitions that were read to their ends when all was over, and those ends.
+    /// The end offsets of the partitions that the final read covered.
     pub(super) ends: BTreeMap<&'a str, i64>,
     producers: BTreeMap<&'a str, Producer>,
-    /// The lines that say that a producer bumped its epoch.
+    /// The producer and event index of each epoch bump.
     bumps: Vec<(&'a str, usize)>,
     committed_readers: BTreeSet<&'a str>,
 }
@@ -34,25 +33,25 @@ pub(super) struct Send<'a> {
     pub(super) who: &'a str,
     pub(super) to: &'a str,
     pub(super) transaction: Option<&'a str>,
-    /// Which of all lines it is.
+    /// The event index.
     pub(super) at: usize,
     pub(super) outcome: Outcome,
-    /// The line that tells the outcome.
+    /// The index of the event with the outcome.
     told: usize,
 }
 
 /// One transaction.
 pub(super) struct Transaction {
-    /// What was sent in it.
+    /// The values sent in the transaction.
     pub(super) values: Vec<u64>,
-    /// The line that asks to commit it.
+    /// The index of the commit request event.
     pub(super) asked_to_commit: Option<usize>,
-    /// How it ended; `None` while nobody was told.
+    /// The reported result, if any.
     end: Option<End>,
 }
 
 impl Transaction {
-    /// How it ended. Nobody commits what was never asked to commit.
+    /// Returns the result. A transaction without a commit request counts as aborted.
     pub(super) fn end(&self) -> End {
         match self.end {
             Some(End::Aborted) => End::Aborted,
@@ -70,7 +69,7 @@ pub(super) struct Read<'a> {
     pub(super) partition: &'a str,
     pub(super) offset: i64,
     pub(super) value: u64,
-    /// Which of all lines it is in.
+    /// The event index.
     pub(super) at: usize,
 }
 
@@ -80,7 +79,7 @@ struct Producer {
     idempotent: bool,
 }
 
-/// What is known of whether a value is there to be read.
+/// Whether a value is known to be readable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
     Committed,
@@ -176,42 +175,40 @@ impl<'a> Known<'a> {
         *up_to = (*up_to).max(end);
     }
 
-    /// What became of a value, by what its producer was told.
+    /// Derives a value's status from the results that its producer received.
     pub(super) fn fate(&self, send: &Send<'_>) -> Fate {
         let end = send.transaction.map(|name| self.transactions[name].end());
         match (send.outcome, end) {
             (Outcome::Failed, _) | (_, Some(End::Aborted)) => Fate::Aborted,
-            // A commit says that everything before it is there.
+            // A commit implies that all of the transaction's sends succeeded.
             (_, Some(End::Committed)) | (Outcome::Acked { .. }, None) => Fate::Committed,
             (_, Some(End::Unknown)) | (Outcome::Unknown, None) => Fate::Unknown,
         }
     }
 
-    /// Where a value was acknowledged to be, or seen.
+    /// Returns the offset at which a value was acknowledged or read.
     pub(super) fn offset(&self, value: u64) -> Option<i64> {
         self.places.get(&value)?.first().map(|(_, offset)| *offset)
     }
 
-    /// Why a value of this producer may be lost.
+    /// Returns the reason that this producer's values may be lost, if any.
     pub(super) fn may_lose(&self, who: &str) -> Option<&'static str> {
         let careless = self.producers.get(who).is_some_and(|producer| !producer.acks_all);
-        careless.then_some("without acks=all an acknowledged record may die with its leader")
+        careless.then_some("without acks=all an acknowledged record may be lost on leader failure")
     }
 
-    /// Why one of these values may be there twice, or in another order.
+    /// Returns the reason that these values may be duplicated or reordered, if any.
     pub(super) fn may_repeat(&self, values: &[u64]) -> Option<&'static str> {
         let sends: Vec<_> = values.iter().filter_map(|value| self.sends.get(value)).collect();
         let careless =
             |send: &&Send<'_>| self.producers.get(send.who).is_some_and(|producer| !producer.idempotent);
         if sends.iter().any(careless) {
-            return Some(
-                "without idempotence what is sent again may come twice, and after what was sent later",
-            );
+            return Some("without idempotence retries may be duplicated or reordered");
         }
         let bumped = |send: &&Send<'_>| {
             self.bumps.iter().any(|(who, at)| *who == send.who && (send.at..send.told).contains(at))
         };
-        sends.iter().any(bumped).then_some("in another epoch nobody knows again what is sent again")
+        sends.iter().any(bumped).then_some("retries are not deduplicated across an epoch bump")
     }
 
     pub(super) fn counts(&self) -> Counts {
@@ -230,7 +227,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// How much of everything a history holds.
+/// Event counts of a history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counts {
     /// Values that were sent.
@@ -241,13 +238,13 @@ pub struct Counts {
     pub polled: usize,
     /// Transactions that were committed.
     pub committed: usize,
-    /// Transactions that were not.
+    /// Transactions that were aborted.
     pub aborted: usize,
-    /// Transactions of which nobody knows.
+    /// Transactions with an unknown result.
     pub undecided: usize,
-    /// Producers, with those that took the place of another.
+    /// Producers, including replacements.
     pub producers: usize,
-    /// How often a consumer's positions began anew.
+    /// Consumer position resets.
     pub moved: usize,
 }
 

@@ -1,8 +1,7 @@
-//! Lost writes: a value that is known to be committed is not there.
+//! Lost writes: a value that is known to be committed is missing.
 //!
-//! As Jepsen has it, a write is lost when somebody has read beyond it and nobody has read it. One
-//! that lies above all that was read is merely unseen; once everything was read to its end, it has
-//! to be there too.
+//! As in Jepsen, a write is lost if it was never read but a later offset was. A write beyond all
+//! reads is only unseen, which is an anomaly once the partition was read to its end.
 
 use super::anomaly::{Anomaly, Kind};
 use super::known::{Fate, Known};
@@ -18,16 +17,14 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
         let (kind, what) = match known.offset(*value) {
             Some(offset) if offset < up_to => {
                 let what =
-                    format!("{value} of {} is at {to}@{offset}, below {up_to}, and nobody saw it", send.who);
+                    format!("{value} of {} is at {to}@{offset}, below {up_to}, but was never read", send.who);
                 (Kind::LostWrite, what)
             }
-            // Without an offset, it lies somewhere; but it must be somewhere.
+            // Even without a known offset, a complete read must include the value.
             place if known.ends.contains_key(to) => {
                 let place = place.map_or_else(String::new, |offset| format!("@{offset}"));
-                let what = format!(
-                    "{value} of {} is at {to}{place}, and nobody who read all of it saw it",
-                    send.who
-                );
+                let what =
+                    format!("{value} of {} is at {to}{place}, but is missing from a complete read", send.who);
                 (Kind::Unseen, what)
             }
             _ => continue,
@@ -36,7 +33,8 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
     }
 }
 
-/// Whether some of the transaction was seen: then what is missing of it is told as a tear.
+/// Returns whether part of the transaction was read. Its missing values are then reported as a torn
+/// transaction.
 fn is_torn(known: &Known<'_>, transaction: Option<&str>) -> bool {
     transaction.is_some_and(|name| {
         known.transactions[name].values.iter().any(|value| known.seen_committed.contains(value))

@@ -1,24 +1,9 @@
-//! What real clients sent and polled, and which of it should not have been: a checker in the manner
-//! of Jepsen's for Kafka (`jepsen.tests.kafka`).
+//! A consistency checker for the sends and polls of real clients, modeled on Jepsen's
+//! `jepsen.tests.kafka`.
 //!
-//! A [`History`] is what client programs wrote down, in the order in which they did and saw it;
-//! [`check`] finds its [`Anomaly`]s, each of which says whether Kafka allows it. Every value is
-//! sent once, so that a value names its send. Each kind has a file of its own, which says what it
-//! is.
-//!
-//! | kind | what it says |
-//! |---|---|
-//! | [`Kind::LostWrite`] | an acknowledged value is below what was read, and nobody read it |
-//! | [`Kind::Unseen`] | an acknowledged value lies above what was read, though everything was read in the end |
-//! | [`Kind::AbortedRead`] | a value was read whose send failed, or whose transaction did not commit |
-//! | [`Kind::PrecommittedRead`] | a value was read before its transaction was asked to commit |
-//! | [`Kind::TornTransaction`] | some of a transaction was read, and some of it is not there |
-//! | [`Kind::Duplicate`] | one value lies at two offsets |
-//! | [`Kind::InconsistentOffset`] | two values were seen at one offset |
-//! | [`Kind::Unsent`] | a value was read that nobody sent there |
-//! | [`Kind::PollSkip`] | a consumer skipped a value that is there |
-//! | [`Kind::NonmonotonicPoll`] | a consumer went back without being told to |
-//! | [`Kind::NonmonotonicSend`] | two values of one producer lie in the wrong order |
+//! A [`History`] is the ordered event log written by client programs. [`check`] returns its
+//! [`Anomaly`]s, each marked with whether Kafka allows it. Every value is sent once, so a value
+//! identifies its send. See [`Kind`] for the anomalies; each check has its own module.
 
 mod aborted_read;
 mod anomaly;
@@ -42,7 +27,7 @@ pub use known::Counts;
 
 use known::Known;
 
-/// Everything in this history that should not be, in order of kind; with what Kafka allows.
+/// Returns all anomalies in a history, ordered by kind, including those that Kafka allows.
 pub fn check(history: &History) -> Vec<Anomaly> {
     let known = Known::new(history);
     let mut found = Vec::new();
@@ -58,7 +43,7 @@ pub fn check(history: &History) -> Vec<Anomaly> {
     found
 }
 
-/// How much of everything the history holds, so that a test can see that it was not an idle one.
+/// Counts a history's events, so that a test can verify that the workload made progress.
 pub fn count(history: &History) -> Counts {
     Known::new(history).counts()
 }

@@ -1,5 +1,5 @@
-//! Non-monotonic sends: two values of one producer lie in one partition in another order than that
-//! in which it sent them.
+//! Non-monotonic sends: two values of one producer appear in a partition in a different order than
+//! they were sent.
 
 use std::collections::BTreeMap;
 

@@ -21,10 +21,11 @@ use serde_json::Value;
 use super::event::{End, Event, History, Outcome, Record};
 
 impl History {
-    /// Reads what client programs wrote.
+    /// Parses the output of client programs.
     ///
     /// # Errors
-    /// When a line is not of the form above; with the line.
+    ///
+    /// Fails if a line is malformed. The error includes the line.
     pub fn parse(text: &str) -> Result<Self> {
         let event = |(n, line): (usize, &str)| event(line).with_context(|| format!("line {}: {line}", n + 1));
         let events = text.lines().enumerate().map(event).collect::<Result<_>>()?;
@@ -50,7 +51,7 @@ fn event(line: &str) -> Result<Event> {
                 "ok" => Outcome::Acked { offset: line["offset"].as_i64().filter(|offset| *offset >= 0) },
                 "failed" => Outcome::Failed,
                 "unknown" => Outcome::Unknown,
-                other => bail!("a send ends ok, failed or unknown, not {other}"),
+                other => bail!("invalid send outcome {other}: expected ok, failed or unknown"),
             };
             Event::Sent { value: number(&line["value"])?, outcome }
         }
@@ -63,21 +64,22 @@ fn event(line: &str) -> Result<Event> {
                 "committed" => End::Committed,
                 "aborted" => End::Aborted,
                 "unknown" => End::Unknown,
-                other => bail!("a transaction ends committed, aborted or unknown, not {other}"),
+                other => bail!("invalid transaction outcome {other}: expected committed, aborted or unknown"),
             };
             Event::Ended { transaction: text(&line, "transaction")?, end }
         }
         "move" => {
             let partitions = line["to"].as_array().context("`to` must be a list of partitions")?;
-            let name = |it: &Value| it.as_str().map(str::to_owned).context("a partition's name is a string");
+            let name =
+                |it: &Value| it.as_str().map(str::to_owned).context("a partition name must be a string");
             Event::Moved { who, partitions: partitions.iter().map(name).collect::<Result<_>>()? }
         }
         "poll" => Event::Polled { who, records: each(&line, "records", records)? },
         "read-all" => Event::ReadAll {
             who,
-            ends: each(&line, "ends", |it| it.as_i64().context("an end is an offset"))?,
+            ends: each(&line, "ends", |it| it.as_i64().context("an end offset must be an integer"))?,
         },
-        other => bail!("nobody does `{other}`"),
+        other => bail!("unknown event `{other}`"),
     })
 }
 
@@ -86,19 +88,20 @@ fn text(line: &Value, key: &str) -> Result<String> {
 }
 
 fn number(value: &Value) -> Result<u64> {
-    value.as_u64().context("a value is a whole number that is not negative")
+    value.as_u64().context("a value must be a non-negative integer")
 }
 
 fn each<T>(line: &Value, key: &str, read: impl Fn(&Value) -> Result<T>) -> Result<BTreeMap<String, T>> {
-    let entries = line[key].as_object().with_context(|| format!("`{key}` must name partitions"))?;
+    let entries =
+        line[key].as_object().with_context(|| format!("`{key}` must be an object keyed by partition"))?;
     entries.iter().map(|(partition, value)| Ok((partition.clone(), read(value)?))).collect()
 }
 
 fn records(list: &Value) -> Result<Vec<Record>> {
     let record = |pair: &Value| {
-        ensure!(pair.as_array().is_some_and(|pair| pair.len() == 2), "a record is [offset, value]");
-        let offset = pair[0].as_i64().context("an offset is a whole number")?;
+        ensure!(pair.as_array().is_some_and(|pair| pair.len() == 2), "a record must be [offset, value]");
+        let offset = pair[0].as_i64().context("an offset must be an integer")?;
         Ok(Record { offset, value: number(&pair[1])? })
     };
-    list.as_array().context("records are a list")?.iter().map(record).collect()
+    list.as_array().context("records must be a list")?.iter().map(record).collect()
 }

@@ -1,10 +1,9 @@
-//! Poll skips and non-monotonic polls: between two records of one partition that one consumer got
-//! one after the other, a value lies that it should have seen; or the second does not lie behind
-//! the first.
+//! Poll skips and non-monotonic polls: two consecutive records that a consumer received from a
+//! partition skip a visible value, or do not increase in offset.
 //!
-//! Where the consumer's position began anew between the two (an assignment, a rebalance, a seek),
-//! it may be anywhere. Jepsen allows both to any consumer that subscribes, since its clients do not
-//! tell when they were rebalanced; these do, and what they keep through a rebalance they read on.
+//! Any offset is valid after a position reset (assignment, rebalance or seek). Jepsen allows both
+//! anomalies for all subscribing consumers, because its clients do not report rebalances. These
+//! clients do, and must continue in order on the partitions that they keep.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +11,7 @@ use super::anomaly::{Anomaly, Kind};
 use super::event::{Event, Record};
 use super::known::{Fate, Known};
 
-/// Where the values lie that every consumer sees, by partition.
+/// The offsets of the values that every consumer must see, by partition.
 type Visible<'a> = BTreeMap<&'a str, BTreeSet<i64>>;
 
 pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
@@ -29,7 +28,7 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
                 for (partition, records) in records {
                     let last = last.entry((who, partition)).or_insert(-1);
                     for Record { offset, .. } in records {
-                        // The first after a move may lie anywhere.
+                        // The first record after a position reset may have any offset.
                         if *last >= 0 {
                             compare(who, partition, *last, *offset, &visible, found);
                         }

@@ -1,8 +1,8 @@
-//! Precommitted reads: a reader of committed records saw a value before its producer had even asked
-//! to commit it.
+//! Precommitted reads: a `read_committed` consumer saw a value before its producer requested the
+//! commit.
 //!
-//! The line of a poll is written after it, and the line that asks before it is asked; so where both
-//! are of one program, the order of the lines is the order in which things happened.
+//! A poll is logged after it returns and a commit before it starts, so within one program the log
+//! order proves the real order.
 
 use super::anomaly::{Anomaly, Kind};
 use super::known::Known;
@@ -11,8 +11,8 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
     for read in &known.reads {
         let Some(name) = known.sends.get(&read.value).and_then(|send| send.transaction) else { continue };
         if known.transactions[name].asked_to_commit.is_some_and(|asked| read.at < asked) {
-            let what = format!("{} read {}, and {name} was not asked to commit yet", read.who, read.value);
-            let allowed = (!read.read_committed).then_some("read_uncommitted reads what is undecided too");
+            let what = format!("{} read {} before {name} requested a commit", read.who, read.value);
+            let allowed = (!read.read_committed).then_some("read_uncommitted includes open transactions");
             found.push(Anomaly::new(Kind::PrecommittedRead, what, allowed));
         }
     }

@@ -1,8 +1,7 @@
-//! Torn transactions: a reader of committed records has seen some of a transaction, and some of it
-//! is not there.
+//! Torn transactions: a `read_committed` consumer saw part of a transaction, and the rest is
+//! missing.
 //!
-//! It does not matter what the producer was told: whoever sees one record of a transaction knows
-//! that it was committed.
+//! The result that the producer received is irrelevant: one visible record proves the commit.
 
 use super::anomaly::{Anomaly, Kind};
 use super::event::Outcome;

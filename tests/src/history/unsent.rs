@@ -1,4 +1,4 @@
-//! Unsent values: somebody read a value that nobody sent, or that was sent to another partition.
+//! Unsent values: a consumer read a value that was never sent, or was sent to another partition.
 
 use super::anomaly::{Anomaly, Kind};
 use super::known::Known;
@@ -7,7 +7,7 @@ pub(super) fn find(known: &Known<'_>, found: &mut Vec<Anomaly>) {
     for read in &known.reads {
         let place = format!("{}@{}", read.partition, read.offset);
         let what = match known.sends.get(&read.value) {
-            None => format!("{} read {} at {place}, which nobody sent", read.who, read.value),
+            None => format!("{} read {} at {place}, which was never sent", read.who, read.value),
             Some(send) if send.to != read.partition => {
                 format!("{} read {} at {place}, which was sent to {}", read.who, read.value, send.to)
             }

@@ -1,4 +1,4 @@
-//! The Go module, which holds no program: the test's machine has one.
+//! The Go module, which does not bundle the binary.
 
 use std::path::Path;
 
@@ -7,10 +7,11 @@ use anyhow::{Result, ensure};
 use super::{step, step_with};
 use crate::workspace;
 
-/// `go get` of the module in this repository, by a `replace`.
+/// Installs this repository's module with `go get` and a `replace` directive.
 ///
 /// # Errors
-/// When it does not compile, or the test fails.
+///
+/// Fails if compilation or the test fails.
 pub fn go_replace(klamm: &Path) -> Result<()> {
     let project = tempfile::tempdir()?;
     let at = project.path();
@@ -21,6 +22,6 @@ pub fn go_replace(klamm: &Path) -> Result<()> {
     step(at, "go", &["get", "klamm"])?;
     std::fs::copy(root.join("tests/install/go/orders_test.go"), at.join("orders_test.go"))?;
     let said = step_with(at, Some(klamm), "go", &["test", "-count=1", "-v", "./..."])?;
-    ensure!(said.contains("--- PASS: TestOrders"), "go test said {said}");
+    ensure!(said.contains("--- PASS: TestOrders"), "unexpected go test output: {said}");
     Ok(())
 }

@@ -1,5 +1,4 @@
-//! The container image without a container: its recipe's files in an empty folder, which becomes
-//! the root.
+//! Tests the container image without a container runtime, by copying its files into a chroot.
 
 use std::fs;
 use std::path::Path;
@@ -12,17 +11,18 @@ use super::step;
 use crate::process::{self, Running};
 use crate::{PATIENCE, toolchain, wait_until, workspace};
 
-/// Starts the image's program with nothing around it, and uses the cluster from outside.
+/// Starts the image's binary in an empty chroot and uses the cluster from outside.
 ///
 /// # Errors
-/// When the recipe has a line that is not known here, or the cluster cannot be used.
+///
+/// Fails if the `Containerfile` has an unsupported instruction or the cluster is unusable.
 pub fn image(dist: &Path) -> Result<()> {
     let is_root = Command::new("id").arg("-u").output()?.stdout.trim_ascii() == b"0";
     if !is_root {
-        eprintln!("SKIPPED the image: only root may use chroot");
+        eprintln!("SKIPPED the image: chroot requires root");
         return Ok(());
     }
-    // What is started there has no environment, so that it is not looked for on the PATH.
+    // The command runs with an empty environment, so resolve it on `PATH` first.
     let chroot = toolchain::find("chroot").context("chroot is not on the PATH")?;
     let context = dist.join("image");
     let root = tempfile::tempdir()?;
@@ -31,7 +31,7 @@ pub fn image(dist: &Path) -> Result<()> {
     open_to_all(root.path())?;
     let mut command = Command::new(chroot);
     command.arg(format!("--userspec={}", recipe.user)).arg(root.path()).args(&recipe.program);
-    // Others may have the usual ports here.
+    // The default ports may be in use.
     command.args(["--port", "0", "--json"]).env_clear();
     let mut served = Running::start("image", command, &workspace::cache().join("logs"))?;
     let line = wait_until(PATIENCE, || {
@@ -41,21 +41,21 @@ pub fn image(dist: &Path) -> Result<()> {
     });
     let line = line.unwrap_or_default();
     let Ok(ready) = serde_json::from_str::<serde_json::Value>(&line) else {
-        bail!("the image's program said {line:?}\n{}", process::tail(&served.stderr()));
+        bail!("unexpected output from the image's binary: {line:?}\n{}", process::tail(&served.stderr()));
     };
     let bootstrap = ready["bootstrap"].as_str().context("no bootstrap address")?;
-    ensure!(bootstrap.starts_with("localhost:"), "clients outside are told {bootstrap}");
-    // The same program outside: it looks `localhost` up.
+    ensure!(bootstrap.starts_with("localhost:"), "unexpected advertised address {bootstrap}");
+    // Outside the chroot, the same binary resolves `localhost`.
     let klamm = context.join("klamm").display().to_string();
     step(&context, &klamm, &["topics", "--bootstrap", bootstrap, "create", "orders:3:3"])?;
     let listed = step(&context, &klamm, &["topics", "--bootstrap", bootstrap])?;
     ensure!(listed.contains("orders"), "the topics are {listed}");
     let ended = served.terminate(Duration::from_secs(20))?;
-    ensure!(ended.is_some_and(|status| status.success()), "it ended with {ended:?} when it was asked to");
+    ensure!(ended.is_some_and(|status| status.success()), "exited with {ended:?} on SIGTERM");
     Ok(())
 }
 
-/// What the lines of a `Containerfile` come to.
+/// The user and command that a `Containerfile` specifies.
 #[derive(Debug, Default)]
 struct Recipe {
     user: String,
@@ -63,28 +63,29 @@ struct Recipe {
 }
 
 impl Recipe {
-    /// Copies the recipe's files below `root`.
+    /// Interprets a `Containerfile`, copying its files into `root`.
     fn carry_out(text: &str, context: &Path, root: &Path) -> Result<Self> {
         let mut recipe = Self::default();
         for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
             match line.split_once(' ').unwrap_or_default() {
                 ("FROM", "scratch") | ("EXPOSE", _) => {}
                 ("COPY", files) => {
-                    let (from, to) = files.split_once(" /").context("COPY takes a file and a path from /")?;
+                    let (from, to) =
+                        files.split_once(" /").context("COPY requires a file and an absolute path")?;
                     fs::copy(context.join(from), root.join(to)).with_context(|| line.to_owned())?;
                 }
                 ("USER", user) => user.clone_into(&mut recipe.user),
                 ("ENTRYPOINT" | "CMD", words) => {
                     recipe.program.extend(serde_json::from_str::<Vec<String>>(words)?);
                 }
-                _ => bail!("what does `{line}` do to the image?"),
+                _ => bail!("unsupported Containerfile instruction `{line}`"),
             }
         }
         Ok(recipe)
     }
 }
 
-/// A temporary folder is its owner's alone; the image's user is another.
+/// Makes the temporary directory accessible to the image's user.
 fn open_to_all(root: &Path) -> Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     Ok(fs::set_permissions(root, fs::Permissions::from_mode(0o755))?)

@@ -1,4 +1,4 @@
-//! The Java package, by Maven from a release's repository.
+//! Installs the Java package from a release's Maven repository.
 
 use std::fs;
 use std::path::Path;
@@ -8,10 +8,11 @@ use anyhow::Result;
 use super::step;
 use crate::workspace;
 
-/// `mvn test` in a project that names the package and the repository.
+/// Runs `mvn test` in a project that depends on the package.
 ///
 /// # Errors
-/// When Maven finds no such package there, or the test fails.
+///
+/// Fails if Maven cannot resolve the package or the test fails.
 pub fn maven(dist: &Path) -> Result<()> {
     let project = tempfile::tempdir()?;
     let at = project.path();
@@ -19,7 +20,7 @@ pub fn maven(dist: &Path) -> Result<()> {
     fs::create_dir_all(at.join("src/test/java"))?;
     fs::copy(template.join("pom.xml"), at.join("pom.xml"))?;
     fs::copy(template.join("OrdersTest.java"), at.join("src/test/java/OrdersTest.java"))?;
-    // Maven keeps what it once got, and would not look at a new package of the same version.
+    // Maven would reuse a cached package of the same version.
     let kept = workspace::root().join("target/install/maven");
     if kept.join("klamm").exists() {
         fs::remove_dir_all(kept.join("klamm"))?;
@@ -27,7 +28,7 @@ pub fn maven(dist: &Path) -> Result<()> {
     let kept = format!("-Dmaven.repo.local={}", kept.display());
     let repository = format!("-Dklamm.repository=file://{}", dist.join("maven").display());
     let version = concat!("-Dklamm.version=", env!("CARGO_PKG_VERSION"));
-    // Without the test, or with one that fails, Maven fails.
+    // Maven fails if the test is missing or fails.
     step(at, "mvn", &["--batch-mode", "--quiet", &kept, &repository, version, "-Dtest=OrdersTest", "test"])?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The JavaScript package, by npm from a release's files.
+//! Installs the JavaScript package from a release's tarballs.
 
 use std::path::Path;
 
@@ -7,10 +7,11 @@ use anyhow::{Result, ensure};
 use super::step;
 use crate::workspace;
 
-/// `npm install` of the package and of the one with the program.
+/// Runs `npm install` on the package and its binary package.
 ///
 /// # Errors
-/// When they cannot be installed, or the test fails.
+///
+/// Fails if installation or the test fails.
 pub fn npm(dist: &Path) -> Result<()> {
     let project = tempfile::tempdir()?;
     let at = project.path();
@@ -26,6 +27,6 @@ pub fn npm(dist: &Path) -> Result<()> {
     let template = workspace::root().join("tests/install/javascript/orders.test.mjs");
     std::fs::copy(template, at.join("orders.test.mjs"))?;
     let said = step(at, "node", &["--test", "--test-reporter=tap", "orders.test.mjs"])?;
-    ensure!(said.contains("# pass 1"), "node --test said {said}");
+    ensure!(said.contains("# pass 1"), "unexpected node --test output: {said}");
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! What a release brings, installed as its users do it: outside of this repository, in empty
-//! projects, each of which then runs a test of ten lines (`tests/install`).
+//! Installs the release artifacts as a user would, in empty projects outside the repository, and
+//! runs a short test in each (`tests/install`).
 
 mod go;
 mod image;
@@ -23,28 +23,29 @@ pub use rust::{cargo_add, cargo_install, cargo_process};
 
 use crate::{process, workspace};
 
-/// How long one step may take. Some build klamm from its sources.
+/// The timeout for one step. Some steps build klamm from source.
 const DEADLINE: Duration = Duration::from_secs(3_000);
 
-/// What can be installed: a name, and how.
+/// The name and function of an installation method.
 type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
-/// Installs everything that a release in `dist` has, and what is built from a git address.
+/// Installs every artifact in `dist`, and the packages built from the git URL.
 ///
 /// # Errors
-/// The first that cannot be installed, or whose test fails.
+///
+/// Fails if any installation or its test fails.
 pub fn everything(dist: &Path) -> Result<()> {
     let klamm = dist.join("image/klamm");
     let all: [Installation<'_>; 9] = [
-        ("the image's files, by chroot", &|| image(dist)),
+        ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
         ("npm install of the packages", &|| npm(dist)),
-        ("Maven's repository", &|| maven(dist)),
-        ("go get, by a replace", &|| go_replace(&klamm)),
-        ("cargo add of the crate that starts the program", &|| cargo_process(&klamm)),
+        ("Maven repository", &|| maven(dist)),
+        ("go get with a replace directive", &|| go_replace(&klamm)),
+        ("cargo add klamm-process", &|| cargo_process(&klamm)),
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
-        ("pip install of the git address", &|| pip_git(None)),
+        ("pip install from the git URL", &|| pip_git(None)),
     ];
     for (name, install) in all {
         let started = Instant::now();
@@ -54,33 +55,33 @@ pub fn everything(dist: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The one file of a release with this ending.
+/// Returns the release file with this extension.
 fn the_file(dist: &Path, ending: &str) -> Result<PathBuf> {
     let mut files = std::fs::read_dir(dist)?.filter_map(|entry| Some(entry.ok()?.path()));
     let found = files.find(|path| path.extension().is_some_and(|extension| extension == ending));
     found.with_context(|| format!("{} has no .{ending}", dist.display()))
 }
 
-/// This repository as an address that git clones from.
+/// Returns this repository's git URL.
 fn git_address() -> String {
     format!("file://{}", workspace::root().display())
 }
 
-/// Runs one step in a project, and gives back what it printed.
+/// Runs a command in a project and returns its stdout.
 fn step(project: &Path, program: &str, arguments: &[&str]) -> Result<String> {
     step_with(project, None, program, arguments)
 }
 
-/// The same with a klamm that is said to be there.
+/// Like `step`, optionally setting `KLAMM` to a binary.
 fn step_with(project: &Path, klamm: Option<&Path>, program: &str, arguments: &[&str]) -> Result<String> {
     let mut command = Command::new(program);
     command.args(arguments).current_dir(project);
     match klamm {
         Some(klamm) => command.env("KLAMM", klamm),
-        // The project is to use what it has installed.
+        // The project must use the binary that it installed.
         None => command.env_remove("KLAMM"),
     };
-    // What cargo builds for one project serves the next.
+    // Share build artifacts between projects.
     command.env("CARGO_TARGET_DIR", workspace::root().join("target/install"));
     let called = Path::new(program).file_name().unwrap_or_default().display();
     let name = format!("install-{called}-{}-{:?}", std::process::id(), std::thread::current().id());

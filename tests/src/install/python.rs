@@ -1,4 +1,4 @@
-//! The Python package, by pip into a new environment.
+//! Installs the Python package into a new virtual environment.
 
 use std::path::Path;
 
@@ -7,19 +7,20 @@ use anyhow::{Result, ensure};
 use super::{git_address, step, step_with, the_file};
 use crate::workspace;
 
-/// `pip install` of a release's wheel.
+/// Runs `pip install` on a release's wheel.
 ///
 /// # Errors
-/// When it cannot be installed, or its test fails.
+///
+/// Fails if installation or the test fails.
 pub fn pip_wheel(dist: &Path) -> Result<()> {
     pip(&the_file(dist, "whl")?.display().to_string(), None)
 }
 
-/// `pip install` of the git address: pip builds the package, around `klamm` or around one that it
-/// builds first.
+/// Runs `pip install` on the git URL. The package bundles `klamm` if given, or builds the binary.
 ///
 /// # Errors
-/// As [`pip_wheel`].
+///
+/// See [`pip_wheel`].
 pub fn pip_git(klamm: Option<&Path>) -> Result<()> {
     pip(&format!("git+{}#subdirectory=packages/python", git_address()), klamm)
 }
@@ -33,6 +34,6 @@ fn pip(package: &str, klamm: Option<&Path>) -> Result<()> {
     step_with(at, klamm, &python, &install)?;
     std::fs::copy(workspace::root().join("tests/install/python/test_orders.py"), at.join("test_orders.py"))?;
     let said = step(at, &python, &["-m", "pytest", "-q", "test_orders.py"])?;
-    ensure!(said.contains("1 passed"), "pytest said {said}");
+    ensure!(said.contains("1 passed"), "unexpected pytest output: {said}");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The crates: the library, the program, and the library that starts the program.
+//! Installs the crates `klamm`, `klamm-cli` and `klamm-process`.
 
 use std::fs;
 use std::path::Path;
@@ -8,10 +8,11 @@ use anyhow::{Context as _, Result, ensure};
 use super::{git_address, step, step_with};
 use crate::workspace;
 
-/// `cargo add --git`: the library in a new project, and its test.
+/// Adds the library to a new project with `cargo add --git` and runs a test.
 ///
 /// # Errors
-/// When it does not build, or the test fails.
+///
+/// Fails if the build or the test fails.
 pub fn cargo_add() -> Result<()> {
     let project = tempfile::tempdir()?;
     let at = project.path();
@@ -21,14 +22,15 @@ pub fn cargo_add() -> Result<()> {
     step(at, "cargo", &add)?;
     write_test(at)?;
     let said = step(at, "cargo", &["test", "--quiet", "--test", "orders"])?;
-    ensure!(said.contains("1 passed"), "cargo test said {said}");
+    ensure!(said.contains("1 passed"), "unexpected cargo test output: {said}");
     Ok(())
 }
 
-/// The crate that starts the program, under the library's name.
+/// Adds `klamm-process`, renamed to `klamm`, and runs the same test.
 ///
 /// # Errors
-/// As [`cargo_add`].
+///
+/// See [`cargo_add`].
 pub fn cargo_process(klamm: &Path) -> Result<()> {
     let project = tempfile::tempdir()?;
     let at = project.path();
@@ -38,32 +40,36 @@ pub fn cargo_process(klamm: &Path) -> Result<()> {
     step(at, "cargo", &add)?;
     write_test(at)?;
     let said = step_with(at, Some(klamm), "cargo", &["test", "--quiet", "--test", "orders"])?;
-    ensure!(said.contains("1 passed"), "cargo test said {said}");
+    ensure!(said.contains("1 passed"), "unexpected cargo test output: {said}");
     Ok(())
 }
 
-/// Writes the README's test, as it is, into a project.
+/// Copies the README's Rust test verbatim into a project.
 fn write_test(project: &Path) -> Result<()> {
     let readme = fs::read_to_string(workspace::root().join("README.md"))?;
     let (_, test) = readme.split_once("```rust\n").context("the README has no test in Rust")?;
-    let (test, _) = test.split_once("```").context("the README's test does not end")?;
+    let (test, _) = test.split_once("```").context("the README's Rust code block is not closed")?;
     fs::create_dir(project.join("tests"))?;
     fs::write(project.join("tests/orders.rs"), test)?;
     Ok(())
 }
 
-/// `cargo install --git`: the program, by the one name that the packages with programs have.
+/// Installs the binary with `cargo install --git`.
 ///
 /// # Errors
-/// When it does not build, or is another version.
+///
+/// Fails if the build fails or the version differs.
 pub fn cargo_install() -> Result<()> {
     let project = tempfile::tempdir()?;
     let root = project.path().display().to_string();
     let git = git_address();
-    // Optimised or not, it installs the same way.
+    // A debug build installs the same way as a release build.
     let install = ["install", "--debug", "--locked", "--root", &root, "--git", &git, "klamm-cli"];
     step(project.path(), "cargo", &install)?;
     let said = step(project.path(), &format!("{root}/bin/klamm"), &["--version"])?;
-    ensure!(said.trim() == concat!("klamm ", env!("CARGO_PKG_VERSION")), "klamm --version said {said}");
+    ensure!(
+        said.trim() == concat!("klamm ", env!("CARGO_PKG_VERSION")),
+        "unexpected klamm --version output: {said}"
+    );
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Each anomaly, made on purpose in a small history and found; and none in one that is clean.
+//! Checks that each anomaly is detected in a small handwritten history, and none in a clean one.
 
 mod model;
 mod random;
@@ -61,8 +61,8 @@ fn three() -> Vec<Event> {
     events
 }
 
-/// A producer `p` has sent 1 and 2 to two logs in a transaction that ended so; its markers lie at
-/// offset 1.
+/// Producer `p` sends 1 and 2 to two logs in a transaction with the given result. The markers are
+/// at offset 1.
 fn transaction(commit: bool, end: End) -> Vec<Event> {
     let sends = [send("p", 1, LOG, Some("t")), acked(1, 0), send("p", 2, OTHER, Some("t")), acked(2, 0)];
     let mut events = vec![producer("p"), consumer("c")];
@@ -71,7 +71,7 @@ fn transaction(commit: bool, end: End) -> Vec<Event> {
     events
 }
 
-/// What is found in `first` and then `then`: the kinds, and whether each is allowed.
+/// Checks `first` followed by `then`, and returns each anomaly's kind and whether it is allowed.
 fn found(first: Vec<Event>, then: impl IntoIterator<Item = Event>) -> Vec<(Kind, bool)> {
     let mut history = History { events: first };
     history.events.extend(then);
@@ -88,14 +88,14 @@ fn nothing_is_wrong_with_a_clean_history() {
     let ends = || [read_all("c", &[(LOG, 2), (OTHER, 2)])];
     assert_eq!(found(transaction(true, End::Unknown), ends()), [], "it may not have been committed");
     assert_eq!(found(transaction(false, End::Aborted), ends()), []);
-    assert_eq!(found(transaction(false, End::Unknown), ends()), [], "nobody commits what was to be aborted");
+    assert_eq!(found(transaction(false, End::Unknown), ends()), [], "a requested abort never commits");
 }
 
 #[test]
 fn lost_write() {
     let read = || [polled("c", LOG, &[(0, 1)]), moved("c"), polled("c", LOG, &[(2, 3)])];
     assert_eq!(found(three(), read()), [(Kind::LostWrite, false)]);
-    // Not read up to there is not lost.
+    // A value beyond the last read is not lost.
     assert_eq!(found(three(), [polled("c", LOG, &[(0, 1)])]), []);
     let mut careless = three();
     careless[0] = Event::Producer { who: "p".into(), acks_all: false, idempotent: false };
@@ -116,7 +116,7 @@ fn an_unknown_or_failed_write_is_not_lost() {
 fn unseen() {
     let read = [polled("c", LOG, &[(0, 1), (1, 2)]), read_all("c", &[(LOG, 2)])];
     assert_eq!(found(three(), read), [(Kind::Unseen, false)]);
-    // A commit is an acknowledgement of everything in it, whatever was heard of the sends.
+    // A commit acknowledges all of its sends, regardless of their own results.
     let mut events = transaction(true, End::Committed);
     events[3] = sent(1, Outcome::Unknown);
     let read = [read_all("c", &[(LOG, 0)])];
@@ -131,7 +131,7 @@ fn aborted_read() {
     let mut uncommitted = transaction(false, End::Aborted);
     uncommitted[1] = Event::Consumer { who: "c".into(), read_committed: false };
     assert_eq!(found(uncommitted, read()), [(Kind::AbortedRead, true)]);
-    // What failed is seen by nobody.
+    // A failed send must never be visible.
     let failed = vec![producer("p"), send("p", 1, LOG, None), sent(1, Outcome::Failed)];
     assert_eq!(found(failed, read()), [(Kind::AbortedRead, false)]);
 }
@@ -168,7 +168,7 @@ fn duplicate() {
     let mut careless = three();
     careless[0] = Event::Producer { who: "p".into(), acks_all: true, idempotent: false };
     assert_eq!(found(careless, twice()), [(Kind::Duplicate, true)]);
-    // The producer had not heard of 2 when it bumped its epoch.
+    // The send of 2 was still pending when the producer bumped its epoch.
     let mut bumped = three();
     bumped.insert(5, Event::Bumped { who: "p".into() });
     assert_eq!(found(bumped, twice()), [(Kind::Duplicate, true)]);
@@ -215,7 +215,7 @@ fn poll_skip() {
 
 #[test]
 fn holes_where_nothing_is_visible_are_not_skipped() {
-    // An aborted record, and the marker behind it.
+    // An aborted record, followed by its marker.
     let mut events = vec![producer("p"), consumer("c"), send("p", 1, LOG, None), acked(1, 0)];
     events.extend([send("p", 2, LOG, Some("t")), acked(2, 1), asked("t", false), ended("t", End::Aborted)]);
     events.extend([send("p", 3, LOG, None), acked(3, 3)]);

@@ -1,17 +1,17 @@
-//! A cluster without faults of its own, in a few lines: two logs with transactions, whose clients
-//! lose answers. What it writes down is a correct history.
+//! A minimal model of a correct cluster: two transactional logs, with clients that may lose
+//! responses. It generates valid histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::event::{End, Event, History, Outcome, Record};
 
 const LOGS: [&str; 2] = ["orders-0", "orders-1"];
-/// Producers 0 and 1 send alone, 2 and 3 in transactions.
+/// Producers 0 and 1 are non-transactional; 2 and 3 are transactional.
 pub(super) const PRODUCERS: usize = 4;
-/// Consumer 0 reads uncommitted, the others what is committed.
+/// Consumer 0 uses `read_uncommitted`; the others use `read_committed`.
 pub(super) const CONSUMERS: usize = 3;
 
-/// What somebody does next.
+/// A client operation.
 #[derive(Debug, Clone)]
 pub(super) enum Step {
     Send { producer: usize, log: usize, heard: Heard },
@@ -20,16 +20,16 @@ pub(super) enum Step {
     Seek { consumer: usize, log: usize, to: usize },
 }
 
-/// What happened to a request and its answer.
+/// The outcome of a request and its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Heard {
-    /// It was done, and answered.
+    /// The request was applied and acknowledged.
     Done,
-    /// It was done, and the answer was lost.
+    /// The request was applied, but the response was lost.
     DoneUnheard,
-    /// It was lost.
+    /// The request was lost.
     Lost,
-    /// It was refused.
+    /// The request was rejected.
     Refused,
 }
 
@@ -43,13 +43,13 @@ struct Model {
     events: Vec<Event>,
     logs: [Vec<Slot>; 2],
     next_value: u64,
-    /// How each transaction ended; `None` while it is open.
+    /// Whether each transaction committed, or `None` while it is open.
     transactions: Vec<Option<bool>>,
     open: BTreeMap<usize, usize>,
     positions: BTreeMap<(usize, usize), usize>,
 }
 
-/// The history of these steps, with a reader of everything in the end.
+/// Returns the history of these steps, followed by a complete read.
 pub(super) fn play(steps: &[Step]) -> History {
     let mut model = Model::default();
     for producer in 0..PRODUCERS {
@@ -112,7 +112,7 @@ impl Model {
             self.logs[log].push(Slot::Value { value, transaction });
         }
         self.events.push(Event::Sent { value, outcome });
-        // A producer that does not know what became of a record cannot commit.
+        // A producer cannot commit unless all of its sends were acknowledged.
         if heard != Heard::Done && transaction.is_some() {
             self.end(producer, false, Heard::Done);
         }
@@ -145,7 +145,7 @@ impl Model {
         while let Some(slot) = slots.get(*position).filter(|_| records.len() < limit) {
             if let Slot::Value { value, transaction } = slot {
                 let committed = transaction.is_none_or(|id| self.transactions[id] == Some(true));
-                // Nobody who wants what is committed reads past what is undecided.
+                // A `read_committed` consumer stops at an open transaction.
                 if consumer > 0 && transaction.is_some_and(|id| self.transactions[id].is_none()) {
                     break;
                 }
@@ -162,7 +162,7 @@ impl Model {
     }
 }
 
-/// The values that somebody saw who only sees what is committed.
+/// Returns the values seen by `read_committed` consumers.
 pub(super) fn seen(history: &History) -> BTreeSet<u64> {
     let polled = history.events.iter().filter_map(|event| match event {
         Event::Polled { who, records } if who != "c0" => Some(records),

@@ -1,5 +1,5 @@
-//! Correct histories, drawn: nothing is found in them. And one thing made wrong in each: found, as
-//! what it is.
+//! Property tests: random valid histories have no anomalies, and an injected anomaly is detected as
+//! the right kind.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -31,15 +31,14 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(), 1..80)
 }
 
-/// Makes one thing wrong; gives back what must be found, or `None` where the history has nothing to
-/// make it wrong with.
+/// Injects an anomaly, or returns `None` if the history has no suitable event.
 fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
     match what {
         Kind::LostWrite => forget(history, at, false),
         Kind::TornTransaction => forget(history, at, true),
         Kind::Unseen => cut_short(history),
         Kind::AbortedRead => {
-            // The producer was told that it failed, and it was seen all the same.
+            // The send is reported as failed, although the value was read.
             let seen = seen(history);
             let told = |event: &Event| matches!(event, Event::Sent { value, .. } if seen.contains(value));
             let Event::Sent { outcome, .. } = pick(history, at, told)? else { return None };
@@ -48,7 +47,7 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
         }
         Kind::PrecommittedRead => read_early(history, at),
         Kind::Duplicate => {
-            // The last reader sees a value once more, behind everything.
+            // The final reader sees a value again, after the end.
             let (log, _, value) = last_read(history, at)?;
             let Some(Event::ReadAll { ends, .. }) = history.events.last().cloned() else { return None };
             let records = [(log.clone(), vec![super::Record { offset: ends[&log] + 1, value }])].into();
@@ -56,7 +55,7 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
             Some(())
         }
         Kind::InconsistentOffset | Kind::Unsent => {
-            // Somebody else sees another value there.
+            // Another consumer sees a different value at that offset.
             let (log, offset, _) = last_read(history, at)?;
             let records = [(log, vec![super::Record { offset, value: 1_000_000 }])].into();
             history.events.push(Event::Polled { who: "c9".into(), records });
@@ -65,7 +64,7 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
         Kind::PollSkip => {
             let inner = |event: &Event| matches!(event, Event::Polled { records, .. } if records.values().any(|it| it.len() > 2));
             let Event::Polled { records, who } = pick(history, at, inner)? else { return None };
-            // What the last reader does not see, nobody may have seen.
+            // A value that the final reader skips may have no other reader.
             if *who == format!("c{CONSUMERS}") {
                 return None;
             }
@@ -94,7 +93,7 @@ fn pick(history: &mut History, at: Index, which: impl Fn(&Event) -> bool) -> Opt
     history.events.get_mut(*at.get(&of_kind))
 }
 
-/// A record that the reader of everything has read.
+/// Picks a record that the final reader read.
 fn last_read(history: &History, at: Index) -> Option<(String, i64, u64)> {
     let last = format!("c{CONSUMERS}");
     let mut all = Vec::new();
@@ -110,8 +109,8 @@ fn last_read(history: &History, at: Index) -> Option<(String, i64, u64)> {
     (!all.is_empty()).then(|| at.get(&all).clone())
 }
 
-/// Nobody has seen a value that is known to be committed: one sent alone, or one of a transaction
-/// of several.
+/// Removes all reads of a committed value: a non-transactional one, or one of several in a
+/// transaction.
 fn forget(history: &mut History, at: Index, of_transaction: bool) -> Option<()> {
     let seen = seen(history);
     let mut sends = Vec::new();
@@ -143,8 +142,7 @@ fn forget(history: &mut History, at: Index, of_transaction: bool) -> Option<()> 
     Some(())
 }
 
-/// The last value that was acknowledged on its own lies beyond what the reader of everything takes
-/// for the end.
+/// Ends the final read before the last acknowledged non-transactional value.
 fn cut_short(history: &mut History) -> Option<()> {
     let last = history.events.iter().rev().find_map(|event| match event {
         Event::Sent { value, outcome: Outcome::Acked { offset: Some(offset) } } => Some((*value, *offset)),
@@ -171,7 +169,7 @@ fn cut_short(history: &mut History) -> Option<()> {
     Some(())
 }
 
-/// Somebody reads a value when its transaction has not been asked to commit.
+/// Inserts a read before the transaction's commit request.
 fn read_early(history: &mut History, at: Index) -> Option<()> {
     let committed: Vec<_> = history
         .events
@@ -203,7 +201,7 @@ fn read_early(history: &mut History, at: Index) -> Option<()> {
     Some(())
 }
 
-/// Two values that one producer sent to one log change places, for everybody.
+/// Swaps two values that one producer sent to one log, for all clients.
 fn swap_sends(history: &mut History, at: Index) -> Option<()> {
     let mut acked = Vec::new();
     for event in &history.events {

@@ -1,5 +1,5 @@
-//! Doors before the listeners of Kafka's nodes: every connection passes through this process, frame
-//! by frame.
+//! TCP proxies in front of the Kafka nodes' listeners. Every connection passes through this
+//! process, frame by frame.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,17 +16,18 @@ use crate::frames::{Frame, node_of};
 use crate::roads::{Passage, Roads, Verdict};
 use crate::rules::Way;
 
-/// How long a connection that its client closed outlives the last request that was held on it, so
-/// that the node reads it.
+/// How long to keep a connection open after the client closed it, so that the node can read the
+/// last held request.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// What a look at a connection may take.
+/// The read timeout for checking whether a connection is closed.
 const INSTANT: Duration = Duration::from_millis(1);
 
-/// Opens a door to `node`, which listens at `port` itself, and tells the door's port.
+/// Starts a proxy for `node`, which listens on `port`, and returns the proxy's port.
 ///
 /// # Errors
-/// When no port is to be had.
+///
+/// Returns an error if no port can be bound.
 pub(crate) fn open(roads: &Arc<Roads>, node: NodeId, port: u16) -> io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let own = listener.local_addr()?.port();
@@ -35,7 +36,7 @@ pub(crate) fn open(roads: &Arc<Roads>, node: NodeId, port: u16) -> io::Result<u1
         for source in listener.incoming() {
             let (Some(roads), Ok(source)) = (roads.upgrade(), source) else { return };
             thread::spawn(move || {
-                // A node that is down: the client finds its connection closed.
+                // If the node is down, the client sees its connection closed.
                 let Ok(target) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)) else { return };
                 let way = Connection { roads, node, shared: Mutex::default() };
                 let _ = way.carry(&source, &target);
@@ -45,19 +46,19 @@ pub(crate) fn open(roads: &Arc<Roads>, node: NodeId, port: u16) -> io::Result<u1
     Ok(own)
 }
 
-/// One connection through a door.
+/// A proxied connection.
 struct Connection {
     roads: Arc<Roads>,
     node: NodeId,
     shared: Mutex<Shared>,
 }
 
-/// What both directions of a connection know.
+/// State shared by both directions of a connection.
 #[derive(Default)]
 struct Shared {
-    /// Who is at the other end; `None` for a client.
+    /// The node that opened the connection, or `None` for a client.
     peer: Option<NodeId>,
-    /// What becomes of answers, by correlation id.
+    /// Pending response faults, by correlation ID.
     answers: BTreeMap<i32, (FaultId, RequestAction)>,
 }
 
@@ -66,7 +67,7 @@ impl Connection {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Carries requests and answers until either end is closed.
+    /// Forwards requests and responses until either end closes.
     fn carry(&self, source: &TcpStream, target: &TcpStream) -> io::Result<()> {
         source.set_nodelay(true)?;
         target.set_nodelay(true)?;
@@ -88,7 +89,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Carries requests; at the end, whether the last one was held.
+    /// Forwards requests. Returns whether the last one was held.
     fn requests(&self, source: &mut &TcpStream, target: &mut &TcpStream) -> io::Result<bool> {
         let (mut held, mut noted) = (false, false);
         while let Some(frame) = Frame::read(source)? {
@@ -139,7 +140,7 @@ impl Connection {
             match fate {
                 Some((id, RequestAction::HoldAnswer)) => {
                     self.roads.wait(id);
-                    // What a node said that died meanwhile does not arrive: its connections were
+                    // Drop the response if the node died in the meantime: its connections were
                     // reset.
                     target.set_read_timeout(Some(INSTANT))?;
                     if matches!(target.peek(&mut [0]), Ok(0)) {
@@ -161,8 +162,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Waits until the network lets a message through: whether it was held, or `None` when it is
-    /// lost.
+    /// Applies network faults to a message. Returns whether it was held, or `None` if it is lost.
     fn travel(&self, way: Way, arrived: Instant) -> Option<bool> {
         let mut held = false;
         loop {
@@ -182,7 +182,7 @@ impl Connection {
     }
 }
 
-/// Reads on, and lets nothing through, until the connection is closed.
+/// Discards all input until the connection closes.
 fn swallow(from: &mut &TcpStream) -> io::Result<bool> {
     io::copy(from, &mut io::sink())?;
     Ok(false)

@@ -1,4 +1,4 @@
-//! What a Kafka node has on its disk: logs, checkpoints, epochs, and the metadata log.
+//! Reads a Kafka node's data directory: logs, checkpoints, leader epochs and the metadata log.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -28,7 +28,7 @@ impl Folder {
         self.of(partition).is_dir()
     }
 
-    /// A replica, as far as the disk tells.
+    /// Returns the replica's state as recorded on disk.
     pub(crate) fn replica(&self, partition: &TopicPartition) -> Option<ReplicaStatus> {
         let folder = self.of(partition);
         let segments = segments(&folder);
@@ -44,12 +44,12 @@ impl Folder {
             log_start,
             log_end,
             high_watermark,
-            // A transaction whose first records were deleted hides what is left.
+            // An open transaction whose first records were deleted still hides the rest.
             last_stable_offset: last_stable_offset(&batches, high_watermark).max(log_start),
         })
     }
 
-    /// Offsets by partition: one line each, after a version and a count.
+    /// Parses an offset checkpoint: a version, a count, then one line per partition.
     fn checkpoint(&self, name: &str) -> BTreeMap<TopicPartition, i64> {
         let text = fs::read_to_string(self.0.join(name)).unwrap_or_default();
         let entries = text.lines().skip(2).filter_map(|line| {
@@ -85,14 +85,14 @@ impl Folder {
         Some(stored)
     }
 
-    /// The epoch of the last batch of the metadata log, and the offset behind it.
+    /// Returns the epoch of the metadata log's last batch, and the log end offset.
     pub(crate) fn metadata_end(&self) -> (i32, i64) {
         let batches = batches(&segments(&self.0.join(METADATA)));
         let last = batches.last().map(|batch| &batch.header);
         last.map_or((-1, 0), |last| (last.partition_leader_epoch, last.next_offset()))
     }
 
-    /// What all records of the metadata log make together.
+    /// Replays the metadata log into an image.
     pub(crate) fn metadata(&self) -> MetadataImage {
         let mut image = MetadataImage::default();
         let mut delta = MetadataDelta::default();
@@ -103,8 +103,7 @@ impl Folder {
             let Ok(records) = batch.records(DECOMPRESSED_LIMIT) else { break };
             for record in records.iter().flatten() {
                 let Some(value) = record.value else { continue };
-                // A record of a kind that klamm does not know says nothing of what scenarios are
-                // about.
+                // Record types that klamm does not know are irrelevant to scenarios.
                 if let Ok((record, _)) = MetadataRecord::decode(&records.bytes().slice_ref(value)) {
                     let _ = image.apply(&record, &mut delta);
                 }
@@ -113,8 +112,7 @@ impl Folder {
         image
     }
 
-    /// A controller's part in the quorum, as its `quorum-state` has it. No high watermark is kept
-    /// there.
+    /// Returns a controller's Raft state from `quorum-state`, which has no high watermark.
     pub(crate) fn quorum(&self, node: NodeId) -> Option<QuorumView> {
         let text = fs::read(self.0.join(METADATA).join("quorum-state")).ok()?;
         let state: serde_json::Value = serde_json::from_slice(&text).ok()?;
@@ -142,11 +140,12 @@ impl Folder {
         })
     }
 
-    /// What a loss of power leaves of a log whose records from `offset` on were not flushed; with
-    /// `torn`, so many bytes of the first batch that is lost stay.
+    /// Simulates a power loss: truncates the log at `offset`, keeping `torn` bytes of the first
+    /// lost batch.
     ///
     /// # Errors
-    /// When the files cannot be changed.
+    ///
+    /// Returns an error if the files cannot be modified.
     pub(crate) fn lose(&self, partition: &TopicPartition, offset: i64, torn: u64) -> io::Result<()> {
         for (base, path) in segments(&self.of(partition)) {
             let bytes = Bytes::from(fs::read(&path)?);
@@ -169,10 +168,12 @@ impl Folder {
         Ok(())
     }
 
-    /// Flips bits of one byte of the batch that holds `offset`: all of them where `mask` is 0.
+    /// Flips the bits in `mask` (all bits if it is 0) in one byte of the batch that contains
+    /// `offset`.
     ///
     /// # Errors
-    /// When there is no such byte, or the file cannot be changed.
+    ///
+    /// Returns an error if the byte does not exist or the file cannot be modified.
     pub(crate) fn rot(&self, partition: &TopicPartition, offset: i64, byte: u32, mask: u8) -> io::Result<()> {
         for (_, path) in segments(&self.of(partition)) {
             let mut bytes = fs::read(&path)?;
@@ -191,12 +192,12 @@ impl Folder {
         Err(io::ErrorKind::NotFound.into())
     }
 
-    /// Up to where a log was flushed.
+    /// Returns the offset up to which the log was flushed.
     pub(crate) fn recovery_point(&self, partition: &TopicPartition) -> i64 {
         self.checkpoint("recovery-point-offset-checkpoint").get(partition).copied().unwrap_or(0)
     }
 
-    /// Every partition that has a folder here.
+    /// Lists the partitions that have a directory here.
     pub(crate) fn partitions(&self) -> Vec<TopicPartition> {
         let entries = fs::read_dir(&self.0).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
@@ -208,7 +209,7 @@ impl Folder {
     }
 }
 
-/// The segments of a log: base offset and file.
+/// Returns the base offset and path of each log segment.
 fn segments(folder: &Path) -> Vec<(i64, PathBuf)> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     let logs = entries.filter(|path| path.extension().is_some_and(|extension| extension == "log"));
@@ -218,13 +219,13 @@ fn segments(folder: &Path) -> Vec<(i64, PathBuf)> {
     segments
 }
 
-/// Every batch that is whole.
+/// Reads all complete batches.
 fn batches(segments: &[(i64, PathBuf)]) -> Vec<RecordBatch> {
     let files = segments.iter().map(|(_, path)| Bytes::from(fs::read(path).unwrap_or_default()));
     files.flat_map(|bytes| BatchIter::new(bytes).map_while(Result::ok)).collect()
 }
 
-/// `leader-epoch-checkpoint`: one line an epoch, after a version and a count.
+/// Parses `leader-epoch-checkpoint`: a version, a count, then one line per epoch.
 fn epochs(folder: &Path) -> Vec<EpochEntry> {
     let text = fs::read_to_string(folder.join("leader-epoch-checkpoint")).unwrap_or_default();
     let entries = text.lines().skip(2).filter_map(|line| {
@@ -234,7 +235,7 @@ fn epochs(folder: &Path) -> Vec<EpochEntry> {
     entries.collect()
 }
 
-/// Below it every transaction is decided, and its marker committed.
+/// Returns the offset below which every transaction has a committed marker.
 fn last_stable_offset(batches: &[RecordBatch], high_watermark: i64) -> i64 {
     let mut open = BTreeMap::new();
     let mut stable = high_watermark;

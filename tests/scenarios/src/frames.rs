@@ -1,16 +1,15 @@
-//! Kafka's frames, as far as they must be read to tell whose they are.
+//! Parses just enough of a Kafka frame to identify its sender.
 
 use std::io::{self, Read, Write};
 
 use klamm_node::NodeId;
 
-/// No frame between brokers is larger here.
+/// The maximum frame size.
 const MAX_FRAME: usize = 64 << 20;
 
-/// A request, or an answer: what follows the four bytes of its length.
+/// A request or response, without its 4-byte length prefix.
 pub(crate) struct Frame(pub(crate) Vec<u8>);
 
-/// What a request's header says.
 pub(crate) struct Header {
     pub(crate) api_key: i16,
     pub(crate) correlation_id: i32,
@@ -18,7 +17,7 @@ pub(crate) struct Header {
 }
 
 impl Frame {
-    /// Reads a frame; `None` at the end of the stream.
+    /// Reads a frame, or returns `None` at the end of the stream.
     pub(crate) fn read(from: &mut impl Read) -> io::Result<Option<Self>> {
         let mut size = [0; 4];
         match from.read_exact(&mut size) {
@@ -41,7 +40,7 @@ impl Frame {
         to.write_all(&self.0)
     }
 
-    /// A request's header: api key, version, correlation id, client id.
+    /// Parses the request header: API key, version, correlation ID and client ID.
     pub(crate) fn header(&self) -> Option<Header> {
         let at = |from: usize, len: usize| self.0.get(from..from + len);
         let short = |from| Some(i16::from_be_bytes(at(from, 2)?.try_into().ok()?));
@@ -53,7 +52,7 @@ impl Frame {
         })
     }
 
-    /// An answer's correlation id.
+    /// Returns the correlation ID of a response.
     pub(crate) fn correlation_id(&self) -> Option<i32> {
         self.correlation_id_at(0)
     }

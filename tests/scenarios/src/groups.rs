@@ -1,4 +1,4 @@
-//! What Kafka's coordinators say of groups, and what their logs say that they do not.
+//! Describes groups through Kafka's coordinators, and reads from their logs what the APIs omit.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::theatre::Kafka;
 const OFFSETS: &str = "__consumer_offsets";
 
 impl Kafka {
-    /// Every group of every coordinator that answers.
+    /// Describes the groups of every coordinator that responds.
     pub(crate) fn describe_groups(&self) -> BTreeMap<StrBytes, GroupStatus> {
         let mut groups = BTreeMap::new();
         for coordinator in self.running_brokers() {
@@ -34,7 +34,7 @@ impl Kafka {
                     generation: -1,
                     protocol: None,
                     members: BTreeMap::new(),
-                    // No scenario asks the coordinator for it: members say what they have.
+                    // Scenarios get assignments from the members, not from the coordinator.
                     assigned: BTreeMap::new(),
                     offsets: self.committed(coordinator, &group.group_id),
                 };
@@ -58,8 +58,7 @@ impl Kafka {
         view.state = known(&group.group_state, &states);
         view.protocol = Some(group.protocol_data);
         view.members = group.members.into_iter().map(|member| (member.member_id, member.client_id)).collect();
-        // DescribeGroups does not tell the generation; the group's newest record does, once it is
-        // written.
+        // DescribeGroups omits the generation. The group's latest record has it, once written.
         view.generation = generation(&self.folder_of(coordinator), id).unwrap_or(0);
     }
 
@@ -119,7 +118,7 @@ impl Kafka {
     }
 }
 
-/// The newest generation of a classic group that the coordinator's log tells of.
+/// Returns a classic group's latest generation in the coordinator's log.
 fn generation(folder: &Folder, id: &StrBytes) -> Option<i32> {
     let of_offsets = folder.partitions().into_iter().filter(|at| *at.topic == *OFFSETS);
     let records = of_offsets.filter_map(|at| folder.log(&at)).flat_map(|log| log.records);
@@ -133,7 +132,7 @@ fn generation(folder: &Folder, id: &StrBytes) -> Option<i32> {
     generations.last()
 }
 
-/// A word that lasts.
+/// Returns the static string that matches `word` ignoring case, or an empty string.
 fn known(word: &str, known: &[&'static str]) -> &'static str {
     known.iter().find(|known| known.eq_ignore_ascii_case(word)).copied().unwrap_or("")
 }

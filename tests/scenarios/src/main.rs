@@ -1,9 +1,9 @@
-//! `cargo xtask scenarios`: the files under `scenarios/` on Apache Kafka itself, in real time.
+//! `cargo xtask scenarios`: runs the files under `scenarios/` against Apache Kafka, in real time.
 //!
-//! Each run has a cluster of its own, started from the Maven jars: brokers and controllers are
-//! processes that are stopped, killed and started again, and every connection between them and to
-//! them passes through this one, which holds and loses what the file says. What is expected is
-//! looked up where Kafka keeps it: on the disks of its nodes.
+//! Each run starts its own cluster from the Maven jars. Brokers and controllers are processes that
+//! can be stopped, killed and restarted. All connections pass through a proxy in this process,
+//! which injects the scenario's faults. Expectations are checked against the nodes' data
+//! directories.
 
 mod door;
 mod folder;
@@ -33,23 +33,23 @@ use crate::nodes::{NEWEST, has_jars, release};
 use crate::theatre::Kafka;
 
 #[derive(Parser)]
-#[command(name = "cargo xtask scenarios", about = "Run scenario files on Apache Kafka itself, in real time")]
+#[command(name = "cargo xtask scenarios", about = "Run scenario files against Apache Kafka, in real time")]
 struct Arguments {
-    /// Files, or folders of which every .kdl file is taken; scenarios/ when left out
+    /// Files, or directories to search for .kdl files [default: scenarios/]
     paths: Vec<PathBuf>,
-    /// How many clusters at once
+    /// Number of clusters to run in parallel
     #[arg(long, default_value_t = 2)]
     jobs: usize,
-    /// Show every step, also of runs that held
+    /// Show every step, including those of runs that passed
     #[arg(long)]
     show: bool,
-    /// Keep the folder of each run, with the disk and the output of every node, and say where it is
+    /// Keep each run's directory, with every node's data and output, and print its path
     #[arg(long)]
     keep: bool,
-    /// Only say which runs Kafka can be driven through, and why not the others
+    /// Only list which runs are supported on Kafka, and why the others are not
     #[arg(long)]
     check: bool,
-    /// Leave out runs in which more time than this goes by at a stretch, in seconds
+    /// Skip runs that wait longer than this many seconds in one step
     #[arg(long, default_value_t = 180)]
     longest: u64,
 }
@@ -79,16 +79,16 @@ fn main() -> Result<ExitCode> {
         }
     });
     let [held, failed, cannot] = *counts.lock().unwrap_or_else(PoisonError::into_inner);
-    say(&format!("{held} runs held on Kafka, {failed} did not, {cannot} it cannot be driven through"));
+    say(&format!("{held} runs passed on Kafka, {failed} failed, {cannot} unsupported"));
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-#[expect(clippy::print_stdout, reason = "the verdicts are this command's result")]
+#[expect(clippy::print_stdout, reason = "the results are this command's output")]
 fn say(text: &str) {
     println!("{text}");
 }
 
-/// A file itself, or every .kdl file in a folder and in the folders in it, in order.
+/// Collects `path` if it is a file, or else all .kdl files below it, sorted.
 fn find(path: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
     if !path.is_dir() {
         files.push(path.to_owned());
@@ -106,7 +106,7 @@ fn find(path: &Path, files: &mut Vec<PathBuf>) -> Result<()> {
     Ok(())
 }
 
-/// Runs every run of a file that Kafka can be driven through.
+/// Executes every run of a file that is supported on Kafka.
 fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result<()> {
     let text = fs::read_to_string(file).with_context(|| format!("{}", file.display()))?;
     let name = file.display().to_string();
@@ -116,7 +116,7 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
         reasons.push((reason.clone(), release(setting.cluster.release).unwrap_or(NEWEST)));
         match reason {
             Some(reason) => Err(reason),
-            None if arguments.check => Err("can be driven".to_owned()),
+            None if arguments.check => Err("supported".to_owned()),
             None => {
                 let mut kafka = Kafka::new(setting).map_err(|error| format!("{error:#}"))?;
                 if arguments.keep {
@@ -131,17 +131,17 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
     for (report, (reason, release)) in reports.iter().zip(reasons) {
         let name = named(report);
         if let Some(reason) = reason {
-            say(&format!("cannot be driven {name}: {reason}"));
+            say(&format!("unsupported {name}: {reason}"));
             count(counts, CANNOT);
         } else if arguments.check {
-            say(&format!("can be driven   {name}"));
+            say(&format!("supported   {name}"));
         } else if report.held() {
             let unseen = match report.unseen {
                 0 => String::new(),
-                unseen => format!(" ({unseen} expectations cannot be seen there)"),
+                unseen => format!(" ({unseen} expectations cannot be observed on Kafka)"),
             };
             let shown = if arguments.show { text::render(report, style) } else { String::new() };
-            say(&format!("{shown}held on Kafka {release}   {name}{unseen}"));
+            say(&format!("{shown}PASSED on Kafka {release} {name}{unseen}"));
             count(counts, HELD);
         } else {
             say(&format!("{}FAILED on Kafka {release} {name}", text::render(report, style)));
@@ -151,7 +151,7 @@ fn one(file: &Path, arguments: &Arguments, counts: &Mutex<[usize; 3]>) -> Result
     Ok(())
 }
 
-/// Places in the counts of runs.
+/// Indexes into the run counters.
 const HELD: usize = 0;
 const FAILED: usize = 1;
 const CANNOT: usize = 2;
@@ -167,25 +167,25 @@ fn named(report: &Report) -> String {
     }
 }
 
-/// Why Kafka cannot be driven through a run.
+/// Returns the reason that a run is unsupported on Kafka, if any.
 fn cannot(setting: &Setting<'_>, longest: Duration) -> Option<String> {
     let cluster = setting.cluster;
     if !has_jars(cluster.release) {
         return Some(format!("no jars of Kafka {} are known", cluster.release));
     }
-    // Of all switches this is the one that Kafka has too.
+    // ELR is the only legacy behavior that Kafka can toggle too.
     let differs = |era: Era| era != Era::Elr && cluster.eras.on(era) != Eras::of(cluster.release).on(era);
     if let Some(old) = Era::ALL.iter().find(|era| differs(era.era)) {
         return Some(format!("Kafka has no switch for `{}`", old.name));
     }
     if !cluster.latency.is_zero() || !cluster.jitter.is_zero() {
-        return Some("its links are slow from the beginning".to_owned());
+        return Some("initial link latency is not supported".to_owned());
     }
     setting.asks.iter().find_map(|(line, asked)| {
         let reason = match asked {
             Asked::Fault(fault) => rules::check(fault).err().map(|error| format!("{error}: {fault}"))?,
             Asked::Link => return None,
-            Asked::Time(time) if *time > longest => format!("{time:?} would have to go by"),
+            Asked::Time(time) if *time > longest => format!("waiting {time:?} exceeds --longest"),
             Asked::Time(_) => return None,
         };
         Some(format!("line {line}: {reason}"))

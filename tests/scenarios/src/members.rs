@@ -1,5 +1,4 @@
-//! klamm's scripted clients as clients of Kafka: what they send goes over sockets, and what comes
-//! back is handed to them.
+//! Runs klamm's simulated clients against Kafka, over real sockets.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +9,20 @@ use klamm_theatre::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{ClientId, ClientSpec, Does, Heard, OutsideClient};
 
-/// Sockets know a connection by the number of its client; these are beyond those of the runner's
-/// own.
+/// The first socket client number. Lower numbers belong to the runner's own clients.
 const FIRST: u32 = 1 << 20;
 
-/// Every scripted client of a run.
+/// The simulated clients of a run.
 #[derive(Default)]
 pub(crate) struct Clients {
     clients: BTreeMap<ClientId, OutsideClient>,
-    /// The number that sockets know each connection by.
+    /// The socket client number of each connection.
     connections: BTreeMap<ConnectionId, u32>,
     open: BTreeMap<Ticket, Open>,
     next_number: u32,
 }
 
-/// A request that waits for its answer.
+/// An in-flight request.
 #[derive(Clone, Copy)]
 struct Open {
     client: ClientId,
@@ -32,13 +30,13 @@ struct Open {
     correlation_id: i32,
 }
 
-/// The time, and the roads to brokers.
+/// The current time, the sockets and the broker addresses.
 pub(crate) struct Now<'a> {
     pub(crate) now: Timestamp,
     pub(crate) wall: WallTime,
     pub(crate) sockets: &'a mut Sockets,
     pub(crate) addresses: &'a BTreeMap<NodeId, String>,
-    /// As `addresses`, where clients log in.
+    /// The addresses of the SASL listeners.
     pub(crate) logins: &'a BTreeMap<NodeId, String>,
 }
 
@@ -60,7 +58,7 @@ impl Clients {
         self.carry_out(now, client, left);
     }
 
-    /// Hands out the answers that have come, and the time to whoever waits for it.
+    /// Delivers received responses, and fires due client timers.
     pub(crate) fn go_on(&mut self, now: &mut Now<'_>) {
         let answered: Vec<_> = self
             .open
@@ -121,7 +119,7 @@ impl Clients {
         }
     }
 
-    /// When the next of them wants to be told the time.
+    /// Returns the earliest timer deadline of all clients.
     pub(crate) fn next_deadline(&self) -> Timestamp {
         self.clients.values().map(OutsideClient::next_deadline).min().unwrap_or(Timestamp::MAX)
     }

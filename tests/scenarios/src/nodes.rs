@@ -1,4 +1,4 @@
-//! The processes of a Kafka cluster: brokers and controllers of their own, as klamm has them.
+//! The processes of a Kafka cluster, with dedicated brokers and controllers as in klamm.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -23,31 +23,31 @@ use crate::folder::Folder;
 use crate::roads::Roads;
 
 const CLUSTER_ID: &str = "klammTestCluster00000A";
-/// How long a node may take to end when it is asked to.
+/// The timeout for a graceful shutdown.
 const ENDS: Duration = Duration::from_secs(120);
 
 /// The nodes of one cluster. Dropping them kills their processes.
 pub(crate) struct Nodes {
     running: BTreeMap<NodeId, Running>,
-    /// Removed when nobody writes there any more.
+    /// Declared after `running`, so that it is removed after the processes are killed.
     dir: tempfile::TempDir,
     class_path: String,
-    /// Where clients reach each broker, and its owner each controller.
+    /// Each broker's client address and each controller's admin address.
     addresses: BTreeMap<NodeId, String>,
-    /// Where clients log in, if they can.
+    /// The addresses of the SASL listeners, if enabled.
     logins: BTreeMap<NodeId, String>,
-    /// Where each node listens for other nodes.
+    /// Each node's internal listener port.
     listens: BTreeMap<NodeId, u16>,
-    /// How many processes were started, for the names of their output.
+    /// The number of processes started, used to name their output files.
     started: u32,
 }
 
-/// Where a node listens, and where others are told to find it.
+/// A node's listener ports, and the proxy ports that it advertises.
 struct Ports {
     /// For clients.
     listens: u16,
     door: u16,
-    /// For clients that log in.
+    /// The SASL listener and its proxy.
     login: Option<(u16, u16)>,
     /// For other nodes.
     listens_inside: u16,
@@ -55,10 +55,11 @@ struct Ports {
 }
 
 impl Nodes {
-    /// Formats the disks of a cluster; nothing runs yet.
+    /// Formats the cluster's storage without starting any node.
     ///
     /// # Errors
-    /// When Java or Maven is missing, or Kafka's own tool refuses the properties.
+    ///
+    /// Returns an error if Java or Maven is missing, or `StorageTool` rejects the properties.
     pub(crate) fn new(cluster: &ClusterSpec, roads: &Arc<Roads>) -> Result<Self> {
         let dir = tempfile::Builder::new().prefix("klamm-scenario-").tempdir()?;
         let class_path = match release(cluster.release) {
@@ -105,7 +106,7 @@ impl Nodes {
         Ok(Self { dir, class_path, running: BTreeMap::new(), addresses, logins, listens, started: 0 })
     }
 
-    /// Keeps the folder, with every node's disk and output; where it is.
+    /// Keeps the directory with every node's data and output, and returns its path.
     pub(crate) fn keep(&mut self) -> PathBuf {
         self.dir.disable_cleanup(true);
         self.dir.path().to_owned()
@@ -115,7 +116,7 @@ impl Nodes {
         &self.addresses
     }
 
-    /// Where clients log in.
+    /// Returns the addresses of the SASL listeners.
     pub(crate) const fn logins(&self) -> &BTreeMap<NodeId, String> {
         &self.logins
     }
@@ -136,7 +137,7 @@ impl Nodes {
         Ok(())
     }
 
-    /// Whether a node's process runs.
+    /// Returns whether the node's process is running.
     pub(crate) fn is_up(&mut self, node: NodeId) -> bool {
         let Some(running) = self.running.get_mut(&node) else { return false };
         let up = matches!(running.try_wait(), Ok(None));
@@ -150,15 +151,15 @@ impl Nodes {
         self.running.remove(&node).map_or(Ok(()), Running::kill)
     }
 
-    /// Asks a node to end, and does not wait.
+    /// Requests a graceful shutdown without waiting for it.
     pub(crate) fn ask_to_end(&self, node: NodeId) {
         if let Some(running) = self.running.get(&node) {
             running.ask_to_end();
         }
     }
 
-    /// Stops a node in order, starts it again, and waits until it listens: klamm's are back at
-    /// once, and of several that are started again no two are meant to be away together.
+    /// Restarts a node gracefully and waits until it listens. klamm's nodes restart immediately, so
+    /// scenarios assume that consecutive restarts do not overlap.
     pub(crate) fn restart(&mut self, node: NodeId) -> Result<()> {
         if let Some(running) = self.running.remove(&node) {
             running.terminate(ENDS)?;
@@ -166,7 +167,9 @@ impl Nodes {
         self.start(node)?;
         let port = self.listens.get(&node).copied().unwrap_or_default();
         let listens = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok();
-        klamm_tests::wait_until(ENDS, listens).context("it does not listen again").map(drop)
+        klamm_tests::wait_until(ENDS, listens)
+            .context("the node is not listening after its restart")
+            .map(drop)
     }
 
     pub(crate) fn pause(&self, node: NodeId, pause: bool) {
@@ -177,7 +180,7 @@ impl Nodes {
         }
     }
 
-    /// The end of what every node that runs has said.
+    /// Returns the tail of each running node's output.
     pub(crate) fn said(&self) -> String {
         let said = self.running.iter().map(|(node, running)| {
             format!(
@@ -190,11 +193,11 @@ impl Nodes {
     }
 }
 
-/// The release of the jars that the pom names, which is the newest on Maven Central.
+/// The Kafka version in the POM, which is the latest on Maven Central.
 pub(crate) const NEWEST: &str = "4.4.0";
 
-/// The newest release on Maven Central that behaves as this one; `None` for that of the pom, which
-/// all tests go by.
+/// Returns the latest release on Maven Central that behaves like `version`, or `None` for the POM's
+/// version, which is the default for all tests.
 pub(crate) const fn release(version: KafkaVersion) -> Option<&'static str> {
     match version {
         KafkaVersion::V3_5 => Some("3.5.2"),
@@ -206,7 +209,7 @@ pub(crate) const fn release(version: KafkaVersion) -> Option<&'static str> {
     }
 }
 
-/// Whether there are jars that behave as this release.
+/// Returns whether jars are available for this version.
 pub(crate) fn has_jars(version: KafkaVersion) -> bool {
     version == KafkaVersion::NEWEST || release(version).is_some()
 }
@@ -252,7 +255,7 @@ fn properties(
         ("share.coordinator.state.topic.num.partitions", "3".to_owned()),
         ("group.initial.rebalance.delay.ms", "0".to_owned()),
         ("log.cleaner.dedupe.buffer.size", "4194304".to_owned()),
-        // So that the disk tells where a log is.
+        // Checkpoint often, so that the offsets on disk are current.
         ("replica.high.watermark.checkpoint.interval.ms", "100".to_owned()),
         ("log.flush.start.offset.checkpoint.interval.ms", "100".to_owned()),
         ("log.flush.offset.checkpoint.interval.ms", "100".to_owned()),
@@ -264,7 +267,7 @@ fn properties(
     if is_controller {
         set("process.roles", "controller".to_owned());
         set("listeners", at("CONTROLLER", listens_inside));
-        // Before, who asks a controller knows its address from the voters alone.
+        // Before 3.9, a controller's address comes only from the voter list.
         if cluster.release >= KafkaVersion::V3_9 {
             set("advertised.listeners", at("CONTROLLER", door_inside));
         }
@@ -291,15 +294,15 @@ fn properties(
         }
     }
     if is_controller {
-        // A controller has no listener for brokers.
+        // A controller has no inter-broker listener.
         all.remove("inter.broker.listener.name");
     }
     all.extend(cluster.configs.clone());
     all
 }
 
-/// Formats one controller with Kafka's own tool, and gives every other node a copy under its own
-/// name: one virtual machine started instead of one a node.
+/// Formats one controller with `StorageTool` and copies the result to the other nodes with their
+/// own IDs. This starts one JVM instead of one per node.
 fn format_storage(
     dir: &Path,
     class_path: &str,
@@ -322,7 +325,8 @@ fn format_storage(
     }
     process::run("kafka-format", format, dir, PATIENCE)?;
     let formatted = log_dir(dir, *first);
-    let meta = fs::read_to_string(formatted.join("meta.properties")).context("Kafka formatted nothing")?;
+    let meta = fs::read_to_string(formatted.join("meta.properties"))
+        .context("StorageTool did not write meta.properties")?;
     for node in controllers.iter().chain(brokers).filter(|node| *node != first) {
         let copy = log_dir(dir, *node);
         fs::create_dir_all(&copy)?;

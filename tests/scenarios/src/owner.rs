@@ -1,5 +1,4 @@
-//! What a cluster's owner can do to it over the wire: requests of operators, and such as brokers
-//! send to their controller.
+//! Controls the cluster through admin requests and forged broker-to-controller requests.
 
 use std::time::Duration;
 
@@ -17,14 +16,14 @@ use klamm_wire::{ApiKey, Request};
 
 use crate::theatre::Kafka;
 
-/// How long the controller may take to agree.
+/// The timeout for the controller to accept a change.
 const AGREES: Duration = Duration::from_secs(30);
 
-/// What brokers need to hear of a decision of their controller.
+/// The time for a metadata change to reach the brokers.
 const HEARD: Duration = Duration::from_millis(500);
 
 impl Kafka {
-    /// Makes a replica the preferred leader, and has it elected: the way that operators go.
+    /// Makes a replica the preferred leader and triggers an election, as an operator would.
     pub(crate) fn move_leader(&self, at: &TopicPartition, to: NodeId) {
         let Some(status) = self.partition(&at.topic, at.partition) else { return };
         let mut replicas = status.replicas;
@@ -52,12 +51,11 @@ impl Kafka {
             .with_topic_partitions(Some(vec![topic]))
             .with_timeout_ms(30_000);
         self.ask_as_owner(ApiKey::ElectLeaders, 2, &Request::ElectLeaders(request));
-        // The controller has decided; the brokers hear of it a moment later, where klamm's have
-        // heard.
+        // Wait for the brokers to apply the change. In klamm they already have at this point.
         std::thread::sleep(HEARD);
     }
 
-    /// Asks the first broker that answers.
+    /// Sends a request to the first broker that responds.
     fn ask_as_owner(&self, key: ApiKey, version: i16, request: &Request) {
         for broker in self.running_brokers() {
             if self.ask_one(broker, key, version, request).is_some() {
@@ -66,8 +64,8 @@ impl Kafka {
         }
     }
 
-    /// Tells the controller in a broker's name that it wants to be fenced
-    /// (`BrokerHeartbeatManager`). Its own next heartbeat ends that.
+    /// Sends a heartbeat with `WantFence` on the broker's behalf (`BrokerHeartbeatManager`). The
+    /// broker's next heartbeat unfences it.
     pub(crate) fn fence(&self, broker: NodeId) {
         let Some(epoch) = self.broker_epoch(broker) else { return };
         let Some(controller) = self.active_controller() else { return };
@@ -80,8 +78,8 @@ impl Kafka {
         self.ask_one(controller, ApiKey::BrokerHeartbeat, 1, &Request::BrokerHeartbeat(request));
     }
 
-    /// Tells the controller in the leader's name that these are in sync: it does not look into
-    /// logs. It refuses members that have not registered yet, so it is told again until it agrees.
+    /// Sends AlterPartition on the leader's behalf; the controller does not check the logs. Retries
+    /// until it succeeds, because unregistered members are rejected.
     pub(crate) fn set_isr(&self, at: &TopicPartition, isr: &[NodeId]) -> anyhow::Result<()> {
         let agreed = || {
             self.propose_isr(at, isr);
@@ -89,7 +87,7 @@ impl Kafka {
                 .metadata(|image| Some(image.topics.partition_by_name(&at.topic, at.partition)?.isr.clone()));
             (found.flatten()? == isr).then_some(())
         };
-        klamm_tests::wait_until(AGREES, agreed).context("the controller does not take this ISR")
+        klamm_tests::wait_until(AGREES, agreed).context("the controller rejected this ISR")
     }
 
     fn propose_isr(&self, at: &TopicPartition, isr: &[NodeId]) {

@@ -1,5 +1,4 @@
-//! Everything that goes wrong on the roads between the nodes of a Kafka cluster, and on those of
-//! its clients.
+//! Network and request faults between Kafka nodes, and between clients and nodes.
 
 use std::collections::BTreeMap;
 use std::net::{Shutdown, TcpStream};
@@ -13,18 +12,18 @@ use klamm_world::{Fault, FaultId};
 use crate::frames::Header;
 use crate::rules::{Way, crosses, fits, is_on, request_fault};
 
-/// The faults that were injected.
+/// The injected faults.
 #[derive(Default)]
 pub(crate) struct Roads {
     rules: Mutex<BTreeMap<FaultId, Rule>>,
     changed: Condvar,
-    /// How much longer each road is, from one node to another.
+    /// The added latency of each directed link.
     slow: Mutex<BTreeMap<(NodeId, NodeId), Duration>>,
-    /// Every connection that is open, or was: the node, who is at the other end, and both streams.
+    /// All connections, including closed ones.
     open: Mutex<Vec<Passage>>,
 }
 
-/// A connection through a door.
+/// A proxied connection.
 pub(crate) struct Passage {
     pub(crate) node: NodeId,
     pub(crate) peer: Option<NodeId>,
@@ -34,19 +33,19 @@ pub(crate) struct Passage {
 struct Rule {
     fault: Fault,
     armed: bool,
-    /// How many requests that fit there were.
+    /// The number of matching requests so far.
     met: u32,
     fired: u64,
 }
 
-/// What the network does to a message.
+/// The effect of the network faults on a message.
 pub(crate) enum Verdict {
     Pass,
-    /// It arrives so much later.
+    /// The message is delayed by this duration.
     Delay(Duration),
-    /// It arrives when the fault is over.
+    /// The message arrives when the fault is healed.
     Hold(FaultId),
-    /// Neither it nor anything behind it arrives.
+    /// The message and all later ones are lost.
     Silence,
 }
 
@@ -59,7 +58,7 @@ impl Roads {
         self.lock().insert(id, Rule { fault, armed: true, met: 0, fired: 0 });
     }
 
-    /// Ends a fault; what it holds goes on.
+    /// Heals a fault and releases the messages that it holds.
     pub(crate) fn heal(&self, id: FaultId) {
         if let Some(rule) = self.lock().get_mut(&id) {
             rule.armed = false;
@@ -72,12 +71,12 @@ impl Roads {
         self.changed.notify_all();
     }
 
-    /// A fault, whether it is armed, and how often it fired.
+    /// Returns a fault, whether it is armed, and how often it fired.
     pub(crate) fn status(&self, id: FaultId) -> Option<(Fault, bool, u64)> {
         self.lock().get(&id).map(|rule| (rule.fault.clone(), rule.armed, rule.fired))
     }
 
-    /// What the network does to a message.
+    /// Evaluates the network faults for a message.
     pub(crate) fn network(&self, way: Way) -> Verdict {
         let ends = way.from.zip(way.to);
         let mut later = ends.and_then(|ends| held(&self.slow).get(&ends).copied()).unwrap_or_default();
@@ -97,7 +96,7 @@ impl Roads {
         if later.is_zero() { Verdict::Pass } else { Verdict::Delay(later) }
     }
 
-    /// What the first fault of requests that is about this one does to it, or to its answer.
+    /// Returns the action of the first request fault that matches this request.
     pub(crate) fn request(
         &self,
         from: Option<NodeId>,
@@ -118,24 +117,24 @@ impl Roads {
         None
     }
 
-    /// Counts an answer that a fault hits.
+    /// Counts a hit of a response fault.
     pub(crate) fn hit_answer(&self, id: FaultId) {
         if let Some(rule) = self.lock().get_mut(&id) {
             rule.fired += 1;
         }
     }
 
-    /// Makes a road longer from now on.
+    /// Sets the added latency of a link.
     pub(crate) fn slow(&self, from: NodeId, to: NodeId, by: Duration) {
         held(&self.slow).insert((from, to), by);
     }
 
-    /// Notes a connection whose other end is known now.
+    /// Registers a connection once its peer is known.
     pub(crate) fn note(&self, passage: Passage) {
         held(&self.open).push(passage);
     }
 
-    /// Breaks every connection of a link.
+    /// Resets every connection on a link.
     pub(crate) fn reset(&self, link: Link) {
         held(&self.open).retain(|passage| {
             let way = Way { from: passage.peer, to: Some(passage.node), answer: false };
@@ -150,7 +149,7 @@ impl Roads {
         });
     }
 
-    /// Waits until a fault is over.
+    /// Blocks until a fault is healed.
     pub(crate) fn wait(&self, id: FaultId) {
         let mut rules = self.lock();
         while rules.get(&id).is_some_and(|rule| rule.armed) {
@@ -159,7 +158,7 @@ impl Roads {
     }
 }
 
-/// Whether it is the answer that something happens to: then it has not happened before there is
+/// Returns whether the action applies to the response, in which case it fires only once there is
 /// one.
 const fn hits_answer(action: RequestAction) -> bool {
     matches!(

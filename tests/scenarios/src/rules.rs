@@ -1,4 +1,5 @@
-//! Which faults can happen to a real Kafka, and which messages each is about.
+//! Decides which faults are supported on a real Kafka cluster, and which messages each fault
+//! matches.
 
 use klamm_node::NodeId;
 use klamm_node::pause::PausePoint;
@@ -11,7 +12,7 @@ use klamm_world::fault::{
 
 use crate::frames::Header;
 
-/// A message on its way. `None` is a client.
+/// The source and destination of a message. `None` stands for a client.
 #[derive(Clone, Copy)]
 pub(crate) struct Way {
     pub(crate) from: Option<NodeId>,
@@ -19,10 +20,11 @@ pub(crate) struct Way {
     pub(crate) answer: bool,
 }
 
-/// Whether Kafka can be made to suffer this.
+/// Checks that a fault can be injected into Kafka.
 ///
 /// # Errors
-/// Why not.
+///
+/// Fails if the fault is unsupported.
 pub(crate) fn check(fault: &Fault) -> Result<(), String> {
     let can = match fault {
         Fault::Request(fault) => {
@@ -72,22 +74,22 @@ pub(crate) fn check(fault: &Fault) -> Result<(), String> {
         ),
         Fault::Breakpoint(_) => request_fault(fault).is_some(),
     };
-    if can { Ok(()) } else { Err("a running Kafka cannot be made to".to_owned()) }
+    if can { Ok(()) } else { Err("fault not supported on Kafka".to_owned()) }
 }
 
 fn is_known(link: &Link) -> bool {
     [link.from, link.to].iter().all(|peer| !matches!(peer, Peer::Client(_)))
 }
 
-/// What a fault is to requests, if it is about them: breakpoints at which a message is on its way
-/// hold that message.
+/// Translates a fault into a request matcher and action, if possible. A breakpoint on an in-flight
+/// message holds that message.
 pub(crate) fn request_fault(fault: &Fault) -> Option<(RequestMatch, RequestAction)> {
     match fault {
         Fault::Request(fault) => Some((fault.on.clone(), fault.action)),
         Fault::Cluster(ClusterFault::HoldIsr { .. }) => {
             Some((RequestMatch::api(ApiKey::AlterPartition), RequestAction::Hold))
         }
-        // Its heartbeats would have it unfenced again.
+        // Hold the broker's heartbeats, which would unfence it.
         Fault::Node { node, fault: NodeFault::Fence } => {
             Some((RequestMatch::api(ApiKey::BrokerHeartbeat).from_node(*node), RequestAction::Hold))
         }
@@ -109,7 +111,7 @@ pub(crate) fn request_fault(fault: &Fault) -> Option<(RequestMatch, RequestActio
     }
 }
 
-/// Whether a request is one that a fault is about.
+/// Returns whether a request matches a fault's filter.
 pub(crate) fn fits(on: &RequestMatch, from: Option<NodeId>, to: NodeId, header: &Header) -> bool {
     let of_api = on.api.is_none_or(|api| api as i16 == header.api_key);
     let of_client = on.client_id.as_ref().is_none_or(|id| **id == *header.client_id);
@@ -122,7 +124,7 @@ pub(crate) fn fits(on: &RequestMatch, from: Option<NodeId>, to: NodeId, header: 
     of_api && of_client && from_there && on.to.is_none_or(|node| node == to)
 }
 
-/// Whether a fault of the network is about a message.
+/// Returns whether a network fault applies to a message.
 pub(crate) fn crosses(fault: &NetworkFault, way: Way) -> bool {
     match fault {
         NetworkFault::Cut { link, messages, .. } => {

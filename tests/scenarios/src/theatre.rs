@@ -1,5 +1,5 @@
-//! Apache Kafka as a place for scenarios: its processes are started and killed, its roads are
-//! blocked, and its disks tell what is.
+//! The scenario backend for Apache Kafka. It starts and kills processes, injects network faults,
+//! and reads state from the data directories.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,16 +28,15 @@ use crate::nodes::Nodes;
 use crate::roads::Roads;
 use crate::rules;
 
-/// The client that moves leaders.
+/// The client number for admin requests.
 const OWNER: u32 = u32::MAX;
 const PAUSE: Duration = Duration::from_millis(5);
-/// How much later than a file says something may be in real time, beside two processors that do
-/// everything.
+/// Extra time allowed beyond a scenario's deadlines, because everything may share two CPUs.
 const LEEWAY: Duration = Duration::from_secs(20);
-/// How long the cluster may take to come up, and a request of its owner's to be answered.
+/// The timeout for cluster startup and for admin requests.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// A Kafka cluster of this process's own.
+/// A Kafka cluster managed by this process.
 pub(crate) struct Kafka {
     began: Instant,
     nodes: RefCell<Nodes>,
@@ -46,14 +45,14 @@ pub(crate) struct Kafka {
     clients: Clients,
     brokers: Vec<NodeId>,
     controllers: Vec<NodeId>,
-    /// The metadata, by the end of the log that it was read from.
+    /// The cached metadata image, keyed by the controller and log end that it was read from.
     image: RefCell<(NodeId, (i32, i64), MetadataImage)>,
     next_fault: u32,
-    /// The runner's clients that log in.
+    /// The runner's clients that authenticate with SASL.
     users: BTreeSet<u32>,
-    /// The nodes whose processes are stopped.
+    /// The nodes whose processes are paused.
     paused: BTreeSet<NodeId>,
-    /// What the next loss of power leaves.
+    /// The data that survives the next power loss.
     losses: Vec<(NodeId, DiskScope, Keep)>,
     trouble: Vec<String>,
 }
@@ -79,7 +78,7 @@ impl Kafka {
         })
     }
 
-    /// Keeps the nodes' disks and what they say when the run is over; where.
+    /// Keeps the nodes' data and output after the run, and returns the directory.
     pub(crate) fn keep(&mut self) -> PathBuf {
         self.nodes.get_mut().keep()
     }
@@ -110,7 +109,7 @@ impl Kafka {
         self.note(killed);
     }
 
-    /// Kills a node and takes from its disk what was not flushed, or what the file says.
+    /// Kills a node and discards its unflushed data, or the data that the scenario specifies.
     fn power_loss(&mut self, node: NodeId) {
         self.kill(node);
         let folder = self.nodes.get_mut().folder(node);
@@ -149,7 +148,7 @@ impl Kafka {
                     self.fence(*node);
                 }
                 NodeFault::ExpireSession => self.fence(*node),
-                _ => self.trouble.push(format!("{fault} is not done")),
+                _ => self.trouble.push(format!("{fault} is not supported")),
             },
             Fault::Network(NetworkFault::Reset { link }) => self.roads.reset(*link),
             Fault::Disk {
@@ -211,8 +210,8 @@ impl Kafka {
         None
     }
 
-    /// Has every broker fetch its block of producer ids: until it has one it refuses idempotent
-    /// producers, of which no file is about.
+    /// Makes every broker fetch a producer ID block. Until then it rejects idempotent producers,
+    /// which no scenario expects.
     fn warm_up(&mut self) -> Result<(), String> {
         let request = Request::InitProducerId(
             InitProducerIdRequest::default()
@@ -238,7 +237,7 @@ impl Kafka {
         Ok(())
     }
 
-    /// The running controller whose log goes furthest, and how far that is.
+    /// Returns the running controller with the most recent log, and its log end.
     fn newest_controller(&self) -> Option<((i32, i64), NodeId)> {
         let mut nodes = self.nodes.borrow_mut();
         let running = self.controllers.iter().filter(|node| nodes.is_up(**node)).copied();
@@ -291,7 +290,7 @@ impl Theatre for Kafka {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
             if let Some(down) = all.iter().find(|node| !self.is_up(**node)) {
-                return Err(format!("node {down} ended"));
+                return Err(format!("node {down} exited"));
             }
             let unfenced = self.metadata(|image| {
                 self.brokers.iter().all(|id| image.cluster.broker(*id).is_some_and(|broker| !broker.fenced))
@@ -324,8 +323,8 @@ impl Theatre for Kafka {
             Command::Heal(id) => self.roads.heal(id),
             Command::HealAll => self.roads.heal_all(),
             Command::SetLink { from, to, link } => self.roads.slow(from, to, link.latency),
-            // What else there is was refused before anything was started.
-            _ => self.trouble.push("Kafka cannot be told to do this".to_owned()),
+            // Other commands are rejected before the cluster starts.
+            _ => self.trouble.push("command not supported on Kafka".to_owned()),
         }
     }
 
@@ -423,7 +422,7 @@ impl Theatre for Kafka {
 
     fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         let (fault, armed, fired) = self.roads.status(id)?;
-        // What is done at once, and what a disk does by itself, never waits.
+        // One-shot faults and disk faults never stay armed.
         let lasts = matches!(fault, Fault::Network(_)) || rules::request_fault(&fault).is_some();
         Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 })
     }

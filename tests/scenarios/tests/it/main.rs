@@ -1,4 +1,4 @@
-//! The runner itself: Kafka goes through files that are right, and is found out where one is wrong.
+//! Tests of the runner: correct scenarios pass on Kafka, and incorrect ones fail.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::Path;
@@ -7,8 +7,8 @@ use std::sync::{Mutex, PoisonError};
 
 use klamm_tests::{toolchain, workspace};
 
-/// One Kafka at a time: three that start at once on two cores wait for each other longer than the
-/// runner does.
+/// Runs one cluster at a time: three starting concurrently on two cores exceed the runner's
+/// timeout.
 static TURN: Mutex<()> = Mutex::new(());
 
 fn run(arguments: &[&Path]) -> Option<(Output, String)> {
@@ -25,7 +25,7 @@ fn run(arguments: &[&Path]) -> Option<(Output, String)> {
     Some((output, said))
 }
 
-/// As [`run`], of one scenario that stands in no file.
+/// Like [`run`], for an inline scenario.
 fn run_text(text: &str) -> Option<(Output, String)> {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("scenario.kdl");
@@ -38,7 +38,7 @@ fn kafka_goes_through_a_failover_with_held_fetches() {
     let file = Path::new("scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl");
     let Some((output, said)) = run(&[file]) else { return };
     assert!(output.status.success(), "{said}{}", String::from_utf8_lossy(&output.stderr));
-    assert!(said.contains("held on Kafka 4.4.0   ACK-02"), "{said}");
+    assert!(said.contains("PASSED on Kafka 4.4.0 ACK-02"), "{said}");
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn what_kafka_cannot_be_driven_through_is_said_before_anything_is_started() {
     let file = Path::new("scenarios/log/LOG-06-compaction.kdl");
     let Some((output, said)) = run(&[Path::new("--check"), file]) else { return };
     assert!(output.status.success(), "{said}");
-    assert!(said.contains(": a running Kafka cannot be made to: compact t-0"), "{said}");
+    assert!(said.contains(": fault not supported on Kafka: compact t-0"), "{said}");
 }
 
 #[test]

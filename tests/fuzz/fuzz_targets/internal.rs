@@ -12,7 +12,7 @@ use libfuzzer_sys::fuzz_target;
 fuzz_target!(|data: &[u8]| {
     let bytes = Bytes::copy_from_slice(data);
     if let Ok((record, version)) = MetadataRecord::decode(&bytes) {
-        let again = record.encode(version).expect("what was read can be written");
+        let again = record.encode(version).expect("a decoded record can be encoded");
         assert_eq!(MetadataRecord::decode(&again).map(|(record, _)| record.encode(version)), Ok(Ok(again)));
     }
     if let Ok(key) = GroupRecordKey::decode(&bytes) {

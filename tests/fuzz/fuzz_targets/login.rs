@@ -1,5 +1,5 @@
-//! Logins: whatever a stranger says instead of a name and a password, it is not let in. And the
-//! users of a configuration.
+//! SASL authentication: no input authenticates without the password. Also round-trips the users of
+//! a JAAS configuration.
 
 #![no_main]
 
@@ -16,14 +16,14 @@ use klamm_world::{BrokerSpec, ClientRequest, Command, Input, LoginStage, Output,
 use libfuzzer_sys::fuzz_target;
 
 const BROKER: NodeId = NodeId(1);
-/// Nobody says it by chance.
+/// Random enough that the fuzzer cannot guess it.
 const PASSWORD: &str = "7wq0Zr3xLk9uVb5n";
-/// What stands between a client's two messages.
+/// The separator between the client's two SASL messages.
 const NEXT: u8 = 0xff;
-/// How many logins a cluster sees.
+/// The number of authentication attempts after which the cluster is recreated.
 const LOGINS: u64 = 100_000;
 
-/// A cluster where alice can log in.
+/// A cluster with SASL credentials for the user alice.
 struct Door {
     world: World,
     now: Timestamp,
@@ -76,10 +76,10 @@ impl Door {
         out
     }
 
-    /// Lets time pass until something is so.
+    /// Advances time until the condition is true.
     fn pass(&mut self, is_so: impl Fn(&World) -> bool) {
         while !is_so(&self.world) {
-            self.now = self.world.next_deadline().expect("more to come");
+            self.now = self.world.next_deadline().expect("a timer is pending");
             self.input(Input::Tick);
         }
     }
@@ -109,7 +109,7 @@ impl Door {
         }))
     }
 
-    /// Says something; what the broker answers, if it goes on.
+    /// Sends a SASL token. Returns the broker's challenge, or `None` on an error.
     fn say(&mut self, connection: ConnectionId, token: &[u8]) -> Option<Vec<u8>> {
         let request = SaslAuthenticateRequest::default().with_auth_bytes(token.to_vec().into());
         let out = self.ask(connection, ApiKey::SaslAuthenticate, 2, Request::SaslAuthenticate(request));
@@ -134,7 +134,7 @@ fuzz_target!(|data: &[u8]| {
         && let Ok(users) = plain_users(config)
     {
         let written = plain_jaas_config(users.iter().map(|(name, password)| (&**name, &**password)));
-        assert_eq!(plain_users(&written).expect("what was written can be read"), users);
+        assert_eq!(plain_users(&written).expect("a generated JAAS configuration parses"), users);
     }
     let Some((first, token)) = data.split_first() else { return };
     DOOR.with_borrow_mut(|door| {
@@ -148,14 +148,14 @@ fuzz_target!(|data: &[u8]| {
         let mut messages = token.splitn(2, |byte| *byte == NEXT);
         let challenge = door.say(connection, messages.next().unwrap_or_default());
         if let (Some(challenge), Some(last)) = (challenge, messages.next()) {
-            // A stranger knows the nonce, and nothing else.
+            // An unauthenticated client knows only the nonce.
             let nonce = challenge.split(|byte| *byte == b',').next().unwrap_or_default();
             door.say(connection, &[b"c=biws,", nonce, last].concat());
         }
         // There is no other connection.
         let is_open = door.world.connections() > 0;
         let is_in = is_open && door.world.login_stage(connection) == LoginStage::Over;
-        assert!(!is_in, "a stranger is let in");
+        assert!(!is_in, "authenticated without the password");
         door.input(Input::Disconnect { connection });
     });
 });

@@ -1,5 +1,5 @@
-//! Records as a producer sends them. The checksum is made to hold, so that damage reaches what lies
-//! behind it.
+//! Produced record batches. The CRC is recomputed, so that corrupt input reaches the code after the
+//! CRC check.
 
 #![no_main]
 
@@ -19,8 +19,11 @@ fuzz_target!(|data: &[u8]| {
     if let Ok(inspected) = inspect_produced(&sealed.to_bytes(), 13) {
         assert!(inspected.batch.crc_holds());
         let codec = Codec { compression: Compression::Lz4, level: None };
-        let again = recode(&inspected.batch, codec, DECOMPRESSED_LIMIT)
-            .expect("records that were read can be packed");
-        assert_eq!(inspect_batches(&again.to_bytes()).expect("and read again")[0].facts, inspected.facts);
+        let again =
+            recode(&inspected.batch, codec, DECOMPRESSED_LIMIT).expect("decoded records can be recompressed");
+        assert_eq!(
+            inspect_batches(&again.to_bytes()).expect("recompressed records decode")[0].facts,
+            inspected.facts
+        );
     }
 });

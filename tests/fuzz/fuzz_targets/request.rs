@@ -1,4 +1,4 @@
-//! Frames: whatever comes in, decoding ends in a request or an error, and in little memory.
+//! Request frames: decoding any input yields a request or an error, with bounded memory.
 
 #![no_main]
 
@@ -16,7 +16,7 @@ fuzz_target!(|data: &[u8]| {
         }
         let _ = encode_request(&decoded.header, &decoded.request);
     }
-    // Requests that are not served yet, too: key, version, body.
+    // Also cover unsupported APIs, by reading the input as key, version and body.
     if let [key, version, body @ ..] = data
         && let Ok(key) = ApiKey::try_from(i16::from(*key))
         && limits::check(key, i16::from(*version), body).is_ok()

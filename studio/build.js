@@ -1,10 +1,9 @@
-// Writes the studio as one HTML file that asks nobody for anything.
+// Builds the studio as one self-contained HTML file that makes no network requests.
 //
 //   node build.js ENGINE.wasm PAGE.html [--small]
 //
-// With --small the engine is packed for those who download it, which takes a few seconds more, and PAGE.html.gz is
-// written, too.
-// The lessons are the files of `scenarios/`, and the course is `docs/concepts/`.
+// --small compresses the engine for distribution, which takes a few seconds longer, and also writes
+// PAGE.html.gz. The lessons come from `scenarios/`, and the course from `docs/concepts/`.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,8 +13,7 @@ import { course } from "./text/course.js";
 import { data } from "./text/data.js";
 
 const [engine, page, small] = process.argv.slice(2);
-if (!engine || !page)
-  throw new Error("say where the engine is and where the page goes: node build.js ENGINE.wasm PAGE.html");
+if (!engine || !page) throw new Error("missing arguments; usage: node build.js ENGINE.wasm PAGE.html");
 const here = import.meta.dirname;
 
 async function bundle(file, format = "iife") {
@@ -40,7 +38,7 @@ function lessons() {
   return files.sort().map((file) => ({ file: `scenarios/${file}`, text: readFileSync(join(folder, file), "utf8") }));
 }
 
-/** What the page unpacks the engine with. */
+/** Loads the module that the studio uses to unpack the engine. */
 async function streams() {
   const code = await bundle("engine/streams.ts", "esm");
   return import(`data:text/javascript,${encodeURIComponent(code)}`);

@@ -1,8 +1,8 @@
-// Packs the engine into text, and the page for those who download it, as small as can be.
+// Compresses the engine into a base64 string, and the HTML file for download.
 
 import SevenZip from "7z-wasm";
 
-/** How hard 7-Zip tries: one is there in a second, and a tenth larger than it need be. */
+/** 7-Zip compression settings. The fast one takes a second, and its output is 10% larger. */
 const [QUICK, SMALL] = ["-mx1", "-m0=lzma2:x9:fb273:lc3:pb0"];
 
 async function zipped(bytes, type, how) {
@@ -12,18 +12,20 @@ async function zipped(bytes, type, how) {
   return Buffer.from(zip.FS.readFile("page.zipped"));
 }
 
-/** In base64: its streams, with LZMA. The functions are those of `src/engine/streams.ts`. */
+/**
+ * Splits the module with the functions of `src/engine/streams.ts`, and returns the streams as LZMA
+ * in base64.
+ */
 export async function packed(module, { unaligned, apart, together }, isSmall) {
   const plain = unaligned(module);
   const streams = apart(plain);
-  if (Buffer.compare(plain, together(streams)))
-    throw new Error("the engine does not come out of its streams as it was");
+  if (Buffer.compare(plain, together(streams))) throw new Error("splitting and rejoining the engine changed its bytes");
   return (await zipped(streams, "xz", isSmall ? SMALL : QUICK)).toString("base64");
 }
 
-/** With gzip. Most others spend more on base64 than it is long. */
+/** Compresses with 7-Zip's gzip encoder. Most other encoders make base64 data larger. */
 export async function gzipped(page) {
   const file = await zipped(page, "gzip", "-mx9");
-  // When it was packed is nobody's business: the same page is the same file.
+  // Zero the gzip timestamp to make the output reproducible.
   return file.fill(0, 4, 8);
 }

@@ -1,8 +1,9 @@
-// Writes the site: the studio, the course and the manual, as files that refer to each other and to nobody else.
+// Builds the static site: the studio, the course and the documentation. It loads no external
+// resources.
 //
 //   node site.js PAGE.html FOLDER
 //
-// PAGE.html is the studio, as build.js writes it. A link that leads nowhere is an error.
+// PAGE.html is the output of build.js. A broken link fails the build.
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,14 +14,13 @@ import { course } from "./text/course.js";
 import { data } from "./text/data.js";
 
 const [studio, folder] = process.argv.slice(2);
-if (!studio || !folder)
-  throw new Error("say where the studio is and where the site goes: node site.js PAGE.html FOLDER");
+if (!studio || !folder) throw new Error("missing arguments; usage: node site.js PAGE.html FOLDER");
 const here = import.meta.dirname;
 const root = join(here, "..");
 
 const { pages, wrong } = collect(root);
 if (wrong.length) {
-  console.error(`These links lead nowhere:\n  ${wrong.join("\n  ")}`);
+  console.error(`Broken links:\n  ${wrong.join("\n  ")}`);
   process.exit(1);
 }
 
@@ -40,17 +40,17 @@ rmSync(folder, { recursive: true, force: true });
 for (const page of pages.values()) write(url(page.path), frame(page, pages));
 write("site.css", await bundle("site.css"));
 write("search.js", await bundle("search.ts"));
-// A page that was opened from a folder may load a script, and no other file.
+// The search index is a script, because a page opened from a file: URL cannot fetch other files.
 const sections = [...pages.values()].flatMap(({ path, title, sections }) =>
   sections.map(({ name, words, text }) => [url(path) + (name && `#${name}`), title, words, text]),
 );
 write("words.js", `klammWords(${JSON.stringify(sections)});\n`);
 
-// Here the course can link to the manual.
+// Rebuild the course data, because on the site it can link to the documentation.
 const chapters = data(course(root, (path, part) => to(STUDIO, path) + (part ? `#${part}` : "")));
 const place = /(<script type="application\/json" id="course">).*?(<\/script>)/s;
 const page = readFileSync(studio, "utf8");
-if (!place.test(page)) throw new Error(`${studio} is not the studio: it has no place for the course`);
+if (!place.test(page)) throw new Error(`${studio} is not the output of build.js: it has no course element`);
 write(
   STUDIO,
   page.replace(place, (_, begin, end) => begin + chapters + end),

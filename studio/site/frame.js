@@ -1,14 +1,24 @@
-/** What stands around a page's text: where else one can go. */
+/** The layout and navigation around the content of a site page. */
 
 import { posix } from "node:path";
 import { escaped } from "../text/markdown.js";
 import { STUDIO, to, url, way } from "./pages.js";
 
-const CONTENTS = "README.md";
 const COURSE = "docs/concepts/README.md";
 const MANUAL = "docs/README.md";
 
-/** The pages that a page's tables and lists name first in each row, in order. */
+/** The sidebar's sections, and the directory of each. */
+const SECTIONS = [
+  ["Guides", "docs/guides"],
+  ["Concepts", "docs/concepts"],
+  ["Reference", "docs/reference"],
+  ["Internals", "docs/internals"],
+];
+
+/**
+ * Returns the pages linked from the first cell of each table row and the first link of each list
+ * item, in order.
+ */
 function named({ path, blocks }, pages) {
   const links = (tokens) =>
     tokens?.flatMap((token) => (token.type === "link" ? [token] : (links(token.tokens) ?? []))) ?? [];
@@ -23,6 +33,26 @@ function named({ path, blocks }, pages) {
   });
 }
 
+/**
+ * Returns a section's pages in the order in which `docs/README.md` links to them. A directory that has a README is
+ * represented by that page alone.
+ */
+function sectionPages(directory, pages) {
+  const index = pages
+    .get(MANUAL)
+    .blocks.map(({ raw }) => raw)
+    .join("");
+  const position = ({ path }) => {
+    const at = index.indexOf(`](${posix.relative("docs", path)}`);
+    return at < 0 ? index.length : at;
+  };
+  const isListed = ({ path }) => {
+    const readme = posix.join(posix.dirname(path), "README.md");
+    return path.startsWith(`${directory}/`) && path.endsWith(".md") && (path === readme || !pages.has(readme));
+  };
+  return [...pages.values()].filter(isListed).sort((one, other) => position(one) - position(other));
+}
+
 function list(items) {
   return `<ul>\n${items.map((item) => `<li>${item}</li>\n`).join("")}</ul>\n`;
 }
@@ -34,15 +64,18 @@ export function frame(page, pages) {
     return `<a href="${to(here, path)}"${current}>${escaped(words)}</a>`;
   };
   const folder = pages.get(posix.join(posix.dirname(page.path), "README.md"));
-  const inFolder = folder && ![CONTENTS, MANUAL].includes(folder.path) ? named(folder, pages) : [];
+  const inFolder = folder && !["README.md", MANUAL].includes(folder.path) ? named(folder, pages) : [];
   const siblings = inFolder.filter((one) => posix.dirname(one.page.path) === posix.dirname(page.path));
-  const contents = named(pages.get(CONTENTS), pages).map((one) => {
-    const below = one.page === folder ? list(siblings.map(({ page, words }) => link(page, words))) : "";
-    return link(one.page, one.words) + below;
-  });
+  const entry = (one) => {
+    const below = one === folder ? list(siblings.map(({ page, words }) => link(page, words))) : "";
+    return link(one, one.title) + below;
+  };
+  const contents = SECTIONS.map(
+    ([name, directory]) => `<b>${name}</b>${list(sectionPages(directory, pages).map(entry))}`,
+  );
   const at = siblings.findIndex((one) => one.page === page);
   const turns = [
-    [siblings[at - 1], "Before"],
+    [siblings[at - 1], "Previous"],
     [siblings[at + 1], "Next"],
   ].flatMap(([one, words]) => (one && (at >= 0 || page === folder) ? [`${words}: ${link(one.page, one.words)}`] : []));
   const parts = page.headings.filter(({ depth }) => depth === 2 || depth === 3);
@@ -57,13 +90,13 @@ export function frame(page, pages) {
 <script src="${way(here, "search.js")}" data-root="${way(here, ".") || "."}" defer></script>
 </head>
 <body>
-<a class="skip" href="#text">To the text</a>
+<a class="skip" href="#text">Skip to content</a>
 <header>
 <a class="name" href="${way(here, "index.html")}">klamm</a>
 <nav aria-label="Site">
 <a href="${to(here, COURSE)}">Course</a>
 <a href="${way(here, STUDIO)}">Studio</a>
-<a href="${to(here, MANUAL)}">Manual</a>
+<a href="${to(here, MANUAL)}">Docs</a>
 <a class="small" href="#pages">Pages</a>
 </nav>
 <search hidden>

@@ -1,4 +1,4 @@
-/** The pages of the site: README.md, the manual, and every file of the repository that they link to. */
+/** The site's pages: README.md, the documentation, and every repository file that they link to. */
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
@@ -7,13 +7,13 @@ import { escaped, markdown, plain } from "../text/markdown.js";
 
 export const STUDIO = "studio.html";
 
-/** Where a file of the repository is in the site. */
+/** Returns the site URL of a repository file. */
 export function url(path) {
   if (!path.endsWith(".md")) return `${path}.html`;
   return path.replace(/(^|\/)README\.md$/, "$1index.md").replace(/\.md$/, ".html");
 }
 
-/** The way from a page of the site to a file of the repository. */
+/** Returns the relative URL from a site page to a repository file. */
 export function to(from, path) {
   return way(from, url(path));
 }
@@ -22,7 +22,7 @@ export function way(from, there) {
   return posix.relative(posix.dirname(from), there);
 }
 
-/** Reads all pages, by path. `wrong` has the links that lead nowhere. */
+/** Reads all pages, keyed by path, and lists the broken links. */
 export function collect(root) {
   const pages = new Map();
   const wrong = [];
@@ -68,28 +68,28 @@ function page(path, text, link, chapter) {
   };
 }
 
-/** A file that is no page: its text, and for a scenario the way to see it. */
+/** Renders a file that is not Markdown. A scenario also gets a link to the studio. */
 function file(path, text) {
-  const play = `<p><a class="play" href="${way(url(path), STUDIO)}#lesson=${path}">Play it</a></p>`;
+  const play = `<p><a class="play" href="${way(url(path), STUDIO)}#lesson=${path}">Play</a></p>`;
   const title = path.split("/").at(-1);
   const html = `<h1>${escaped(title)}</h1>\n${path.endsWith(".kdl") ? play : ""}<pre><code>${escaped(text)}</code></pre>\n`;
   return { path, title, html, blocks: [], headings: [], sections: [{ name: "", words: title, text }] };
 }
 
-/** A chapter's blocks, with links to where its scenes are played and its task is done. */
+/** Returns a chapter's blocks, with its scene and task markers replaced by links to the studio. */
 function played(blocks, chapter, studio) {
   const scenes = chapter.parts.filter(({ kind }) => kind === "scene");
   return blocks.map((block) => {
     const isScene = block.type === "html" && SCENE.test(block.raw);
     const isTask = block.type === "html" && TASK.test(block.raw);
     if (!isScene && !isTask) return block;
-    const [href, words] = isScene ? [scenes.shift().href, "Play it"] : [chapter.href, "Do it in the studio"];
+    const [href, words] = isScene ? [scenes.shift().href, "Play"] : [chapter.href, "Try it in the studio"];
     const text = `<p><a class="play" href="${studio}${escaped(href)}">${words}</a></p>\n`;
     return { type: "html", raw: text, text };
   });
 }
 
-/** What stands below each heading, for whoever searches. */
+/** Returns the text under each heading, for the search index. */
 function sections(blocks, headings) {
   const found = [{ name: "", words: "", text: "" }];
   for (const block of blocks) {

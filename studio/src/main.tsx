@@ -1,4 +1,4 @@
-/** klamm's brokers in a page: lessons, and a cluster to play with. */
+/** The studio's entry point: lessons and an interactive cluster in the browser. */
 
 import { render } from "preact";
 import { App } from "./view/app";

@@ -1,4 +1,4 @@
-/** What the page knows and does, apart from how it looks. */
+/** The studio's state and actions, independent of rendering. */
 
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Engine } from "./engine/engine";
@@ -18,7 +18,7 @@ import { begin, type Studio, type Way, within } from "./model/ways";
 const FIRST = "scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl";
 const END = Number.MAX_SAFE_INTEGER;
 
-/** Why something could not be done. */
+/** An error to display. */
 export interface Trouble {
   message: string;
   mistakes: Mistake[];
@@ -38,13 +38,13 @@ export interface Desk {
   /** Opens a recording or a scenario. */
   openFile: (file: File) => Promise<boolean>;
   show: (to: Partial<Pick<Studio, "way" | "run" | "at">>) => void;
-  /** Carries out a line of the scenario language at the step that is shown. */
+  /** Runs a line of the scenario language at the selected step. */
   act: (line: string) => Promise<boolean>;
-  /** What there is to know of a step of the way that is shown besides its row: messages, metrics, groups. */
+  /** Returns the messages, metrics and groups of a step in the current branch. */
   moment: (at: number) => Promise<Moment>;
-  /** Why things are as they are at the step that is shown: an answer to each question. */
+  /** Explains the state at the selected step, with one explanation per question. */
   why: (questions: Question[]) => Promise<Reasons[]>;
-  /** What the page was opened for, while something else is shown: its name, and the way back. */
+  /** The name of the initial content and a function to return to it. Null while it is shown. */
   home: { name: string; open: () => void } | null;
 }
 
@@ -54,15 +54,15 @@ export function useDesk(): Desk {
   const all = useMemo(lessons, []);
   const first = useMemo(start, []);
   const [studio, setStudio] = useState<Studio | null>(null);
-  /** The newest, also between two pictures. */
+  /** The latest state, which is also current between renders. */
   const now = useRef<Studio | null>(null);
-  /** What is done, one thing after another. */
+  /** The queue that serializes tasks. */
   const queue = useRef<Promise<unknown>>(Promise.resolve());
   const [busy, setBusy] = useState(false);
   const [trouble, setTrouble] = useState<Trouble | null>(null);
-  /** What is known of rows already. */
+  /** The cache of step details. */
   const moments = useMemo(() => new WeakMap<Row, Promise<Moment>>(), []);
-  /** What the page was opened for, as it was left. */
+  /** The last state of the initial content. */
   const home = useRef<Studio | null>(null);
 
   const fail = useCallback((error: unknown) => {
@@ -74,7 +74,7 @@ export function useDesk(): Desk {
     setStudio(now.current);
   }, []);
 
-  /** Does one thing after another; the page says why something could not be done. */
+  /** Queues a task, and displays its error if it fails. */
   const work = useCallback(
     (task: (studio: Studio | null) => Promise<Studio>): Promise<boolean> => {
       setBusy(true);
@@ -113,7 +113,7 @@ export function useDesk(): Desk {
     async (file: string, place?: Partial<Place>) => {
       const lesson = all.find((lesson) => lesson.file === file);
       if (lesson) return open(lesson.text, file, place);
-      fail(new Error(`There is no lesson ${file}.`));
+      fail(new Error(`Lesson ${file} not found.`));
       return false;
     },
     [all, open, fail],
@@ -142,13 +142,13 @@ export function useDesk(): Desk {
         if (place?.text) await open(place.text, null, place);
         else if (place?.file) {
           const isOpen = await openLesson(place.file, place);
-          // Browsers tell nothing of a click on a link that is the address already. With one more letter the address
-          // means the same, and the link can be clicked again.
+          // Browsers fire no event for a link to the current URL. Appending `&` keeps the meaning
+          // and makes the link clickable again.
           if (!isOpen && location.hash === link) history.replaceState(null, "", `${link}&`);
         } else if (first) await openStart();
         else openLesson(FIRST, place ?? {});
       } catch (error) {
-        fail(new Error(`The link cannot be read. ${(error as Error).message}`));
+        fail(new Error(`Invalid link. ${(error as Error).message}`));
         openLesson(FIRST);
       }
     },
@@ -157,7 +157,7 @@ export function useDesk(): Desk {
 
   useEffect(() => {
     openLink();
-    // Changes that the page itself makes to its address do not come by here.
+    // The studio's own `replaceState` calls do not fire this event.
     window.addEventListener("hashchange", openLink);
     return () => window.removeEventListener("hashchange", openLink);
   }, [openLink]);
@@ -202,7 +202,7 @@ export function useDesk(): Desk {
 
   const act = (line: string): Promise<boolean> =>
     work(async (studio) => {
-      if (!studio) throw new Error("There is no cluster yet.");
+      if (!studio) throw new Error("No cluster is open yet.");
       return studio.source.act(studio, line);
     });
 

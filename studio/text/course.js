@@ -1,7 +1,8 @@
 /**
- * The course: the chapters of `docs/concepts/` in the order of its README.
+ * Builds the course from the chapters in `docs/concepts/`, in the order of its README.
  *
- * A scenario's output becomes a scene, to be played. The text of a task is cut where the learner's steps go.
+ * Each scenario output becomes a playable scene. A task's scenario is split where the learner's
+ * steps go.
  */
 
 import { readFileSync } from "node:fs";
@@ -12,16 +13,19 @@ export const FOLDER = "docs/concepts";
 export const SCENE = /^<!-- scenario (\S+)(.*) -->\s*$/;
 const END = /^<!-- end -->\s*$/;
 export const TASK = /^<!-- task -->\s*$/;
-/** The line of a task's text at which the learner goes on. */
+/** Matches the line of a task where the learner's steps go. */
 const HERE = /^\/\/ Your steps .*$/m;
 
-/** The chapters' files, without `.md`, and what each is about. */
+/** Returns each chapter's file name, without `.md`, and its description. */
 function contents(root) {
   const text = readFileSync(join(root, FOLDER, "README.md"), "utf8");
   return new Map([...text.matchAll(/^\d+\. \[.*?\]\(([\w-]+)\.md\): (.*)$/gm)].map(([, name, about]) => [name, about]));
 }
 
-/** `outside` says where a link to another page of the repository leads, and is null where there are no other pages. */
+/**
+ * Builds the chapters. `outside` resolves a link to another repository page, or returns null if
+ * there is none.
+ */
 export function course(root, outside = () => null) {
   const about = contents(root);
   const names = [...about.keys()];
@@ -44,13 +48,13 @@ export function course(root, outside = () => null) {
   });
 }
 
-/** The address of a chapter in the page, or of a scene in it. The lesson in it is for the stage. */
+/** Returns the URL fragment of a chapter or one of its scenes, including the lesson to open. */
 export function chapterLink(name, file, scene) {
   const which = scene === undefined ? "" : `&scene=${scene}`;
   return `#chapter=${name}${which}&lesson=scenarios/${file}`;
 }
 
-/** An attribute of a mark. */
+/** Returns an attribute of a marker comment. */
 function attribute(mark, name) {
   return mark.match(new RegExp(` ${name}="([^"]*)"`))?.[1];
 }
@@ -70,7 +74,7 @@ function parts(blocks, html, href) {
       flush();
       const [, file, rest] = scene;
       const [run, from, to, ask] = ["run", "from", "to", "ask"].map((name) => attribute(rest, name));
-      // A chapter's first lesson is in its address; a scene names its own.
+      // A chapter link opens the chapter's first lesson, but a scene opens its own.
       const link = href(made.length).replace(/lesson=.*/, `lesson=scenarios/${file}`);
       made.push({ kind: "scene", href: link, file: `scenarios/${file}`, run, from, to, asks: ask !== "no" });
       while (!END.test(blocks[at].raw)) at += 1;

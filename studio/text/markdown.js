@@ -1,8 +1,8 @@
-/** Markdown as HTML. */
+/** Renders Markdown as HTML. */
 
 import { Marked } from "marked";
 
-/** A heading's name in links, as code hosts make it. */
+/** Returns a heading's anchor, in the format that code hosts use. */
 function slug(text) {
   const kept = text.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, "");
   return kept.trim().replace(/\s/g, "-");
@@ -13,15 +13,15 @@ export function escaped(text) {
   return text.replace(/[&<>"]/g, (letter) => names[letter]);
 }
 
-/** What one reads of a piece of text. */
+/** Returns the plain text of Markdown tokens. */
 export function plain(tokens) {
   return tokens.map((token) => (token.tokens ? plain(token.tokens) : (token.text ?? ""))).join("");
 }
 
 /**
- * Reads a page. `link` says where a link of it leads, or null where there is nothing to go to.
+ * Parses a page. `link` resolves each link, and returns null if it has no target.
  *
- * Gives its blocks, a function that makes HTML of any of them, and its headings.
+ * Returns the blocks, the headings, and a function that renders any of the blocks as HTML.
  */
 export function markdown(text, link) {
   const headings = [];

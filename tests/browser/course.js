@@ -1,8 +1,8 @@
-// Takes the course in the site as a person does, by clicks and keys, and reads the manual.
+// Completes the course on the site with mouse and keyboard, and reads the documentation.
 //
 //   node course.js CHROMIUM SITE
 //
-// The last line begins with OK, or says what is wrong.
+// The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -13,10 +13,10 @@ import { chromium } from "playwright-core";
 const [executablePath, site] = process.argv.slice(2);
 const troubles = [];
 const course = page => page.getByRole("complementary", { name: "Course" });
-/** The text of the step that is shown. */
+/** Locates the selected step. */
 const step = page => page.locator(".steps [aria-current]");
 
-// The sandbox needs rights that containers seldom give; the pages are our own.
+// Chromium's sandbox needs privileges that containers rarely grant, and the pages are trusted.
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
   leads_somewhere();
@@ -41,12 +41,12 @@ async function open(context, address = "index.html") {
   page.setDefaultTimeout(90_000);
   page.on("pageerror", error => troubles.push(`error: ${error}`));
   page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-  page.on("request", request => /^(file|blob):/.test(request.url()) || troubles.push(`asks for ${request.url()}`));
+  page.on("request", request => /^(file|blob):/.test(request.url()) || troubles.push(`unexpected request to ${request.url()}`));
   await page.goto(new URL(address, pathToFileURL(join(site, "/"))).href);
   return page;
 }
 
-// Every link within the site has a page, and a place in it, whatever the program that wrote them thinks.
+// Checks that every internal link and anchor exists, independently of the site builder's own check.
 function leads_somewhere() {
   const texts = new Map(readdirSync(site, { recursive: true })
     .filter(file => file.endsWith(".html") && file !== "studio.html")
@@ -69,12 +69,16 @@ function leads_somewhere() {
 async function reads_without_scripts() {
   const context = await browser.newContext({ javaScriptEnabled: false, viewport: { width: 360, height: 700 } });
   const page = await open(context);
+  const sidebar = page.getByRole("navigation", { name: "Pages" });
+  for (const path of ["guides/quickstart", "concepts/index", "reference/command-line", "internals/decisions/index"]) {
+    assert.equal(await sidebar.locator(`a[href="docs/${path}.html"]`).count(), 1, `the sidebar must list ${path}`);
+  }
   await page.getByRole("navigation", { name: "Site" }).getByRole("link", { name: "Course" }).click();
   await page.getByRole("main").getByRole("link", { name: "Acknowledgements" }).click();
   await page.getByRole("heading", { name: "Acknowledgements" }).waitFor();
   assert.match(await page.getByRole("main").innerText(), /crash 1\n.*broker 1: down, not fenced yet/);
   const wide = await page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
-  assert.equal(wide, false, "a phone shows the whole width");
+  assert.equal(wide, false, "the page must fit a phone's width");
   await context.close();
 }
 
@@ -85,19 +89,19 @@ async function searches(page) {
 }
 
 async function takes_a_chapter(page) {
-  await page.getByRole("link", { name: "Play it" }).first().click();
+  await page.getByRole("link", { name: "Play", exact: true }).first().click();
   await course(page).getByRole("heading", { name: "3. The high watermark" }).waitFor();
   await step(page).filter({ hasText: "Ten records that every replica has." }).waitFor();
 
-  const played = course(page).getByRole("link", { name: "✓ Play it again" });
+  const played = course(page).getByRole("link", { name: "✓ Play again" });
   for (const code of ["produce p count=10", "settle"]) {
     await page.keyboard.press("ArrowRight");
     await step(page).filter({ hasText: code }).waitFor();
   }
   await played.waitFor();
 
-  // The questions are the scenario's expectations.
-  await course(page).getByRole("link", { name: "Play it", exact: true }).click();
+  // The questions come from the scenario's expectations.
+  await course(page).getByRole("link", { name: "Play", exact: true }).click();
   await step(page).filter({ hasText: "no follower gets anything" }).waitFor();
   const form = page.getByRole("form", { name: "Predict" });
   await page.keyboard.press("ArrowRight");
@@ -108,23 +112,23 @@ async function takes_a_chapter(page) {
   await page.keyboard.press("Enter");
   const verdict = page.locator(".verdict");
   while (!(await verdict.isVisible())) await page.keyboard.press("ArrowRight");
-  assert.match(await verdict.innerText(), /1 of 2 as you said/);
+  assert.match(await verdict.innerText(), /1 of 2 correct/);
 
-  // What has to come about is judged by the brokers.
-  await course(page).getByRole("button", { name: "Begin" }).click();
+  // The task's goal is checked against the cluster.
+  await course(page).getByRole("button", { name: "Start task" }).click();
   await course(page).getByText("Not yet").waitFor();
   await page.getByLabel("to node").selectOption("3");
-  await page.getByRole("button", { name: "Cut the link" }).click();
+  await page.getByRole("button", { name: "Cut link" }).click();
   await page.locator(".steps code", { hasText: "cut 1 3" }).waitFor();
   await page.getByRole("button", { name: "Send a record" }).click();
-  await course(page).getByText("You have done it.").waitFor();
+  await course(page).getByText("Task complete.").waitFor();
 
-  // The browser remembers it.
+  // Progress survives a reload.
   await page.reload();
-  await course(page).getByText("You have done it.").waitFor();
+  await course(page).getByText("Task complete.").waitFor();
 }
 
-// From the first page to the last: each scene is played to its end, and each task done in the way that the chapter tells.
+// Plays every scene to its end, and completes every task with the chapter's solution.
 async function takes_the_course(page) {
   await course(page).getByRole("button", { name: "All chapters" }).click();
   assert.match(await course(page).getByRole("listitem").filter({ hasText: "The high watermark" }).innerText(), /2 of 3/);
@@ -146,14 +150,14 @@ async function takes_the_course(page) {
   }
   await course(page).getByRole("button", { name: "All chapters" }).click();
   const open = course(page).getByRole("listitem").filter({ hasText: /\d of \d/ });
-  assert.deepEqual(await open.allInnerTexts(), [], "chapters that are not done");
+  assert.deepEqual(await open.allInnerTexts(), [], "incomplete chapters");
 }
 
 async function plays_to_the_end(page, link) {
   const skip = page.getByRole("form", { name: "Predict" }).getByRole("button", { name: "Skip" });
   for (let steps = 0; !(await link.innerText()).startsWith("✓"); steps += 1) {
-    assert.ok(steps < 100, `${await link.getAttribute("href")} has no end`);
-    // A lesson that is there for the second time takes the question of the first with it.
+    assert.ok(steps < 100, `${await link.getAttribute("href")} never completes`);
+    // Reloading the lesson dismisses the open question, so the click may fail.
     if (await skip.isVisible()) await skip.click({ timeout: 2_000 }).catch(() => {});
     else await page.keyboard.press("ArrowRight");
   }
@@ -161,18 +165,18 @@ async function plays_to_the_end(page, link) {
 
 async function does(page, task) {
   const ways = course(page).locator("details pre code");
-  const field = page.getByLabel("A line of the scenario language");
-  await course(page).getByRole("button", { name: /^Begin|^✓ Do it again/ }).click();
+  const field = page.getByLabel("Scenario step");
+  await course(page).getByRole("button", { name: /^Start task|^✓ Restart task/ }).click();
   await page.locator(".steps h2", { hasText: task }).waitFor();
   for (const line of (await ways.textContent()).trim().split("\n")) {
     await field.fill(line);
     await field.press("Enter");
     await page.waitForFunction(field => field.value === "", await field.elementHandle());
   }
-  await course(page).getByText("You have done it.").waitFor().catch(error => explained(page, error));
+  await course(page).getByText("Task complete.").waitFor().catch(error => explained(page, error));
 }
 
-// A lesson has just been drawn, and the page has not yet done what follows from it.
+// Clicks a scene just after a lesson has rendered, before its effects have run.
 async function obeys_a_quick_finger(page) {
   const chapters = JSON.parse(await page.locator("#course").textContent());
   for (const { href: chapter, parts } of chapters.slice(0, 3)) {
@@ -194,7 +198,7 @@ async function obeys_a_quick_finger(page) {
   }
 }
 
-/** Adds what the page shows and says. */
+/** Rethrows the error with the URL, the selected step and any alert. */
 async function explained(page, error) {
   const said = await page.locator(".steps [aria-current], [role=alert]").allInnerTexts();
   throw new Error(`${page.url()}\n${said.join("\n")}\n${error.message}`);
@@ -203,7 +207,7 @@ async function explained(page, error) {
 async function finds_other_lessons(page) {
   await course(page).getByLabel("Search").fill("compaction tombstone");
   const link = course(page).getByRole("link", { name: /tombstone/i }).first();
-  // What could not be opened is tried again by the same link.
+  // A link that failed to open can be clicked again.
   await page.locator("#stage[aria-busy=false]").waitFor();
   await page.evaluate(() => {
     const post = Worker.prototype.postMessage;

@@ -1,8 +1,10 @@
-// Runs scenarios in klamm's engine inside Chromium, and compares what it tells with what the command told, byte for byte.
+// Runs scenarios in the WebAssembly engine in Chromium, and compares the output with the CLI's,
+// byte for byte.
 //
 //   node engine.js CHROMIUM klamm.wasm ROOT RUNS.json
 //
-// RUNS.json is what `klamm scenario run --json` printed in the folder ROOT. The last line begins with OK, or says what is wrong.
+// RUNS.json is the output of `klamm scenario run --json` in the directory ROOT. The last line of
+// output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -13,7 +15,7 @@ const [executablePath, module_file, root, json_file] = process.argv.slice(2);
 const module = readFileSync(module_file);
 const expected = readFileSync(json_file, "utf8").trimEnd();
 
-// The sandbox needs rights that containers seldom give; the page is our own.
+// Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
   const page = await browser.newPage();
@@ -25,17 +27,18 @@ try {
     const text = readFileSync(join(root, name), "utf8");
     answers.push(await page.evaluate(request => window.ask(request), JSON.stringify({ op: "run", name, text })));
   }
-  // The command tells the runs of all files in one text.
-  const runs = answers.map(answer => answer.match(/^\{"held":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `not held: ${answer}`);
+  // The CLI reports the runs of all files in one document.
+  const runs = answers.map(answer => answer.match(/^\{"held":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${answer}`);
   const told = `{"held":true,"runs":[${runs.join(",")}]}`;
   if (told !== expected) {
     let at = 0;
     while (told[at] === expected[at]) at += 1;
     const near = text => text.slice(Math.max(0, at - 200), at + 100);
-    assert.fail(`the page tells\n  ${near(told)}\nand the command\n  ${near(expected)}`);
+    assert.fail(`browser output:\n  ${near(told)}\nCLI output:\n  ${near(expected)}`);
   }
 
-  // No page has room for this: the engine panics, and leaves behind what happened.
+  // This allocation cannot succeed, so the engine panics and leaves the error in the response
+  // buffer.
   const last = JSON.parse(await page.evaluate(() => window.last_words(2 ** 32 - 1)));
   assert.ok(last.panicked && last.error.includes("capacity overflow"), JSON.stringify(last));
 
@@ -47,7 +50,7 @@ try {
   await browser.close();
 }
 
-// Runs in the page: makes an instance, and `ask` from text to text.
+// Runs in the browser. Instantiates the engine and defines a function that sends it JSON requests.
 async function begin(base64) {
   const bytes = Uint8Array.from(atob(base64), letter => letter.charCodeAt(0));
   const { instance } = await WebAssembly.instantiate(bytes);

@@ -1,22 +1,23 @@
-// What a person does with the studio, and sees in it.
+// Shared user actions and assertions for the studio tests.
 
 import assert from "node:assert/strict";
 import { chromium } from "playwright-core";
 
-// The engine of tests is slow, and so is a machine that does much else.
+// The test build of the engine is slow, and the machine may be busy.
 const PATIENCE = 90_000;
 
-// Runs `use` with a browser; the last line that is written begins with OK, or says what is wrong. A page may only ask where `may_ask` says so.
+// Runs `use` with a browser. The last line of output starts with OK, or reports the failure. A
+// request to any URL that does not match `allowed_urls` fails the test.
 export async function browse(executablePath, may_ask, use) {
   const troubles = [];
-  // The sandbox needs rights that containers seldom give; the page is our own.
+  // Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
   const open = async address => {
     const page = await browser.newPage();
     page.setDefaultTimeout(PATIENCE);
     page.on("pageerror", error => troubles.push(`error: ${error}`));
     page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-    page.on("request", request => may_ask.test(request.url()) || troubles.push(`asks for ${request.url()}`));
+    page.on("request", request => may_ask.test(request.url()) || troubles.push(`unexpected request to ${request.url()}`));
     await page.goto(address);
     return page;
   };
@@ -32,7 +33,7 @@ export async function browse(executablePath, may_ask, use) {
   }
 }
 
-// The step that is marked in the list; the clock below must say the same.
+// Returns the number of the selected step, and checks that the timeline shows the same number.
 export async function step(page) {
   const marked = await page.locator(".steps li").evaluateAll(rows =>
     rows.findIndex(row => row.querySelector("[aria-current]")) + 1);
@@ -40,28 +41,30 @@ export async function step(page) {
   return marked;
 }
 
-// What a page says at once that was made for a failed test. It stands at the end of the run, whose steps are called by the test's name.
+// Returns the failure message of an HTML report. Checks that the report opens at the last step and
+// is titled with the test's name.
 export async function failure(page) {
   const rows = page.locator(".steps li");
-  await rows.filter({ hasText: "The test fails: " }).waitFor();
+  await rows.filter({ hasText: "Test failed: " }).waitFor();
   assert.equal(await step(page), await rows.count());
   const said = page.locator(".said");
   assert.equal(`${await page.locator(".steps h2").innerText()}:`, await said.locator("b").innerText());
   const first = said.locator("> pre");
-  assert.ok(await first.evaluate(text => text.scrollHeight <= text.clientHeight), "one has to scroll to what failed");
+  assert.ok(await first.evaluate(text => text.scrollHeight <= text.clientHeight), "the failure message must be visible without scrolling");
   return `${await said.locator("b").innerText()} ${await first.innerText()}`;
 }
 
-// Goes through the messages of a step on a phone, a laptop and a projector: their words lie over no place, and not over one another.
+// Plays a step's messages at phone, laptop and projector widths. Checks that no label overlaps a
+// box or another label.
 export async function reads_messages(page) {
   const before = page.viewportSize();
-  const film = page.getByRole("slider", { name: "Moment of the step" });
+  const film = page.getByRole("slider", { name: "Time within the step" });
   let read = 0;
   for (const width of [390, 1280, 1920]) {
     await page.setViewportSize({ width, height: 900 });
     await film.press("Home");
     for (let moment = 0; moment <= 10; moment += 1) {
-      // What has just moved is drawn a moment later.
+      // Rendering lags slightly behind the input.
       const deadline = Date.now() + 5000;
       let seen = await page.evaluate(words);
       while (seen.covered.length && Date.now() < deadline) seen = await page.evaluate(words);
@@ -70,11 +73,11 @@ export async function reads_messages(page) {
       await film.press("PageUp");
     }
   }
-  assert.ok(read > 0, "no message has words");
+  assert.ok(read > 0, "no message has a label");
   await page.setViewportSize(before);
 }
 
-// Runs in the page: how many words there are, and those that cannot be read.
+// Runs in the browser. Returns the number of labels, and those that are obscured.
 function words() {
   const boxes = selector => [...document.querySelectorAll(selector)].map(one => ({ name: one.textContent, box: one.getBoundingClientRect() }));
   const meet = (one, other) =>
@@ -88,7 +91,8 @@ function words() {
   return { count: all.length, covered };
 }
 
-// A replica's row, as a screen reader has it: who, the records, the log end and the high watermark.
+// Returns a replica's row as a screen reader sees it: role, records, log end offset and high
+// watermark.
 export async function replica(page, broker) {
   const row = page.locator(".partition tbody tr").nth(broker - 1);
   const [end, high_watermark] = await row.locator(".number").allInnerTexts();

@@ -1,8 +1,8 @@
-// Steps through a scenario's page in Chromium, and compares what a person sees with the run's JSON.
+// Steps through a scenario's HTML report in Chromium, and compares it with the run's JSON.
 //
 //   node page.js CHROMIUM PAGE.html RUN.json
 //
-// The last line begins with OK, or says what is wrong.
+// The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -12,23 +12,23 @@ import { chromium } from "playwright-core";
 const [executablePath, page_file, json_file] = process.argv.slice(2);
 const report = JSON.parse(readFileSync(json_file, "utf8"));
 
-// The sandbox needs rights that containers seldom give; the page is our own.
+// Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
   const page = await browser.newPage();
   const troubles = [];
   page.on("pageerror", error => troubles.push(`error: ${error}`));
   page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-  page.on("request", request => request.url().startsWith("file:") || troubles.push(`asks for ${request.url()}`));
+  page.on("request", request => request.url().startsWith("file:") || troubles.push(`unexpected request to ${request.url()}`));
   await page.goto(pathToFileURL(page_file).href);
 
   const opened = Math.max(0, report.runs.findIndex(run => !run.held));
-  assert.equal(await shown_step(page), first_to_see(report.runs[opened]) + 1, "a page opens at what failed");
+  assert.equal(await shown_step(page), first_to_see(report.runs[opened]) + 1, "the report opens at the failed step");
   let steps = 0;
   for (const [index, run] of report.runs.entries()) {
     if (report.runs.length > 1) await page.selectOption("#run", String(index));
     assert.match(await page.innerText("#title"), new RegExp(`^${run.id}: .* ${run.held ? "held" : "FAILED"}$`, "s"));
-    assert.equal(await page.locator("#steps > li").count(), run.steps.length, "as many rows as steps");
+    assert.equal(await page.locator("#steps > li").count(), run.steps.length, "one row per step");
     await page.keyboard.press("Home");
     for (const [at, step] of run.steps.entries()) {
       if (at) await page.keyboard.press("ArrowRight");
@@ -36,12 +36,12 @@ try {
       steps += 1;
     }
     await page.keyboard.press("ArrowRight");
-    assert.equal(await shown_step(page), run.steps.length, "nothing is after the last step");
+    assert.equal(await shown_step(page), run.steps.length, "the selection stops at the last step");
     await page.locator("#steps > li > button").first().click();
-    assert.equal(await shown_step(page), 1, "a click goes to its step");
+    assert.equal(await shown_step(page), 1, "clicking a step selects it");
     await page.keyboard.press("End");
     await page.keyboard.press("ArrowLeft");
-    assert.equal(await shown_step(page), Math.max(1, run.steps.length - 1), "and back from the last");
+    assert.equal(await shown_step(page), Math.max(1, run.steps.length - 1), "the left arrow steps back from the last step");
   }
   assert.deepEqual(troubles, []);
   console.log(`OK ${report.runs.length} runs, ${steps} steps`);
@@ -56,19 +56,19 @@ function first_to_see(run) {
   return Math.max(0, run.steps.findIndex(step => !step.held));
 }
 
-// Which step the page says that it shows; the row that is marked has to be the same.
+// Returns the displayed step number, and checks that the same step is selected in the list.
 async function shown_step(page) {
   const step = Number((await page.innerText("#now > .keys")).match(/^step (\d+) of/)[1]);
   const marked = await page.evaluate(() =>
     [...document.querySelectorAll("#steps > li > button")].findIndex(button => button.hasAttribute("aria-current")));
-  assert.equal(marked + 1, step, "the step that is marked is the one that is shown");
+  assert.equal(marked + 1, step, "the selected step is the displayed step");
   return step;
 }
 
 async function sees(page, run, at, step) {
   const where = `${run.id} step ${at + 1} (${step.text})`;
   assert.equal(await shown_step(page), at + 1, where);
-  // One question a step: what the page shows, as plain values.
+  // Read everything in one round trip per step.
   const seen = await page.evaluate(() => {
     const text = element => element.innerText.trim();
     return {

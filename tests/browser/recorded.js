@@ -1,8 +1,9 @@
-// Looks at a recorded run: in a page that was made for it, and in one that is given the file.
+// Opens a recording, both embedded in an HTML report and as a file in the studio.
 //
 //   node recorded.js CHROMIUM PAGE.html RECORDING
 //
-// In the recording, a client writes the records a and b, broker 1 dies, and broker 2 is elected. The last line begins with OK, or says what is wrong.
+// In the recording, a client produces the records a and b, broker 1 crashes, and broker 2 is
+// elected. The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,7 +13,7 @@ import { browse, failure, replica, step } from "./hands.js";
 
 const [chromium, page_file, recording] = process.argv.slice(2);
 
-// As klamm writes such a page.
+// Build the HTML report as klamm does.
 const SLOT = '<script type="application/json" id="start">null</script>';
 const said = `expected: <[${"tea, ".repeat(99)}]> but was: <[<b>tea</b>]>\n${"more\n".repeat(50)}the last line`;
 const name = "tests/test_shop.py::test_orders_survive_the_loss_of_a_leader";
@@ -24,27 +25,27 @@ await browse(chromium, /^(file|blob):/, async open => {
   const page = await open(pathToFileURL(made).href);
   const rows = page.locator(".steps li");
 
-  // It opens at its end, with what the test failed with.
+  // The report opens at the last step and shows the failure message.
   assert.match(await failure(page), /_of_a_leader failed:\s+expected: <\[tea, .*…\s+but was: <\[<b>tea<\/b>\]>/);
   const { width, height } = page.viewportSize();
   await page.setViewportSize({ width: 390, height });
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "a phone cuts something off");
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the report must fit a phone's width");
   await page.setViewportSize({ width, height });
   const last = page.locator(".said", { hasText: "the last line" }).locator("details pre");
-  assert.equal(await last.isVisible(), false, "the rest is folded");
+  assert.equal(await last.isVisible(), false, "the full message starts collapsed");
   await page.locator(".said summary").press("Enter");
   await last.waitFor();
   await page.locator(".said summary").press("Enter");
   assert.equal((await replica(page, 2)).who, "2 leader");
   assert.equal((await replica(page, 2)).log, "epoch 0: a, b");
 
-  // What if broker 1 had lived on, and 3 had died?
+  // Start a branch in which broker 3 crashes instead of broker 1.
   await rows.filter({ hasText: "produced 2 records to orders-0" }).getByRole("button").click();
   await page.locator(".changes li", { hasText: "p produced 2 records to orders-0" }).waitFor();
   const left = await step(page);
   assert.equal((await replica(page, 1)).who, "1 leader");
   await page.getByRole("button", { name: "Crash broker 3", exact: true }).click();
-  // The controller gives a broker up after 9 to 10.1 s.
+  // The controller fences a broker after 9 to 10.1 s.
   for (const taken of [2, 3]) {
     await page.getByRole("button", { name: "+10 s", exact: true }).click();
     await page.locator(".steps li").nth(left + taken - 1).locator("[aria-current] code", { hasText: "advance 10s" }).waitFor();
@@ -52,12 +53,12 @@ await browse(chromium, /^(file|blob):/, async open => {
   assert.equal(await step(page), left + 3);
   assert.equal((await replica(page, 1)).who, "1 leader");
   assert.equal((await replica(page, 3)).who, "3 not in sync, down");
-  assert.equal(await page.locator(".way").count(), 2, "the recorded way stays");
-  await page.getByRole("button", { name: "Why is orders-0 so?" }).click();
-  await page.locator(".why section", { hasText: "ISR" }).getByText(/ago, broker 3 was killed/).waitFor();
+  assert.equal(await page.locator(".way").count(), 2, "the recorded branch is kept");
+  await page.getByRole("button", { name: "Explain orders-0" }).click();
+  await page.locator(".why section", { hasText: "ISR" }).getByText(/ago, broker 3 crashed/).waitFor();
 
-  // Any page takes the file, and leads back to what it was opened for.
-  await page.getByLabel("A recording or a scenario").setInputFiles({
+  // The report can open another file, and then return to the recording.
+  await page.getByLabel("Recording or scenario file").setInputFiles({
     name: "mine.kdl",
     mimeType: "text/plain",
     buffer: Buffer.from('scenario "MINE" title="of my own"\ntopic t\ncrash 1\n'),
@@ -66,9 +67,9 @@ await browse(chromium, /^(file|blob):/, async open => {
   await page.getByRole("button", { name: `Back to ${name}` }).click();
   await page.locator(".steps [aria-current] code", { hasText: "advance 10s" }).waitFor();
   const other = await open(pathToFileURL(page_file).href);
-  await other.getByLabel("A recording or a scenario").setInputFiles(recording);
-  await other.locator(".steps li", { hasText: "The recording ends" }).waitFor();
-  await other.getByLabel("A recording or a scenario").setInputFiles({ name: "x.png", mimeType: "image/png", buffer: Buffer.from([137, 80, 78, 71, 255]) });
+  await other.getByLabel("Recording or scenario file").setInputFiles(recording);
+  await other.locator(".steps li", { hasText: "End of recording" }).waitFor();
+  await other.getByLabel("Recording or scenario file").setInputFiles({ name: "x.png", mimeType: "image/png", buffer: Buffer.from([137, 80, 78, 71, 255]) });
   await other.getByRole("alert").getByText("x.png is neither a recording nor a scenario.").waitFor();
 });
 rmSync(made);

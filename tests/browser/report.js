@@ -1,8 +1,9 @@
-// Opens the page that a failing test has left.
+// Opens the HTML report of a failed test.
 //
 //   node report.js CHROMIUM PAGE.html
 //
-// The test's client wrote the record tea to orders-0, and the test wanted <b>cake</b>, too. The last line begins with OK, or says what is wrong.
+// The test produced the record tea to orders-0, and also expected <b>cake</b>. The last line of
+// output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -19,18 +20,18 @@ await browse(chromium, /^(file|blob):/, async open => {
   assert.deepEqual(replicas.map(({ who }) => who.replace(/^\d /, "")), ["leader", "in sync", "in sync"]);
   for (const { log } of replicas) assert.match(log, /^epoch 0: tea\b/);
 
-  // klamm's own client, which made the topic, is none of the test's.
+  // klamm's internal client, which created the topic, is not listed.
   const clients = await page.getByRole("list", { name: "Clients" }).getByRole("listitem").allInnerTexts();
   assert.ok(clients.length > 0 && !clients.some(name => name.includes("klamm")), `clients: ${clients}`);
 
-  // One can go back to before it was written, and forward again.
+  // Step back to before the record was produced, then forward again.
   const last = await step(page);
   await page.keyboard.press("ArrowLeft");
   assert.equal(await step(page), last - 1);
   await page.keyboard.press("Home");
   assert.equal(await step(page), 1);
   assert.equal(await page.locator(".partition", { hasText: "tea" }).count(), 0);
-  // The client has its place before it does anything, and nothing moves when it sends.
+  // The client has a box from the start, so the layout does not shift when it sends.
   await page.locator(".film summary").press("Enter");
   const brokers = page.getByRole("list", { name: "Brokers" });
   const top = await brokers.evaluate(list => list.offsetTop);
@@ -38,7 +39,7 @@ await browse(chromium, /^(file|blob):/, async open => {
   for (let at = 1; at < last; at += 1) {
     await page.locator(".steps [aria-current]").press("ArrowRight");
     assert.equal(await step(page), at + 1);
-    await page.locator(".talks li").or(page.getByText("No messages to show.")).first().waitFor();
+    await page.locator(".talks li").or(page.getByText("No messages.")).first().waitFor();
     assert.equal(await brokers.evaluate(list => list.offsetTop), top);
     const produce = page.locator(".talks li", { hasText: /→ broker \d: Produce request/ });
     if (await produce.count()) {
@@ -51,13 +52,13 @@ await browse(chromium, /^(file|blob):/, async open => {
   assert.deepEqual(await replica(page, 1), replicas[0]);
 });
 
-// In the picture, a request comes from the client that the list names.
+// Checks that the request in the diagram starts at the client named in the message list.
 async function leaves_its_client(page, told) {
   const clients = page.getByRole("list", { name: "Clients" }).getByRole("listitem");
   const names = await clients.allInnerTexts();
   const at = names.findIndex(name => told.includes(` ${name.trim()} →`));
-  assert.ok(at >= 0, `${told} is of none of ${names}`);
-  const film = page.getByRole("slider", { name: "Moment of the step" });
+  assert.ok(at >= 0, `${told} matches none of the clients ${names}`);
+  const film = page.getByRole("slider", { name: "Time within the step" });
   await film.press("Home");
   const produce = page.locator(".wires .request", { hasText: "Produce" });
   while (!(await produce.count())) await film.press("ArrowRight");

@@ -1,8 +1,9 @@
-// Looks at what the studio shows of a cluster, by clicks and keys: messages, metrics, partitions, groups, and two ways beside each other.
+// Tests the cluster view with mouse and keyboard: messages, metrics, partitions, groups and branch
+// comparison.
 //
 //   node stage.js CHROMIUM PAGE.html
 //
-// The last line begins with OK, or says what is wrong.
+// The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -10,7 +11,7 @@ import { browse, reads_messages } from "./hands.js";
 
 const [executablePath, page_file] = process.argv.slice(2);
 
-// The followers hear nothing of the leader.
+// Both followers are cut off from the leader.
 const CUT = `cluster brokers=3 controllers=3
 topic orders replicas="1,2,3"
 producer p acks=1
@@ -38,23 +39,23 @@ await browse(executablePath, /^(file|blob):/, async (open, troubles) => {
   await stands_still(page);
 });
 
-// Plays a text, and shows its last step.
+// Runs a scenario and shows its last step.
 async function play(page, text) {
-  await page.getByRole("button", { name: "As text" }).click();
+  await page.getByRole("button", { name: "Export scenario" }).click();
   await page.getByRole("textbox", { name: "Scenario", exact: true }).fill(`scenario "MINE" title="mine"\n${text}`);
-  await page.getByRole("button", { name: "Run what I wrote" }).click();
+  await page.getByRole("button", { name: "Run scenario" }).click();
   await page.getByRole("dialog").waitFor({ state: "hidden" });
 }
 
-// Does something by the line that one can write, which is empty when it is done.
+// Runs a line through the step input, which is cleared when the step finishes.
 async function act(page, line) {
-  const field = page.getByLabel("A line of the scenario language");
+  const field = page.getByLabel("Scenario step");
   await field.fill(line);
   await page.keyboard.press("Enter");
   await page.waitForFunction(field => field.value === "", await field.elementHandle());
 }
 
-// There are so many of them, once they are there.
+// Waits for `count` matches, and checks that there are no more.
 async function sees(locator, count) {
   await locator.nth(count - 1).waitFor({ state: "attached" });
   assert.equal(await locator.count(), count);
@@ -64,9 +65,9 @@ async function messages_travel(page) {
   await play(page, CUT);
   await sees(page.locator(".cut-link"), 2);
 
-  // What a client sends is on its way, and gets farther from moment to moment.
+  // The produce request moves as the animation advances.
   await act(page, "send p c");
-  const film = page.getByRole("slider", { name: "Moment of the step" });
+  const film = page.getByRole("slider", { name: "Time within the step" });
   await film.press("Home");
   const places = new Set();
   for (let moment = 0; moment < 100; moment += 1) {
@@ -74,18 +75,18 @@ async function messages_travel(page) {
     for (const place of await signs.evaluateAll(all => all.map(sign => sign.getAttribute("transform")))) places.add(place);
     await film.press("ArrowRight");
   }
-  assert.ok(places.size > 2, `the produce request was seen at ${places.size} places`);
+  assert.ok(places.size > 2, `the produce request was seen at ${places.size} positions`);
 
-  // What the leader answers its followers does not arrive, in the picture and in the list.
+  // The leader's fetch responses are shown as held, in both the diagram and the list.
   await page.locator(".wires .held", { hasText: "Fetch" }).first().waitFor();
   await page.locator(".film summary").press("Enter");
   const list = page.locator(".talks li");
-  await list.filter({ hasText: /broker 1 → broker [23]: Fetch answer.*, held/ }).first().waitFor();
+  await list.filter({ hasText: /broker 1 → broker [23]: Fetch response.*, held/ }).first().waitFor();
 
   await page.locator(".film summary").press("Enter");
   await reads_messages(page);
 
-  // The film has the cluster's time.
+  // The slider shows cluster time.
   await act(page, "advance 1s");
   await film.press("Home");
   const first = await film.getAttribute("aria-valuetext");
@@ -94,7 +95,7 @@ async function messages_travel(page) {
   assert.notEqual(first, last);
 }
 
-// Places that stand in several rows leave room for what travels between them.
+// Nodes that wrap onto several rows leave space for the messages between them.
 async function many_nodes_leave_room(page) {
   const shown = page.url();
   await play(page, `cluster brokers=6 controllers=3
@@ -117,8 +118,8 @@ async function metrics_move(page) {
   await act(page, "advance 1m");
   await page.locator(".metrics .alarm", { hasText: "UnderReplicatedPartitions" }).waitFor();
   assert.match(await metric(page, "UnderReplicatedPartitions"), /^1 was 0 . should be 0/);
-  await page.getByRole("button", { name: "What they mean" }).press("Enter");
-  assert.match(await metric(page, "UnderReplicatedPartitions"), /lack replicas in sync/);
+  await page.getByRole("button", { name: "Descriptions" }).press("Enter");
+  assert.match(await metric(page, "UnderReplicatedPartitions"), /ISR is smaller than their replica set/);
 }
 
 async function ways_stand_beside(page) {
@@ -128,15 +129,15 @@ async function ways_stand_beside(page) {
   await page.keyboard.press("ArrowLeft");
   await act(page, "heal");
   await act(page, "advance 1m");
-  const beside = page.getByRole("region", { name: /^Way 1 at the same moment/ });
+  const beside = page.getByRole("region", { name: /^Branch 1 at the same time/ });
   const row = beside.locator(".differences tr", { hasText: "orders-0: ISR" });
   await row.waitFor();
   assert.deepEqual(await row.locator("td").allInnerTexts(), ["1, 2, 3", "1"]);
   await sees(beside.locator(".partition"), 1);
 
-  // The other way is a tab and a key away.
+  // The other branch is reachable by keyboard.
   await page.locator(".way button.same").press("Enter");
-  await page.getByRole("region", { name: /^Way 2 at the same moment/ }).waitFor();
+  await page.getByRole("region", { name: /^Branch 2 at the same time/ }).waitFor();
 }
 
 async function many_partitions_are_a_map(page) {
@@ -152,8 +153,8 @@ settle
   await map.getByRole("button", { name: /^orders-7 / }).press("Enter");
   const picture = page.locator(".partition", { has: page.getByRole("heading", { name: /^orders-7/ }) });
 
-  // A long log shows its newest records, says how many are before them, and goes there.
-  const earlier = picture.getByRole("button", { name: /before$/ });
+  // A long log shows its latest records, and a button with the number of earlier ones.
+  const earlier = picture.getByRole("button", { name: /earlier$/ });
   const count = Number((await earlier.innerText()).match(/\d+/)[0]);
   const shown = await picture.locator("tbody tr").first().locator(".record").count();
   assert.equal(count + shown, 60);
@@ -180,7 +181,7 @@ settle
 `);
   await page.locator(".records summary").press("Enter");
   await sees(page.locator(".records td", { hasText: evil }), 3);
-  await page.getByLabel("A line of the scenario language").fill(`create-topic "${evil}"`);
+  await page.getByLabel("Scenario step").fill(`create-topic "${evil}"`);
   await page.keyboard.press("Enter");
   await page.getByRole("alert").filter({ hasText: evil }).waitFor();
   assert.equal(await page.locator("img").count(), 0);
@@ -204,7 +205,7 @@ settle
   assert.deepEqual((await row.locator("td").allInnerTexts()).map(text => text.trim()), ["c", "3", "2"], "owner, committed, lag");
 }
 
-// Whoever teaches has the course beside the cluster, also where it is large.
+// The course and the cluster fit side by side, also on large screens.
 async function has_room_beside_the_course(page) {
   await page.getByRole("complementary", { name: "Course" }).waitFor();
   for (const width of [1280, 1920, 2560]) {
@@ -213,25 +214,25 @@ async function has_room_beside_the_course(page) {
       const [log, time] = [".partition table", ".time"].map(part => document.querySelector(part).getBoundingClientRect());
       return log.bottom <= time.top;
     });
-    assert.ok(seen, `${width} pixels: one has to scroll to the log`);
+    assert.ok(seen, `${width} pixels: the log must be visible without scrolling`);
     const tops = await page.locator(".brokers > li").evaluateAll(nodes => nodes.map(node => node.offsetTop));
-    assert.equal(new Set(tops).size, 1, `${width} pixels: brokers stand in a row`);
+    assert.equal(new Set(tops).size, 1, `${width} pixels: the brokers must be in one row`);
     const [log, metrics] = await Promise.all([".partition table", ".metrics"].map(part => page.locator(part).first().boundingBox()));
-    assert.ok(log.x + log.width <= metrics.x || log.y + log.height <= metrics.y, `${width} pixels: a log lies over the metrics`);
+    assert.ok(log.x + log.width <= metrics.x || log.y + log.height <= metrics.y, `${width} pixels: a log overlaps the metrics`);
   }
 }
 
 async function fits_a_phone(page) {
   await page.setViewportSize({ width: 390, height: 800 });
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "nothing is cut off");
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the studio must fit a phone's width");
 }
 
-// Whoever prefers it has the messages as a list, and nothing moves.
+// With reduced motion, messages are listed and do not autoplay.
 async function stands_still(page) {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await page.reload();
   await play(page, CUT);
   await act(page, "send p c");
   await page.locator(".talks li", { hasText: "client p → broker 1: Produce request" }).waitFor();
-  assert.equal(await page.getByRole("button", { name: "Watch" }).count(), 1);
+  assert.equal(await page.getByRole("button", { name: "Replay" }).count(), 1);
 }

@@ -1,8 +1,9 @@
-// Uses the studio as a person does, by clicks and keys: a lesson with predictions, then a cluster of one's own.
+// Tests the studio with mouse and keyboard: a lesson with predictions, then a custom cluster.
 //
 //   node studio.js CHROMIUM PAGE.html MINE.kdl
 //
-// What was played is written to MINE.kdl as the page tells it. The last line begins with OK, or says what is wrong.
+// Writes the exported scenario to MINE.kdl. The last line of output starts with OK, or reports the
+// failure.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -27,27 +28,27 @@ async function learns(page) {
   const form = page.getByRole("form", { name: "Predict" });
   while (!(await form.isVisible())) await page.keyboard.press("ArrowRight");
 
-  // What comes of it is not told before.
+  // The outcome is hidden until it is reached.
   const told = page.locator(".steps .note button");
   assert.equal(await told.filter({ hasText: "cuts its log" }).count(), 0);
 
-  // Ten records were sent. One guess is right, and one is wrong.
+  // Ten records were sent. One guess is correct and one is not.
   const asked = await step(page);
   const questions = form.getByRole("spinbutton");
-  assert.ok((await form.innerText()).includes("produce p count=10"), "the steps that come are told");
+  assert.ok((await form.innerText()).includes("produce p count=10"), "the upcoming steps are listed");
   assert.equal(await questions.count(), 2);
   await questions.nth(0).fill("10");
   await questions.nth(1).fill("9");
   await page.keyboard.press("Enter");
-  // Each step on the way there is seen.
+  // Every step before the result is shown.
   assert.equal(await step(page), asked + 1);
-  await page.getByText("What you said is compared in 2 steps.").waitFor();
+  await page.getByText("Your prediction is checked in 2 steps.").waitFor();
   await page.keyboard.press("ArrowRight");
   await page.keyboard.press("ArrowRight");
   const verdict = page.locator(".verdict");
-  assert.match(await verdict.innerText(), /1 of 2 as you said/);
+  assert.match(await verdict.innerText(), /1 of 2 correct/);
   assert.match(await verdict.innerText(), /10, not 9/);
-  assert.equal(await step(page), asked + 3, "the answers are those of the expectation");
+  assert.equal(await step(page), asked + 3, "the result is shown at the expectation");
   assert.deepEqual(await replica(page, 1), {
     who: "1 leader",
     log: `epoch 0: ${Array.from({ length: 10 }, (_, n) => `r${n}`).join(", ")}`,
@@ -66,7 +67,7 @@ async function learns(page) {
 }
 
 async function plays(page) {
-  // Whoever clicks sees a step that says so.
+  // Each click adds a step.
   const click = async (name, line) => {
     await page.getByRole("button", { name, exact: true }).click();
     await page.locator(".steps [aria-current] code", { hasText: line }).waitFor();
@@ -75,29 +76,30 @@ async function plays(page) {
   await page.getByRole("heading", { name: "my own cluster" }).waitFor();
   const began = await step(page);
 
-  // The followers hear nothing of the leader: its log grows, and the high watermark stays.
-  await click("Cut the link", "cut 1 2");
+  // With the followers cut off, the leader's log grows but the high watermark does not.
+  await click("Cut link", "cut 1 2");
   await page.getByLabel("to node").selectOption("3");
-  await click("Cut the link", "cut 1 3");
+  await click("Cut link", "cut 1 3");
   await click("Send a record", "send p");
   const { end, high_watermark } = await replica(page, 1);
   assert.deepEqual([end, high_watermark], ["4", "3"]);
 
-  // What does not move can be asked, too.
-  await page.getByRole("button", { name: "Why is orders-0 so?" }).click();
+  // A stalled high watermark can be explained.
+  await page.getByRole("button", { name: "Explain orders-0" }).click();
   const reasons = page.locator(".why section", { hasText: "High watermark" });
-  await reasons.getByText("have no record from offset 3 on").waitFor();
-  await reasons.getByText("was injected: cut 1 <-> 3").waitFor();
+  await reasons.getByText("have not replicated offset 3 yet").waitFor();
+  await reasons.getByText("was set: cut 1 <-> 3").waitFor();
 
-  // The leader dies, and another one is elected. It knows why. Nobody has to wait between two clicks.
+  // The leader crashes, and the election has a cause. The second click does not wait for the first
+  // to finish.
   await page.getByRole("button", { name: "Crash broker 1", exact: true }).click();
   await click("+10 s", "advance 10s");
   assert.equal((await replica(page, 2)).who, "2 leader");
-  const elected = page.locator(".trace > li", { hasText: "named broker 2 the leader of orders-0" });
+  const elected = page.locator(".trace > li", { hasText: "elected broker 2 as the leader of orders-0" });
   await elected.getByRole("button", { name: /^Why/ }).click();
   assert.ok((await elected.locator(".causes li").count()) > 1, "an election has a cause");
 
-  // Back, and another way: the old one stays.
+  // Go back and start a second branch. The first is kept.
   const last = await step(page);
   for (let at = last; at > began; at -= 1) await page.keyboard.press("ArrowLeft");
   assert.equal(await step(page), began);
@@ -106,20 +108,20 @@ async function plays(page) {
   await page.keyboard.press("ArrowLeft");
   await click("Pause broker 3", "pause 3");
   await click("Crash broker 1", "crash 1");
-  await page.getByLabel("A line of the scenario language").fill('produce p "<i>late</i>"');
-  await click("Do it", "late");
+  await page.getByLabel("Scenario step").fill('produce p "<i>late</i>"');
+  await click("Run", "late");
   assert.equal(await page.locator(".way").count(), 2);
   const steps = await page.locator(".steps code").allInnerTexts();
   assert.deepEqual(steps.slice(began), ["pause 3", "crash 1", 'produce p "<i>late</i>" error=DISCONNECTED']);
-  assert.equal(await page.locator("i", { hasText: "late" }).count(), 0, "what a record is called is no markup");
-  await page.getByRole("button", { name: "As text" }).click();
+  assert.equal(await page.locator("i", { hasText: "late" }).count(), 0, "record values must be escaped");
+  await page.getByRole("button", { name: "Export scenario" }).click();
 }
 
-// The address holds everything: another browser shows the same.
+// The URL contains the full state, so another browser shows the same.
 async function has_a_link(page, open) {
   const other = await open(page.url());
   await other.locator(".clock").waitFor();
   assert.equal(await step(other), await step(page));
   assert.deepEqual(await other.locator(".steps code").allInnerTexts(), await page.locator(".steps code").allInnerTexts());
-  assert.equal(await other.locator(".way").count(), 2, "both ways are there");
+  assert.equal(await other.locator(".way").count(), 2, "both branches are restored");
 }

@@ -1,4 +1,4 @@
-/** A chapter: its text, the scenes to play, and what to bring about. */
+/** Renders a chapter: its text, scenes and task. */
 
 import { type Chapter, deeds, type Scene, type Task } from "./chapters";
 import type { Course } from "./course";
@@ -21,7 +21,7 @@ export function ChapterText({ course, chapter, number }: Props) {
         const name = `${chapter.name}/${index}`;
         if (part.kind === "scene") return <ToPlay key={name} course={course} name={name} scene={part} />;
         if (part.kind === "task") return <ToDo key={name} course={course} name={name} task={part} />;
-        // The repository's own text, which became HTML when the page was built.
+        // Trusted HTML, generated from the repository's Markdown at build time.
         return <div key={name} dangerouslySetInnerHTML={{ __html: part.html }} />;
       })}
       <nav class="turn" aria-label="Chapters">
@@ -42,10 +42,12 @@ function ToPlay({ course, name, scene }: { course: Course; name: string; scene: 
   return (
     <p class={`deed ${plays ? "doing-it" : ""}`}>
       <a href={scene.href} class="main">
-        {isDone ? "✓ Play it again" : "Play it"}
+        {isDone ? "✓ Play again" : "Play"}
       </a>{" "}
-      {plays && !isDone && `Go on with ▶ below, or the → key.${scene.asks ? " You are asked what will happen." : ""}`}
-      {plays && isDone && "That was it. ◀ or the ← key shows each step again."}
+      {plays &&
+        !isDone &&
+        `Continue with ▶ below or the → key.${scene.asks ? " You will be asked to predict the outcome." : ""}`}
+      {plays && isDone && "Scene complete. Use ◀ or the ← key to review the steps."}
     </p>
   );
 }
@@ -57,13 +59,13 @@ function ToDo({ course, name, task }: { course: Course; name: string; task: Task
     <div class={`deed ${course.doing === name ? "doing-it" : ""}`}>
       <p>
         <button type="button" class="main" onClick={() => course.begin(name, task)}>
-          {isDone ? "✓ Do it again" : "Begin"}
+          {isDone ? "✓ Restart task" : "Start task"}
         </button>{" "}
-        {isDone && "You have done it."}
+        {isDone && "Task complete."}
       </p>
       {course.doing === name && missing && (
         <p role="status">
-          Not yet. {missing.what}: it should be <code>{missing.expected}</code> and is <code>{missing.actual}</code>.
+          Not yet. {missing.what}: expected <code>{missing.expected}</code>, got <code>{missing.actual}</code>.
         </p>
       )}
     </div>

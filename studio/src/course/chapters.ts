@@ -1,21 +1,24 @@
-/** The chapters of the course, which the page carries along. */
+/** The course chapters, embedded in the HTML file. */
 
 import type { Row, Run } from "../model/report";
 
-/** A stretch of a lesson that is played. Its ends are words of the steps there. */
+/** A range of steps in a lesson. `from` and `to` are substrings of the steps at its boundaries. */
 export interface Scene {
   kind: "scene";
-  /** Its address in the page. */
+  /** The scene's URL fragment. */
   href: string;
   file: string;
   run?: string;
   from?: string;
   to?: string;
-  /** Whether to ask what will happen. Who is asked sees the steps up to the answer only on the way back. */
+  /**
+   * Whether to ask for predictions. If so, the steps before the answer are only seen when stepping
+   * back.
+   */
   asks: boolean;
 }
 
-/** Something to bring about: a scenario that begins, and what must hold in the end. */
+/** An exercise: the start of a scenario, and the expectations that must pass at the end. */
 export interface Task {
   kind: "task";
   text: string;
@@ -25,7 +28,7 @@ export interface Task {
 export interface Chapter {
   name: string;
   title: string;
-  /** What it is about, in a few words. */
+  /** A short description. */
   about: string;
   href: string;
   parts: (Scene | Task | { kind: "text"; html: string })[];
@@ -35,17 +38,17 @@ export function chapters(): Chapter[] {
   return JSON.parse(document.getElementById("course")?.textContent ?? "[]");
 }
 
-/** What a chapter has to do, each under the name that it is remembered by. */
+/** Returns the storage keys of a chapter's scenes and tasks. */
 export function deeds({ name, parts }: Chapter): string[] {
   return parts.flatMap((part, index) => (part.kind === "text" ? [] : [`${name}/${index}`]));
 }
 
-/** A run's name, as reports have it. */
+/** Returns a run's name as it appears in reports. */
 export function runName({ version, variant }: Run): string {
   return [version && `Kafka ${version}`, variant].filter(Boolean).join(", ");
 }
 
-/** Where a scene is in its lesson: the run, and its first and last step. */
+/** Locates a scene in its lesson: the run, and the first and last step. */
 export function place(scene: Scene, runs: Run[]): { run: number; first: number; last: number } {
   const run = Math.max(
     0,

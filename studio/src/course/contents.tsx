@@ -1,4 +1,4 @@
-/** All chapters with what is done of them, and every lesson there is. */
+/** The table of contents: all chapters with their progress, and all lessons. */
 
 import { useState } from "preact/hooks";
 import { grouped, type Lesson, search } from "../model/lessons";
@@ -11,8 +11,8 @@ export function Contents({ course, lessons }: { course: Course; lessons: Lesson[
     <>
       <h2>How Kafka replicates</h2>
       <p>
-        Each chapter has one idea, scenes that real brokers play beside it, and something to break. You are asked what
-        will happen before you see it.
+        Each chapter explains one concept, with scenes that run on real brokers and a task in which you break something.
+        You predict each outcome before you see it.
       </p>
       <ol class="chapters">
         {course.chapters.map((chapter) => {
@@ -27,7 +27,7 @@ export function Contents({ course, lessons }: { course: Course; lessons: Lesson[
           );
         })}
       </ol>
-      <h2>Everything else that can go wrong</h2>
+      <h2>All scenarios</h2>
       <label class="search">
         Search{" "}
         <input
@@ -54,7 +54,7 @@ export function Contents({ course, lessons }: { course: Course; lessons: Lesson[
 function Found({ lessons }: { lessons: Lesson[] }) {
   return (
     <>
-      <p role="status">{lessons.length ? `${lessons.length} found` : "No scenario has these words."}</p>
+      <p role="status">{lessons.length ? `${lessons.length} found` : "No matching scenarios."}</p>
       <Titles lessons={lessons} />
     </>
   );

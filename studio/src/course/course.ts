@@ -1,4 +1,4 @@
-/** Where a learner is in the course, and what was done of it. */
+/** The learner's position and progress in the course. */
 
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { hash } from "../model/link";
@@ -8,30 +8,30 @@ import type { Desk } from "../studio";
 import { type Chapter, chapters, place, type Scene, type Task } from "./chapters";
 import { done, keepDone, keepOpen, open } from "./memory";
 
-/** What is being done, and the way that was shown before it. */
+/** The active scene or task, and the branch that was shown before it. */
 interface Doing {
   name: string;
   what: Scene | Task;
   before: Way | undefined;
-  /** The lesson in which the stage was brought to where the scene begins. */
+  /** The lesson that has already been moved to the scene's first step. */
   begun: Way | null;
 }
 
 export interface Course {
   chapters: Chapter[];
-  /** The open chapter; null where the list is shown. */
+  /** The open chapter, or null if the table of contents is shown. */
   chapter: Chapter | null;
   isOpen: boolean;
   done: ReadonlySet<string>;
-  /** The name of what is being done. */
+  /** The key of the active scene or task. */
   doing: string | null;
-  /** Why a task is not done yet. */
+  /** The task's expectations that still fail. */
   missing: Failure[];
   show: (name: string | null) => void;
   begin: (name: string, task: Task) => void;
 }
 
-/** The chapter and the scene that the page's address names. */
+/** Returns the chapter and scene in the URL fragment. */
 function asked(change?: HashChangeEvent): { chapter: string; scene: number } | null {
   const parts = new URLSearchParams(hash(change).slice(1));
   const chapter = parts.get("chapter");
@@ -63,8 +63,8 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
     });
   }, []);
 
-  // Links lead to chapters and scenes. The studio opens the lesson in them. This listener is never replaced: a click
-  // that comes while a listener is replaced is lost.
+  // Follow links to chapters and scenes; the studio itself opens the lesson in the link. The
+  // listener is never replaced, because a click during the replacement would be lost.
   useEffect(() => {
     const follow = (change?: HashChangeEvent) => {
       const to = asked(change);
@@ -85,10 +85,10 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
     const { run, first, last } = place(doing.what, lesson.reports.runs);
     if (doing.begun !== lesson) {
       if (lesson === doing.before) return;
-      // Somebody may have turned to something else since this was drawn.
+      // The user may have switched to something else since this render.
       setDoing((now) => (now === doing ? { ...doing, begun: lesson } : now));
       desk.show({ way: 0, run, at: first });
-      // On a small screen the steps and the stage are below the text.
+      // On a small screen, the steps and the cluster view are below the text.
       if (matchMedia("(max-width: 60rem)").matches) document.querySelector(".steps")?.scrollIntoView();
     } else if (studio.way === 0 && studio.run === run && studio.at >= last) finish(doing.name);
   }, [doing, studio, lesson, desk.show, finish]);
@@ -105,7 +105,7 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
         setMissing(failures);
         if (runs[0]?.held) finish(doing.name);
       },
-      // What could not be done is told by the stage.
+      // The cluster view already reports the error.
       () => {},
     );
     return () => {

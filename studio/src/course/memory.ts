@@ -1,9 +1,9 @@
-/** What the browser remembers of the course: what was done, and which chapter is open. */
+/** Browser storage for the course: the progress and the open chapter. */
 
 const DONE = "klamm.course.done";
 const OPEN = "klamm.course.open";
 
-/** Browsers may refuse to remember anything. Then the course is taken all the same. */
+/** Returns `otherwise` if `task` throws. The course must work when the browser blocks storage. */
 function trying<T>(task: () => T, otherwise: T): T {
   try {
     return task();
@@ -20,10 +20,10 @@ export function keepDone(all: ReadonlySet<string>): void {
   trying(() => localStorage.setItem(DONE, JSON.stringify([...all])), undefined);
 }
 
-/** The chapter that is open, "" for the list of them, null for none. */
+/** Returns the open chapter, "" for the table of contents, or null if the course is closed. */
 export function open(): string | null {
   const closed = trying(() => document.getElementById("start")?.textContent?.trim() !== "null", true);
-  // A link to a lesson shows the lesson. Loaded again, the page is as it was.
+  // A link to a lesson shows only the lesson. A reload restores the previous state.
   const here = trying(() => sessionStorage.getItem(OPEN), null);
   const last = location.hash || closed ? null : trying(() => localStorage.getItem(OPEN), null);
   const name = here ?? last ?? (location.hash || closed ? "-" : "");

@@ -1,4 +1,4 @@
-/** The course beside the stage: the list of chapters, or one of them. */
+/** The course pane next to the cluster view: the table of contents or one chapter. */
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Lesson } from "../model/lessons";
@@ -10,7 +10,7 @@ export function Pane({ course, lessons }: { course: Course; lessons: Lesson[] })
   const { chapter, chapters, show } = course;
   const pane = useRef<HTMLElement>(null);
   const name = chapter?.name;
-  // At once: later it would move a link away from under somebody's finger.
+  // Scroll before painting. Scrolling later could move a link that the user is about to click.
   useLayoutEffect(() => {
     if (name !== undefined) pane.current?.scrollTo({ top: 0 });
   }, [name]);
@@ -23,7 +23,7 @@ export function Pane({ course, lessons }: { course: Course; lessons: Lesson[] })
           </button>
         )}
         <button type="button" onClick={() => show(null)}>
-          Close the course
+          Close course
         </button>
       </p>
       {chapter ? (

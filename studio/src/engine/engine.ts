@@ -1,10 +1,10 @@
-/** klamm's brokers, in this page: what is asked of them, and what they answer. */
+/** The client for the WebAssembly engine that runs klamm's brokers in the browser. */
 
 import type { Mistake, Reports, Row } from "../model/report";
 import type { Group, Message, Metric, Moment, Question, Reasons } from "./moment";
 import { Refused } from "./refused";
 
-/** A word of the scenario language. */
+/** A keyword of the scenario language. */
 export interface Word {
   name: string;
   place: string;
@@ -15,31 +15,31 @@ export interface Word {
   example: string;
 }
 
-/** How long an answer may take from the moment that the engine turns to it, in milliseconds. */
+/** The request timeout in milliseconds, counted from when the engine starts the request. */
 const PATIENCE = 20_000;
-/** The same where a recorded run is played again. */
+/** The timeout for requests that replay a recording. */
 const PATIENCE_WITH_RECORDINGS = 120_000;
 
 type Waiting = { done: (answer: unknown) => void; fail: (error: Error) => void; patience: number; timer?: number };
 
-/** What ran, and the recording of it in base64, packed with gzip or not. */
+/** A named recording in base64, optionally gzipped. */
 export interface Recording {
   name: string;
   recording: string;
-  /** What its last row says, unless that is only that it ends. */
+  /** The text of the last timeline entry, if not the default. */
   ends?: string;
 }
 
 export interface Replayed extends Reports {
-  /** What is missing, or not as it was. */
+  /** Warnings about missing data or divergence from the recording. */
   notes: string[];
-  /** The ids of all clients that asked for something. */
+  /** The ids of all clients that sent a request. */
   clients: string[];
 }
 
-/** A cluster that stands where another one stood, and has a future of its own. */
+/** A copy of a cluster at some step, which continues independently. */
 export interface Fork {
-  /** What was on its way since the row before, if that was asked for. */
+  /** The messages since the previous timeline entry, if requested. */
   messages: Message[];
   play(text: string): Promise<{ rows: Row[]; messages: Message[] }>;
   look(): Promise<{ metrics: Metric[]; groups: Group[] }>;
@@ -50,19 +50,21 @@ export class Engine {
   #worker: Worker | undefined;
   #waiting = new Map<number, Waiting>();
   #last = 0;
-  /** The one that the engine has. */
+  /** The recording that is loaded in the engine. */
   #recording: Recording | undefined;
 
   run(text: string): Promise<Reports> {
     return this.#ask<Reports>({ op: "run", name: "studio.kdl", text });
   }
 
-  /** What there is to know of a step of a text's run besides its row. Both are counted from 0. */
+  /**
+   * Returns the messages, metrics and groups of a scenario step. `run` and `step` are zero-based.
+   */
   moment(text: string, run: number, step: number): Promise<Moment> {
     return this.#ask<Moment>({ op: "moment", text, run, step });
   }
 
-  /** Plays a recorded run again. */
+  /** Replays a recording. */
   async replay(recording: Recording): Promise<Replayed> {
     const request = { op: "replay", ...recording };
     const played = await this.#ask<Replayed>(request, PATIENCE_WITH_RECORDINGS);
@@ -70,14 +72,16 @@ export class Engine {
     return played;
   }
 
-  /** Gives the recorded cluster another future from a row on, as long as `use` needs it. */
+  /** Forks the recorded cluster at a timeline entry. The fork is closed when `use` finishes. */
   async forked<T>(recording: Recording, step: number, messages: boolean, use: (fork: Fork) => Promise<T>): Promise<T> {
-    // The engine has one at a time, and one that was ended has none.
+    // The engine holds one recording at a time, and loses it when terminated.
     if (this.#recording !== recording) await this.replay(recording);
     return this.#use({ op: "fork", step, messages }, PATIENCE_WITH_RECORDINGS, use);
   }
 
-  /** Makes a cluster that stands where a text's run stood after so many steps, as long as `use` needs it. */
+  /**
+   * Opens a cluster in the state after the given number of steps. It is closed when `use` finishes.
+   */
   opened<T>(place: { text: string; run: number; steps: number }, use: (fork: Fork) => Promise<T>): Promise<T> {
     return this.#use({ op: "open", ...place }, PATIENCE, use);
   }
@@ -113,7 +117,7 @@ export class Engine {
     });
     const { error, mistakes, panicked } = answer as { error?: string; mistakes?: Mistake[]; panicked?: boolean };
     if (panicked) this.#recording = undefined;
-    if (error && mistakes) throw new Refused("This cannot be done:", mistakes);
+    if (error && mistakes) throw new Refused("Invalid input:", mistakes);
     if (error) throw new Error(error);
     return answer as T;
   }
@@ -127,7 +131,8 @@ export class Engine {
       const waiting = this.#waiting.get(data.id);
       if (!waiting) return;
       if (!("answer" in data)) {
-        // The engine turns to it only now. Before, it was started, or was at something else.
+        // The engine has just started this request. Startup and queueing do not count toward the
+        // timeout.
         waiting.timer = window.setTimeout(() => this.#giveUp(waiting.patience), waiting.patience);
         return;
       }
@@ -138,16 +143,14 @@ export class Engine {
     return worker;
   }
 
-  /** Ends a run that takes too long. The next question gets an engine of its own. */
+  /** Terminates the worker after a timeout. The next request starts a new one. */
   #giveUp(patience: number): void {
     this.#worker?.terminate();
     this.#worker = undefined;
     this.#recording = undefined;
     for (const { fail, timer } of this.#waiting.values()) {
       window.clearTimeout(timer);
-      fail(
-        new Error(`This took more than ${patience / 1000} seconds and was stopped. Let less time pass, or do less.`),
-      );
+      fail(new Error(`Timed out after ${patience / 1000} seconds. Simulate less time or run fewer steps.`));
     }
     this.#waiting.clear();
   }

@@ -1,8 +1,8 @@
-/** A file that somebody gives the page: a recording or a scenario. */
+/** Reads a file that the user opened: a recording or a scenario. */
 
-/** How recordings begin, and files that are packed with gzip. */
+/** The magic bytes of recordings and gzip files. */
 const BEGINNINGS = [[...new TextEncoder().encode("KLAMMREC")], [0x1f, 0x8b]];
-/** No scenario is longer, and no recording, in bytes. */
+/** The maximum sizes of a scenario and a recording, in bytes. */
 const [MAX_TEXT, MAX_RECORDING] = [1 << 20, 256 << 20];
 
 export type Given = { name: string; text: string } | { name: string; recording: string };
@@ -11,7 +11,7 @@ export async function given(file: File): Promise<Given> {
   const { name, size } = file;
   const head = new Uint8Array(await file.slice(0, 8).arrayBuffer());
   if (BEGINNINGS.some((beginning) => beginning.every((byte, at) => head[at] === byte))) {
-    if (size > MAX_RECORDING) throw new Error(`${name} has more than ${MAX_RECORDING >> 20} MiB: too much for a page.`);
+    if (size > MAX_RECORDING) throw new Error(`${name} exceeds the ${MAX_RECORDING >> 20} MiB limit for recordings.`);
     return { name, recording: await base64(file) };
   }
   const neither = new Error(`${name} is neither a recording nor a scenario.`);
@@ -27,7 +27,7 @@ async function base64(file: File): Promise<string> {
   const reader = new FileReader();
   await new Promise((done, fail) => {
     reader.onload = done;
-    reader.onerror = () => fail(new Error(`${file.name} cannot be read: ${reader.error?.message}`));
+    reader.onerror = () => fail(new Error(`Cannot read ${file.name}: ${reader.error?.message}`));
     reader.readAsDataURL(file);
   });
   return String(reader.result).split(",")[1] ?? "";

@@ -1,4 +1,4 @@
-/** The lines of a text that comes piece by piece. */
+/** Yields the lines of a streamed body. */
 export async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
   const reader = body.getReader();
   const decoder = new TextDecoder();

@@ -1,32 +1,34 @@
-/** What there is to know of a step besides its row. */
+/** The details of a step that are not in its timeline entry: messages, metrics and groups. */
 
-/** A request or an answer on its way. A client is no place: `client` says who it is. */
+/**
+ * A request or response in flight. For a client, `from` or `to` is null and `client` has its id.
+ */
 export interface Message {
   from: number | null;
   to: number | null;
   client: string | null;
-  /** Kafka's name of the request: `Fetch`. */
+  /** The Kafka API name, such as `Fetch`. */
   api: string;
-  /** `failure`: the connection is found broken. */
+  /** `failure` means that the connection was found to be broken. */
   says: "request" | "answer" | "failure";
   sent_ms: number;
   arrives_ms: number | null;
-  /** What is held leaves again when its fault is healed. */
+  /** A held message is sent again when its fault is healed. */
   fate: "arrives" | "held" | "lost";
 }
 
-/** A metric by Kafka's name, with the one number that it comes to for the cluster. */
+/** A metric under its Kafka name, with its cluster-wide value. */
 export interface Metric {
   name: string;
   type: string;
   doc: string;
-  /** Whether it only grows while a node runs. */
+  /** Whether it is a counter, which only increases while a node runs. */
   counts: boolean;
   value: number;
   series: { node: number | null; tags: Record<string, string>; value: number }[];
 }
 
-/** A group, as its coordinator has it. */
+/** A group as seen by its coordinator. */
 export interface Group {
   id: string;
   kind: string;
@@ -38,18 +40,18 @@ export interface Group {
 }
 
 export interface Moment {
-  /** What left a place during the step. */
+  /** The messages sent during the step. */
   messages: Message[];
-  /** As they were after it. */
+  /** The values after the step. */
   metrics: Metric[];
   groups: Group[];
 }
 
-/** What can be asked of how things are, as the control API asks it: why a partition or a group is as it is. */
+/** A request to explain the state of a partition or group, in the control API's format. */
 export type Question = { partition: string; about: "leader" | "isr" | "high-watermark" } | { group: string };
 
-/** An answer: its sentences, the answer itself first. */
+/** The sentences of an explanation, conclusion first. */
 export type Reasons = string[];
 
-/** Of a step of which nothing more is known. */
+/** The placeholder for a step without details. */
 export const UNKNOWN: Moment = { messages: [], metrics: [], groups: [] };

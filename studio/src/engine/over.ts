@@ -1,4 +1,4 @@
-/** Runs that were made elsewhere and are over: there is nobody who could go on with them. */
+/** Finished runs that were produced elsewhere and cannot be continued. */
 
 import type { Reports } from "../model/report";
 import { begin, type Studio } from "../model/ways";
@@ -9,7 +9,7 @@ class Over implements Source {
   readonly isText = false;
 
   async act(): Promise<Studio> {
-    throw new Error("This run is over, and cannot go on here. Open its scenario to do something in it.");
+    throw new Error("This run has finished and is read-only. Open its scenario to add steps.");
   }
 
   async moment(): Promise<Moment> {
@@ -17,13 +17,13 @@ class Over implements Source {
   }
 
   async why(): Promise<Reasons[]> {
-    throw new Error("This run is over, and cannot be asked any more. Open its scenario to ask why.");
+    throw new Error("Explanations are not available for a finished run. Open its scenario to get them.");
   }
 }
 
-/** The runs at the end of the first that failed, or of the first. */
+/** Opens the runs at the end of the first failed run, or of the first run if all passed. */
 export function over(reports: Reports): Studio {
   const failed = reports.runs.findIndex(({ held }) => !held);
-  const name = reports.runs.length === 1 ? reports.runs[0]?.id : "runs of scenarios";
+  const name = reports.runs.length === 1 ? reports.runs[0]?.id : "scenario runs";
   return begin({ source: new Over(), name }, { text: "", reports }, Math.max(0, failed), Number.MAX_SAFE_INTEGER);
 }

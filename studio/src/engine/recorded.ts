@@ -1,6 +1,5 @@
 /**
- * A recorded run. It stays as it was; whoever does something at one of its steps gives the cluster
- * another future from there on.
+ * A recorded run. The recording never changes; an action at one of its steps starts a new branch.
  */
 
 import { played } from "../model/mend";
@@ -11,13 +10,13 @@ import type { Engine, Recording } from "./engine";
 import type { Moment, Question, Reasons } from "./moment";
 import type { Source } from "./source";
 
-/** So many letters of what a test failed with are said where its run ends. */
+/** The maximum number of characters of the test's failure message in the last timeline entry. */
 const LETTERS = 200;
 
-/** What a test failed with, in a line. */
+/** Formats a test's failure message as one line. */
 function failure(said: string): string {
   const letters = [...said.replace(/\s+/g, " ").trim()];
-  return `The test fails: ${letters.slice(0, LETTERS).join("")}${letters.length > LETTERS ? "…" : ""}`;
+  return `Test failed: ${letters.slice(0, LETTERS).join("")}${letters.length > LETTERS ? "…" : ""}`;
 }
 
 export class Recorded implements Source {
@@ -29,12 +28,12 @@ export class Recorded implements Source {
     readonly run: Run,
   ) {}
 
-  /** Plays a recording again. Its end is shown first. */
+  /** Replays a recording and shows its last entry. */
   static async open(engine: Engine, given: Recording, said?: string): Promise<Studio> {
     const recording = said === undefined ? given : { ...given, ends: failure(said) };
     const { name } = recording;
     const { notes, clients, held, runs } = await engine.replay(recording);
-    if (!runs[0]) throw new Error(`There is nothing in ${name}.`);
+    if (!runs[0]) throw new Error(`The recording ${name} is empty.`);
     const title = said === undefined ? runs[0].title : `${name} failed`;
     const run = { ...runs[0], title, clients };
     const source = new Recorded(engine, recording, run);
@@ -43,7 +42,7 @@ export class Recorded implements Source {
 
   async act(studio: Studio, line: string): Promise<Studio> {
     const { way, run } = shown(studio);
-    // Before the place where a way left the recording, it is the recording.
+    // Up to its branch point, a branch is identical to the recording.
     const left = Math.min(studio.at, way.left ?? studio.at);
     const begun = `${upTo(way.text, run, studio.at)}\n${line}\n`.trimStart();
     const { text, reports } = await played(begun, 0, (text) => this.#leave(left, text));
@@ -57,7 +56,7 @@ export class Recorded implements Source {
       let messages = fork.messages;
       if (at > left) {
         const [steps, before] = [upTo(way.text, run, at), upTo(way.text, run, at - 1)];
-        // Within a block, what comes before the step cannot be played alone.
+        // Inside a block, the preceding steps cannot be run on their own.
         const isWhole = steps.startsWith(before);
         if (isWhole && before) await fork.play(before);
         ({ messages } = await fork.play(isWhole ? steps.slice(before.length) : steps));
@@ -76,7 +75,7 @@ export class Recorded implements Source {
     });
   }
 
-  /** The recording up to a row, and then these steps. */
+  /** Replays the recording up to the given entry, then runs the steps in `text`. */
   async #leave(row: number, text: string): Promise<Reports> {
     const rows = await this.engine.forked(this.recording, row, false, async (fork) => (await fork.play(text)).rows);
     const steps: Row[] = [...this.run.steps.slice(0, row + 1), ...rows];

@@ -1,6 +1,6 @@
 import type { Mistake } from "../model/report";
 
-/** Why something cannot be done, where a text is wrong: with its mistakes. */
+/** A rejected action, with the scenario's diagnostics if there are any. */
 export class Refused extends Error {
   constructor(
     message: string,

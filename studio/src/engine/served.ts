@@ -1,4 +1,4 @@
-/** A cluster that runs, followed through its control API while real clients use it. */
+/** A live cluster, followed through its control API while real clients use it. */
 
 import { mended } from "../model/mend";
 import type { Mistake, Row, Run } from "../model/report";
@@ -8,30 +8,30 @@ import { type Group, type Message, type Metric, type Moment, type Question, type
 import { Refused } from "./refused";
 import type { Source } from "./source";
 
-const NAME = "The running cluster";
-/** So many rows are kept: the newest. */
+const NAME = "Running cluster";
+/** The maximum number of timeline entries. The oldest are dropped. */
 const MOST = 500;
-/** How long it takes until the cluster is looked for again, in milliseconds. */
+/** The reconnect delay in milliseconds. */
 const PAUSE = 500;
 
-/** What the page is told of the cluster as things happen. */
+/** An update from the live cluster. */
 export interface Followed {
   rows: Row[];
-  /** Why nothing is heard of it; null while it is there. */
+  /** The connection error, or null while connected. */
   trouble: string | null;
 }
 
 export class Served implements Source {
   readonly isText = false;
-  /** The ids of all clients that were heard. */
+  /** The ids of all clients seen so far. */
   readonly clients = new Set<string>();
   #rows: Row[] = [];
-  /** What was known of a row when it was the newest. */
+  /** The details of each entry, captured while it was the latest. */
   #moments = new WeakMap<Row, Promise<Moment>>();
   #asked: Promise<Moment> | null = null;
   #tell: (followed: Followed) => void = () => {};
 
-  /** Follows the cluster until the signal says otherwise, and finds it again when it was gone. */
+  /** Follows the cluster until the signal is aborted, reconnecting as needed. */
   async follow(tell: (followed: Followed) => void, signal: AbortSignal): Promise<void> {
     this.#tell = tell;
     while (!signal.aborted) {
@@ -41,7 +41,7 @@ export class Served implements Source {
         if (!answer.ok || !answer.body) throw await refusal(answer);
         for await (const line of lines(answer.body)) {
           const { messages, ...row }: Row & { messages: Message[] } = JSON.parse(line);
-          // Another cluster at this address has a time of its own.
+          // Time went backward, so a new cluster is running at this address.
           if (!found && row.at_ms < (this.#rows.at(-1)?.at_ms ?? 0)) {
             this.#rows = [];
             this.clients.clear();
@@ -53,23 +53,22 @@ export class Served implements Source {
         if (signal.aborted) return;
         if (error instanceof Refused) tell({ rows: this.#rows, trouble: error.message });
       }
-      if (!found)
-        tell({ rows: this.#rows, trouble: "The cluster does not answer. It is shown again when it is back." });
+      if (!found) tell({ rows: this.#rows, trouble: "The cluster is not responding. Reconnecting…" });
       await new Promise((done) => setTimeout(done, PAUSE));
     }
   }
 
   async act(studio: Studio, line: string): Promise<Studio> {
     if (studio.at < this.#rows.length - 1) {
-      throw new Error("A running cluster cannot go back. Go to the last step (End) to do something in it.");
+      throw new Error("A live cluster cannot be rewound. Go to the last step (End) to run an action.");
     }
     const { steps } = await ask<{ steps: Row[] }>("/v1/steps", line);
     const last = steps.at(-1);
-    // That a client gets an error is news here, and no failure: nobody expected anything.
+    // A client error is a result here, not a failure, because the user stated no expectation.
     const isNews = last && mended(line, { steps } as Run) !== null;
     const failure = isNews ? undefined : last?.failures[0];
-    if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, but ${failure.actual}`);
-    // Rows of steps have no records.
+    if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, got ${failure.actual}`);
+    // The entries returned for steps contain no records.
     const { state, at_ms }: Row = JSON.parse(await text("/v1/rows"));
     for (const row of steps) this.#add({ ...row, at_ms, state, held: true, failures: [], trace: [] });
     return { ...(followed(studio, this, { rows: this.#rows, trouble: null }) ?? studio), at: this.#rows.length - 1 };
@@ -82,7 +81,7 @@ export class Served implements Source {
 
   async why(studio: Studio, questions: Question[]): Promise<Reasons[]> {
     if (studio.at < this.#rows.length - 1) {
-      throw new Error("A running cluster says only why it is as it is now. Go to the last step (End) to ask it.");
+      throw new Error("A live cluster can only explain its current state. Go to the last step (End).");
     }
     const answers = questions.map((question) =>
       ask<{ sentences: { text: string }[] }>(`/v1/why?${new URLSearchParams(Object.entries(question))}`),
@@ -90,11 +89,11 @@ export class Served implements Source {
     return (await Promise.all(answers)).map(({ sentences }) => sentences.map(({ text }) => text));
   }
 
-  /** A step's messages come with the row after it. */
+  /** Adds a timeline entry. A step's messages arrive with the following entry. */
   #add(row: Row, messages: Message[] = []): void {
     this.#rows = [...this.#rows, row].slice(-MOST);
     for (const { from, to, client } of messages) if (from === null || to === null) this.clients.add(client ?? "");
-    // Rows that come faster than answers share one.
+    // Entries that arrive while a request is in flight share its response.
     this.#asked ??= moment().finally(() => {
       this.#asked = null;
     });
@@ -106,11 +105,14 @@ export class Served implements Source {
   }
 }
 
-/** The studio with what there is now. Whoever is at the newest step stays at the newest. */
+/**
+ * Applies an update to the studio. If the latest step was selected, the selection follows the new
+ * latest step.
+ */
 export function followed(studio: Studio | null, source: Served, { rows, trouble }: Followed): Studio | null {
   const notes = trouble ? [trouble] : [];
   const clients = [...source.clients];
-  const run: Run = { id: NAME, title: "as it goes on", version: null, variant: null, held: true, steps: rows, clients };
+  const run: Run = { id: NAME, title: "Live", version: null, variant: null, held: true, steps: rows, clients };
   const way = { text: "", reports: { held: true, runs: [run] } };
   if (!studio) return rows.length ? begin({ source, name: NAME, notes }, way, 0, rows.length - 1) : null;
   const before = studio.ways[0]?.reports.runs[0]?.steps ?? [];
@@ -146,5 +148,5 @@ async function ask<T>(path: string, body?: string): Promise<T> {
 
 async function refusal(answer: Response): Promise<Refused> {
   const { message, mistakes } = (await answer.json()) as { message: string; mistakes?: Mistake[] };
-  return mistakes ? new Refused("This cannot be done:", mistakes) : new Refused(message);
+  return mistakes ? new Refused("Invalid input:", mistakes) : new Refused(message);
 }

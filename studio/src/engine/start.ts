@@ -1,15 +1,15 @@
-/** What the page was given to show first: whoever wrote the page says it. */
+/** The initial content, embedded by the program that wrote the HTML file. */
 
 import type { Reports } from "../model/report";
 
 export type Start =
   | null
-  /** The cluster whose control API is where the page came from. */
+  /** The live cluster whose control API served the HTML file. */
   | { engine: "served" }
   | { engine: "text"; name: string; text: string }
-  /** `said` is why it is shown: what a test failed with. */
+  /** `said` is the test's failure message. */
   | { engine: "recorded"; name: string; said?: string; recording: string }
-  /** Runs of scenarios that are over. */
+  /** Finished scenario runs. */
   | { engine: "reports"; reports: Reports };
 
 export function start(): Start {

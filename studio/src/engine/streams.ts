@@ -1,37 +1,37 @@
 /**
- * A WebAssembly module as streams: its instructions in one, the locals that they name in another, and so on.
- * Like stands beside like there, and packs a tenth smaller. Who takes a module apart and who puts it together
- * go through it alike.
+ * Splits a WebAssembly module into streams: one for opcodes, one for local indices, and so on.
+ * Grouping similar bytes makes the compressed module 10% smaller. Splitting and joining use the
+ * same traversal.
  */
 
-/** What a byte is part of. */
+/** The stream that a byte belongs to. */
 enum Stream {
   Other,
   Instruction,
   Local,
-  /** A function that is called. */
+  /** The index of a called function. */
   Function,
   Global,
   Branch,
-  /** How data is said to lie in memory: a hint that engines may pass over. It is left out. */
+  /** An alignment hint, which engines may ignore. It is omitted. */
   Alignment,
-  /** Where in a value something is read, */
+  /** The offset of a load. */
   Read,
-  /** and where it is written. */
+  /** The offset of a store. */
   Written,
   Constant,
-  /** One of eight bytes. */
+  /** A 64-bit constant. */
   Long,
-  /** How long a function is. */
+  /** The size of a function body. */
   Size,
 }
 
 const STREAMS = 12;
 
-/** What the streams' lengths take, in front of them. */
+/** The size in bytes of the header, which holds the stream lengths. */
 const HEAD = 4 * STREAMS;
 
-/** The module with nothing said of how data lies in memory, which changes nothing that it does. */
+/** Returns the module with all alignment hints set to zero, which does not change its behavior. */
 export function unaligned(module: Uint8Array): Uint8Array {
   const plain = new Uint8Array(module);
   let at = 0;
@@ -43,7 +43,7 @@ export function unaligned(module: Uint8Array): Uint8Array {
   return plain;
 }
 
-/** Of a module that is `unaligned`. */
+/** Splits a module returned by `unaligned` into streams. */
 export function apart(module: Uint8Array): Uint8Array {
   const lengths = new Uint32Array(STREAMS);
   const go = (place: (stream: Stream, byte: number) => void) => {
@@ -84,7 +84,10 @@ export function together(streams: Uint8Array): Uint8Array<ArrayBuffer> {
 
 const BYTES = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 
-/** All bytes, the one that was used last first: functions do like things with other locals. */
+/**
+ * A move-to-front table. Functions often have the same access patterns with different local
+ * indices.
+ */
 class Recent {
   readonly #bytes = BYTES.slice();
 
@@ -101,14 +104,14 @@ class Recent {
   at(place: number): number {
     const bytes = this.#bytes;
     const byte = bytes[place] ?? 0;
-    // Most are near, where this is quicker than `copyWithin`.
+    // Most positions are small, and for those a loop is faster than `copyWithin`.
     for (let at = place; at > 0; at -= 1) bytes[at] = bytes[at - 1] ?? 0;
     bytes[0] = byte;
     return byte;
   }
 }
 
-/** Where each stream begins. */
+/** Returns the start offset of each stream. */
 function starts(lengths: Uint32Array): Uint32Array {
   let next = HEAD;
   return lengths.map((length, stream) => {
@@ -118,7 +121,7 @@ function starts(lengths: Uint32Array): Uint32Array {
   });
 }
 
-/** Adds one to a stream's number, and gives back what that was. */
+/** Increments a stream's counter and returns its previous value. */
 function count(numbers: Uint32Array, stream: Stream): number {
   const before = numbers[stream] ?? 0;
   numbers[stream] = before + 1;
@@ -126,18 +129,18 @@ function count(numbers: Uint32Array, stream: Stream): number {
 }
 
 interface Way {
-  /** Gives the next byte, and is told what it is part of. */
+  /** Returns the next byte, which belongs to `stream`. */
   take(stream: Stream): number;
-  /** How many bytes there were. */
+  /** Returns the number of bytes consumed. */
   at(): number;
-  /** A function begins. */
+  /** Called at the start of each function. */
   begin(): void;
 }
 
-/** Instructions that name one table, memory, type or function. */
+/** Opcodes whose immediate is one table, memory, type or function index. */
 const NAMING = [0x25, 0x26, 0x3f, 0x40, 0xd0, 0xd2];
 
-/** Goes through a module of so many bytes. */
+/** Traverses a module of `length` bytes. */
 function walk({ take, at, begin }: Way, length: number): void {
   const bytes = (stream: Stream, count: number) => {
     for (let left = count; left > 0; left -= 1) take(stream);
@@ -157,7 +160,7 @@ function walk({ take, at, begin }: Way, length: number): void {
     number(Stream.Alignment);
     number(offset);
   };
-  /** One that works on vectors. */
+  /** Consumes the immediates of a vector instruction. */
   const vector = (code: number) => {
     if (code <= 11 || (code >= 84 && code <= 93)) memory(Stream.Read);
     if (code === 12 || code === 13) bytes(Stream.Constant, 16);
@@ -165,7 +168,7 @@ function walk({ take, at, begin }: Way, length: number): void {
   };
   const instruction = () => {
     const code = take(Stream.Instruction);
-    // Those that calculate are followed by nothing.
+    // Numeric instructions have no immediates.
     if (code >= 0x45 && code <= 0xc4) return;
     if (code >= 0x20 && code <= 0x22) number(Stream.Local);
     else if (code >= 0x28 && code <= 0x3e) memory(code < 0x36 ? Stream.Read : Stream.Written);
@@ -180,11 +183,11 @@ function walk({ take, at, begin }: Way, length: number): void {
     else if ((code >= 0x02 && code <= 0x04) || NAMING.includes(code)) number(Stream.Other);
     else if (code === 0x1c) numbers(Stream.Other, number(Stream.Other));
     else if (code === 0xfc) {
-      // Those that copy name two places, and those that fill or drop one.
+      // Copy and init instructions take two indices; fill and drop take one.
       const more = number(Stream.Instruction);
       if (more >= 8) numbers(Stream.Other, [8, 10, 12, 14].includes(more) ? 2 : 1);
     } else if (code === 0xfd) vector(number(Stream.Instruction));
-    else if (code > 0xc4 || (code > 0x11 && code < 0x1a)) throw new Error(`instruction ${code} is not known`);
+    else if (code > 0xc4 || (code > 0x11 && code < 0x1a)) throw new Error(`unknown WebAssembly opcode ${code}`);
   };
   bytes(Stream.Other, 8);
   while (at() < length) {
@@ -198,7 +201,7 @@ function walk({ take, at, begin }: Way, length: number): void {
       const size = number(Stream.Size);
       const end = at() + size;
       begin();
-      // Its locals: how many there are of which type.
+      // The local declarations, as pairs of count and type.
       numbers(Stream.Other, 2 * number(Stream.Other));
       while (at() < end) instruction();
     }

@@ -1,4 +1,4 @@
-/** Runs of texts: a click adds a line to the text, which is played. */
+/** Runs scenarios. Each action appends a line to the scenario and runs it again. */
 
 import { played } from "../model/mend";
 import type { Reports } from "../model/report";
@@ -17,7 +17,7 @@ export class Texts implements Source {
   async run(text: string): Promise<Reports> {
     const reports = await this.engine.run(text);
     if (reports.runs.length) return reports;
-    throw new Refused("This cannot be done:", reports.mistakes);
+    throw new Refused("Invalid input:", reports.mistakes);
   }
 
   async act(studio: Studio, line: string): Promise<Studio> {

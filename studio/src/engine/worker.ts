@@ -1,4 +1,4 @@
-/** Runs klamm's engine away from the page, so that the page stays quick. */
+/** Runs the engine in a web worker to keep the UI responsive. */
 
 import { XzReadableStream } from "xz-decompress";
 import { together } from "./streams";
@@ -22,7 +22,7 @@ async function begin(): Promise<Exports> {
   return instance.exports as unknown as Exports;
 }
 
-/** The module that `pack.js` made a text of. */
+/** Decodes the module that `pack.js` packed. */
 async function unpacked(text: string): Promise<ArrayBuffer> {
   const letters = atob(text);
   const bytes = new Uint8Array(letters.length);
@@ -47,7 +47,7 @@ async function ask(id: number, request: unknown): Promise<unknown> {
     exports.klamm_ask();
     return answer(exports);
   } catch {
-    // A panic ends the instance and leaves behind what happened.
+    // A panic kills the instance, but leaves the error in the response buffer.
     engine = undefined;
     return answer(exports);
   } finally {
@@ -63,6 +63,6 @@ addEventListener("message", async ({ data }: MessageEvent<Message>) => {
   try {
     postMessage({ id: data.id, answer: await ask(data.id, data.request) });
   } catch (error) {
-    postMessage({ id: data.id, answer: { error: `The engine does not run in this browser: ${error}` } });
+    postMessage({ id: data.id, answer: { error: `The engine failed to run in this browser: ${error}` } });
   }
 });

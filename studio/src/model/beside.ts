@@ -1,16 +1,16 @@
-/** Two ways at the same moment: where the other one stands, and in what they differ. */
+/** Compares two branches at the same simulated time. */
 
 import { controllerWords, type Log, list, type Partition, type Run, type State } from "./report";
 import type { Studio } from "./ways";
 
-/** Another way at the moment that is shown. */
+/** The position of another branch at the selected time. */
 export interface Beside {
   way: number;
   run: Run;
   at: number;
 }
 
-/** The way that is compared with the one that is shown, unless both still are the same. */
+/** Returns the branch to compare with the current one, or null if they have not diverged yet. */
 export function beside(studio: Studio, chosen: number | null): Beside | null {
   const { ways, way, run: index, at } = studio;
   const others = ways.map((_, other) => other).filter((other) => other !== way);
@@ -56,15 +56,15 @@ function ofPartition({ name, leader, leader_epoch, isr, elr, replicas }: Partiti
     [`${name}: ELR`, list(elr)],
     ...replicas.map(({ broker, log }): [string, string] => [
       `${name}: log of replica ${broker}`,
-      log ? `ends at ${log.end}, high watermark ${log.high_watermark}` : "unknown",
+      log ? `end offset ${log.end}, high watermark ${log.high_watermark}` : "unknown",
     ]),
   ];
 }
 
-/** So many records are named. */
+/** The maximum number of records listed. */
 const NAMED = 8;
 
-/** What the leader of one has and that of the other has not. */
+/** Returns the records that only one branch's leader has. */
 function records(partition: Partition, there: State): Difference[] {
   const other = there.partitions.find(({ name }) => name === partition.name);
   const [ours, theirs] = [leaders(partition), leaders(other)];
@@ -76,7 +76,7 @@ function records(partition: Partition, there: State): Difference[] {
     return [...found.slice(0, NAMED), ...(more > 0 ? [`${more} more`] : [])].join(", ") || "none";
   };
   return [
-    { what: `${partition.name}: records that only this way has`, here: only(ours, theirs), there: only(theirs, ours) },
+    { what: `${partition.name}: records only in this branch`, here: only(ours, theirs), there: only(theirs, ours) },
   ];
 }
 

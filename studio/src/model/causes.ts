@@ -1,11 +1,11 @@
-/** What led to an event: the trace has each event's cause. */
+/** The causal chain of a trace event. */
 
 import type { Run, TraceEvent } from "./report";
 
 export interface Causes {
-  /** From the first cause to the event itself. */
+  /** The events from the root cause to the event itself. */
   chain: TraceEvent[];
-  /** Whether something before the first step led to it. */
+  /** Whether the chain starts before the first step. */
   older: boolean;
 }
 

@@ -1,15 +1,15 @@
-/** Who can be asked to send and to read, as the steps say it. */
+/** The clients that a scenario's steps declare. */
 
 import { line } from "./kdl";
 import type { Run } from "./report";
 
 export interface Client {
   name: string;
-  /** As the language has it: `producer`, `consumer`, `share-consumer`. */
+  /** The scenario keyword: `producer`, `consumer` or `share-consumer`. */
   role: string;
-  /** What is said of it beside its name: `acks=1`. */
+  /** The properties after the name, such as `acks=1`. */
   settings: string;
-  /** What it was told in the last step. */
+  /** The client's results in the selected step. */
   told: string[];
 }
 
@@ -31,29 +31,37 @@ export function clients(run: Run, at: number): Client[] {
   return found;
 }
 
-/** So many clients that no step made have a place each, and so many are named where they have one together. */
+/** The maximum number of external clients with their own box, and of ids listed in a shared box. */
 const [PLACES, NAMED] = [5, 50];
 
-/** Where a client is that has no place of its own. */
+/** The key of the box that external clients share. */
 export const TOGETHER = "clients";
 
-/** How klamm's own clients call themselves. One makes the topics that a test begins with. */
+/**
+ * The client id of klamm's internal clients, such as the one that creates a test's initial topics.
+ */
 export const OWN = "klamm";
 
-/** Clients that no step made, in one place or in one each. They are there in every step, so that nothing moves. */
+/**
+ * Returns the boxes for clients that no step declared. They appear in every step to keep the layout
+ * stable.
+ */
 export function outsiders(run: Run, made: Client[]): { place: string; name: string; ids: string }[] {
   const ids = (run.clients ?? []).filter((id) => id !== OWN && !made.some(({ name }) => name === id));
   if (ids.length > PLACES) {
-    const named = ids.slice(0, NAMED).map((id) => id || "one without an id");
+    const named = ids.slice(0, NAMED).map((id) => id || "(no client id)");
     if (ids.length > NAMED) named.push("…");
     return [{ place: TOGETHER, name: `${ids.length} clients`, ids: named.join(", ") }];
   }
   return ids.map((id) => ({ place: `client ${id}`, name: clientName(id), ids: "" }));
 }
 
-export const clientName = (id: string): string => (id === OWN ? OWN : id ? `client ${id}` : "a client");
+export const clientName = (id: string): string => (id === OWN ? OWN : id ? `client ${id}` : "unnamed client");
 
-/** The next of a, b … z, a1 … that the text does not have: a producer sends each name once. */
+/**
+ * Returns the first of a, b … z, a1 … that is not in the scenario. A producer can send each name
+ * only once.
+ */
 export function freshRecord(text: string): string {
   const words = new Set(text.match(/[\w-]+/g));
   for (let n = 0; ; n += 1) {

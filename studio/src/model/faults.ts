@@ -1,8 +1,8 @@
-/** What is broken on purpose at a moment: armed, and not healed. */
+/** The active faults at a step: those that are armed and not yet healed. */
 
 import type { Run } from "./report";
 
-/** What is seen elsewhere, as that a node is paused, or breaks nothing: it was done once, and is over. */
+/** Faults that are shown elsewhere, such as a paused node, and one-time actions. */
 const OTHERS =
   /^(?:node \d+: (?:pause|resume|restart)$|(?:roll|compact|apply retention to|move \w+ of|rebalance group|add controller) )/;
 
@@ -17,15 +17,15 @@ export function faults(run: Run, at: number): string[] {
   return [...armed.values()];
 }
 
-/** Two nodes between which a link is cut. */
+/** A cut link between two nodes. */
 export interface Cut {
   from: string;
   to: string;
-  /** Whether it is cut in that direction only. */
+  /** Whether only this direction is cut. */
   one_way: boolean;
 }
 
-/** The links that faults cut, as far as they are between two nodes. */
+/** Returns the node-to-node links that the faults cut. */
 export function cuts(broken: string[]): Cut[] {
   return broken.flatMap((text) => {
     const [, from, arrow, to] = text.match(/^cut (\d+) (<->|->) (\d+)/) ?? [];

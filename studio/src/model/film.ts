@@ -1,19 +1,19 @@
 /**
- * The messages of a step as a film. Their order is the cluster's, and so is the clock, but time in which
- * nothing is under way is short: a message flies for milliseconds, and a step may take minutes.
+ * The animation of a step's messages. It keeps the cluster's order and clock, but shortens idle
+ * time, because a message takes milliseconds and a step may take minutes.
  */
 
 import type { Message } from "../engine/moment";
 
 export interface Film {
   flights: Flight[];
-  /** How long it is, in milliseconds of the film. */
+  /** The duration in animation milliseconds. */
   length: number;
-  /** Moments of the film, each with the cluster's time. */
+  /** Keyframes that map animation time to cluster time. */
   clock: { film: number; cluster: number }[];
 }
 
-/** Equal messages that travel together. */
+/** Identical messages that travel together. */
 export interface Flight {
   from: string;
   to: string;
@@ -21,22 +21,22 @@ export interface Flight {
   says: Message["says"];
   fate: Message["fate"];
   count: number;
-  /** When it leaves and arrives, in milliseconds of the film. */
+  /** The departure and arrival times, in animation milliseconds. */
   leaves: number;
   arrives: number;
 }
 
-/** The longest film, unless one of each kind of message takes longer. */
+/** The maximum duration, unless showing one message of each kind takes longer. */
 const LONG = 5000;
 const LONGEST = 8000;
 
-/** How long a message flies at least, and how long a pause between two moments is that lie 9 ms apart. */
+/** The minimum flight time of a message, and the pause shown for 9 ms of cluster time. */
 const [FLIES, PAUSE] = [450, 60];
 
-/** A message of a kind is shown so many times at most. */
+/** The maximum number of messages of each kind that are shown. */
 const REPEATS = 6;
 
-/** Where a message comes from and goes to, as the page names its places. */
+/** Returns the key of a message's sender or recipient in the diagram. */
 export const placeOf = (node: number | null, client: string | null): string =>
   node === null ? `client ${client ?? ""}` : `node ${node}`;
 
@@ -49,7 +49,10 @@ export function film(messages: Message[]): Film {
 
 const kind = ({ from, to, client, api, says, fate }: Message) => [from, to, client, api, says, fate].join("\n");
 
-/** The first few of each kind: heartbeats and empty fetches go on and on. */
+/**
+ * Keeps the first few messages of each kind, because heartbeats and empty fetches repeat
+ * indefinitely.
+ */
 function seldom(messages: Message[], repeats: number): Message[] {
   const seen = new Map<string, number>();
   return messages.filter((message) => {
@@ -59,7 +62,7 @@ function seldom(messages: Message[], repeats: number): Message[] {
   });
 }
 
-/** Something that happened to the message with this number. */
+/** The departure or arrival of the message with this index. */
 interface Event {
   message: number;
   leaves: boolean;
@@ -67,8 +70,8 @@ interface Event {
 }
 
 /**
- * What happens earlier is seen earlier. Of what happens at one moment, a place sends after it has received: so
- * one sees what follows from what, though nothing takes the cluster any time.
+ * Schedules the messages in chronological order. Within one instant, a node sends only after it has
+ * received, which shows causality even though no cluster time passes.
  */
 function record(messages: Message[]): Film {
   const times = messages.map(() => ({ leaves: 0, arrives: 0 }));
@@ -98,7 +101,7 @@ function record(messages: Message[]): Film {
   return { flights: together(messages, times), length: latest, clock };
 }
 
-/** What came from an earlier moment arrives before anything leaves. */
+/** Sorts the events. Messages sent at an earlier instant arrive before new ones leave. */
 function inOrder(messages: Message[]): Event[] {
   const events = messages.flatMap(({ sent_ms, arrives_ms }, message): Event[] => [
     { message, leaves: true, cluster: sent_ms },
@@ -145,7 +148,7 @@ function shortened(made: Film): Film {
   };
 }
 
-/** The cluster's time at a moment of the film. */
+/** Converts animation time to cluster time. */
 export function clusterTime({ clock }: Film, at: number): number {
   const next = clock.findIndex(({ film }) => film >= at);
   const [from, to] = [clock[next - 1], clock[next] ?? clock.at(-1)];
@@ -154,7 +157,7 @@ export function clusterTime({ clock }: Film, at: number): number {
   return from.cluster + ((at - from.film) / (to.film - from.film)) * (to.cluster - from.cluster);
 }
 
-/** Messages of one kind, for a list. */
+/** A summary of the messages of one kind, for the message list. */
 export interface Talk {
   from: string;
   to: string;
@@ -165,7 +168,7 @@ export interface Talk {
   first_ms: number;
 }
 
-/** Who said what to whom how often, in the order in which it began. */
+/** Counts the messages of each kind, in order of first occurrence. */
 export function talks(messages: Message[]): Talk[] {
   const found = new Map<string, Talk>();
   for (const message of messages) {

@@ -1,4 +1,4 @@
-/** What the page reads of the scenario language: one line's words, and where blocks end. */
+/** Minimal parsing of the scenario language: the tokens of a line, and block nesting. */
 
 export interface Line {
   word: string;
@@ -22,10 +22,10 @@ function plain(value = ""): string {
   return value.startsWith('"') ? value.slice(1, -1).replace(/\\(.)/g, "$1") : value;
 }
 
-/** Prose, comments and quoted texts, or a bracket. */
+/** Matches a note, a comment, a quoted string or a brace. */
 const PIECE = /"""[\s\S]*?"""|"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?\*\/|[{}]/g;
 
-/** How many blocks are open at the end of a text. */
+/** Returns the number of unclosed blocks at the end of `text`. */
 export function openBlocks(text: string): number {
   let depth = 0;
   for (const [piece] of text.matchAll(PIECE)) {

@@ -1,15 +1,15 @@
-/** The scenarios of the repository, which the page carries along. */
+/** The repository's scenarios, embedded in the HTML file. */
 
 export interface Lesson {
   file: string;
   text: string;
   id: string;
   title: string;
-  /** Its folder: what it is about. */
+  /** The scenario's directory, which is its category. */
   group: string;
 }
 
-/** What the folders are about. */
+/** The display name of each directory. */
 const GROUPS: Record<string, string> = {
   acks: "Acknowledgements",
   isr: "In-sync replicas",
@@ -20,7 +20,7 @@ const GROUPS: Record<string, string> = {
   time: "Clocks",
   network: "Network",
   log: "The log",
-  "follower-fetching": "Reading from followers",
+  "follower-fetching": "Follower fetching",
   txn: "Transactions",
   idempotence: "Idempotent producers",
   group: "Consumer groups",
@@ -39,7 +39,7 @@ export function lessons(): Lesson[] {
   });
 }
 
-/** Lessons by what they are about. */
+/** Groups lessons by category. */
 export function grouped(lessons: Lesson[]): { about: string; lessons: Lesson[] }[] {
   const groups = new Set([...Object.keys(GROUPS), ...lessons.map(({ group }) => group)]);
   const found = [...groups].map((group) => ({
@@ -49,7 +49,7 @@ export function grouped(lessons: Lesson[]): { about: string; lessons: Lesson[] }
   return found.filter(({ lessons }) => lessons.length);
 }
 
-/** The lessons that have every word of a text, those with all of them in their title first. */
+/** Returns the lessons that contain every word of `text`, title matches first. */
 export function search(lessons: Lesson[], text: string): Lesson[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const has = (where: string) => words.every((word) => where.toLowerCase().includes(word));

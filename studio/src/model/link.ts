@@ -1,23 +1,29 @@
-/** The page's state in its address: which scenario, the ways that it went, which run of one, which step. */
+/**
+ * Encodes the UI state in the URL fragment: the scenario, its branches, and the selected run and
+ * step.
+ */
 
-/** A way that left another one: that one's number, and the last step that both have. */
+/** A branch, with the index of its parent and their last common step. */
 export interface Left {
   text: string;
   from: { way: number; at: number };
 }
 
 export interface Place {
-  /** A lesson's file, or a text of one's own: the first way. */
+  /** The first branch: either a lesson's file or a custom scenario. */
   file?: string;
   text?: string;
   others: Left[];
-  /** Which way is shown. */
+  /** The index of the current branch. */
   way: number;
   run: number;
   at: number;
 }
 
-/** What a link led to. The page may have written its own state into the address since. */
+/**
+ * Returns the fragment that was navigated to. The studio may have overwritten `location` since
+ * then.
+ */
 export const hash = (change?: HashChangeEvent): string => (change ? new URL(change.newURL) : location).hash;
 
 export async function write(place: Place): Promise<string> {
@@ -47,15 +53,15 @@ export async function read(fragment: string): Promise<Place | null> {
   return text ? { ...place, text: await unpacked(text) } : null;
 }
 
-/** An empty list, packed. */
+/** An empty list, compressed. */
 const EMPTY = "i44FAA";
 
-/** The ways in a link, which may say anything. Each leaves one that stands before it. */
+/** Validates the untrusted branches from a link. Each parent must precede its branch. */
 function left(others: Left[]): Left[] {
   const isUpTo = (number: number, most: number) => Number.isSafeInteger(number) && number >= 0 && number <= most;
   const isWay = ({ text, from }: Left, index: number) =>
     typeof text === "string" && isUpTo(from.way, index) && isUpTo(from.at, Number.MAX_SAFE_INTEGER);
-  if (!others.every(isWay)) throw new Error("It has ways that lead nowhere.");
+  if (!others.every(isWay)) throw new Error("It contains an invalid branch.");
   return others;
 }
 
@@ -64,7 +70,7 @@ function count(text: string | null, otherwise: number): number {
   return Number.isSafeInteger(number) && number >= otherwise ? number : otherwise;
 }
 
-/** The longest text that the engine takes for a scenario. */
+/** The maximum scenario length that the engine accepts. */
 const MAX_LENGTH = 1 << 20;
 
 async function packed(text: string): Promise<string> {
@@ -80,12 +86,12 @@ async function unpacked(text: string): Promise<string> {
   const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw")).getReader();
   const decoder = new TextDecoder();
   let whole = "";
-  // A few bytes can stand for gigabytes: reading ends where no scenario can go on.
+  // Stop at the size limit, because a few bytes can decompress to gigabytes.
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
     whole += decoder.decode(part.value, { stream: true });
     if (whole.length > MAX_LENGTH) {
       await reader.cancel();
-      throw new Error("The link holds a text that is too long for a scenario (more than 1 MiB).");
+      throw new Error("Its scenario exceeds the 1 MiB limit.");
     }
   }
   return whole + decoder.decode();

@@ -1,17 +1,17 @@
-/** What happened in a step, as signs for the bar. */
+/** Timeline markers for the notable events in a step. */
 
 import { isInternal, type Row, type Run } from "./report";
 
 export type Mark = "failure" | "election" | "truncation" | "isr" | "error" | "fault";
 
-/** The signs, the weightiest first: the bar shows that one. */
+/** The markers in priority order. The timeline shows the first that applies. */
 export const MARKS: Record<Mark, { sign: string; words: string }> = {
   failure: { sign: "✗", words: "an expectation failed" },
   election: { sign: "★", words: "a leader was elected" },
   truncation: { sign: "✂", words: "a log was truncated" },
   isr: { sign: "◆", words: "an ISR changed" },
   error: { sign: "!", words: "a client got an error" },
-  fault: { sign: "▼", words: "something broke" },
+  fault: { sign: "▼", words: "a fault or node failure occurred" },
 };
 
 const KINDS: Record<string, Mark> = {
@@ -25,10 +25,10 @@ const KINDS: Record<string, Mark> = {
   LogDirectoryOffline: "fault",
 };
 
-/** An answer that is one of Kafka's errors. */
+/** Matches a result that contains a Kafka error name. */
 const ERROR = /: (?!NONE\b)[A-Z]+(?:_[A-Z]+)*\b/;
 
-/** The next row in which something was decided or went wrong; null where there is none. */
+/** Returns the next entry that has a marker, or null if there is none. */
 export function nextMarked(run: Run, at: number): number | null {
   const next = run.steps.findIndex((row, index) => index > at && marks(row).length > 0);
   return next < 0 ? null : next;

@@ -1,8 +1,10 @@
-/** The logs of nodes that are down, as they were last seen: they still lie on their disks. */
+/** The last known logs of brokers that are down. Those logs are still on disk. */
 
 import type { Log, Run, State } from "./report";
 
-/** The state after a step, in which a replica whose broker is down has the log that it had. */
+/**
+ * Returns the state after a step, with the last known log for each replica whose broker is down.
+ */
 export function remembered(run: Run, at: number): State | undefined {
   const state = run.steps[at]?.state;
   if (!state) return undefined;

@@ -1,32 +1,32 @@
 /**
- * A scenario says which errors it expects, and which faults may find nothing to do. Whoever plays
- * says neither: the text takes it from what happened.
+ * Adds expected errors to a scenario. A scenario must declare the errors it expects and the faults
+ * that may not fire. Interactive users declare neither, so both are filled in from the results.
  */
 
 import type { Failure, Reports, Run } from "./report";
 
-/** An error by Kafka's name, as failures have it. */
+/** Matches a Kafka error name in a failure. */
 const ERROR = /^(?:error )?([A-Z]+(?:_[A-Z]+)*)$/;
 
-/** Plays a text, which then says what happened. Throws what failed for another reason. */
+/** Runs a scenario and annotates it with the observed errors. Throws on any other failure. */
 export async function played(
   text: string,
   index: number,
   play: (text: string) => Promise<Reports>,
 ): Promise<{ text: string; reports: Reports }> {
   let reports = await play(text);
-  // Each time the text says one thing more, so this ends.
+  // Each iteration adds an annotation, so the loop terminates.
   for (let better = mended(text, reports.runs[index]); better && better !== text; ) {
     text = better;
     reports = await play(text);
     better = mended(text, reports.runs[index]);
   }
   const failure = reports.runs[index]?.steps.at(-1)?.failures[0];
-  if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, but ${failure.actual}`);
+  if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, got ${failure.actual}`);
   return { text, reports };
 }
 
-/** The text with that said. Null when a run failed for another reason, or did not fail. */
+/** Returns the annotated scenario, or null if the run passed or failed for another reason. */
 export function mended(text: string, run: Run | undefined): string | null {
   const last = run?.steps.at(-1);
   if (!last || last.held) return null;

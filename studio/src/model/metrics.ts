@@ -1,15 +1,18 @@
-/** The metrics that operators watch, by Kafka's names, with what they were a step ago. */
+/**
+ * The metrics that operators watch, under their Kafka names, with their values at the previous
+ * step.
+ */
 
 import type { Metric } from "../engine/moment";
 
 interface Watched {
   name: string;
-  /** Which part of it. */
+  /** The tag that selects a series. */
   tag?: [string, string];
   unit?: string;
-  /** Each controller tells it of the whole cluster. */
+  /** Each controller reports the cluster-wide value. */
   byEach?: true;
-  /** In a healthy cluster it is 0. */
+  /** The value is 0 in a healthy cluster. */
   alarms?: true;
 }
 
@@ -29,7 +32,7 @@ export interface Reading {
   name: string;
   doc: string;
   value: string;
-  /** What it was a step ago, if it was another. */
+  /** The value at the previous step, if it was different. */
   was: string | null;
   alarms: boolean;
 }
@@ -49,7 +52,7 @@ export function readings(now: Metric[], before: Metric[]): Reading[] {
   });
 }
 
-/** Of what nodes tell each by itself, the greatest; a sum would say nothing. */
+/** Reads a metric. Uses the maximum of the per-node series where a sum would be meaningless. */
 function read(metric: Metric | undefined, { tag, byEach }: Watched): number | null {
   if (!metric) return null;
   if (!tag && !byEach) return metric.value;

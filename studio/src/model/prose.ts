@@ -1,17 +1,23 @@
-/** What a lesson's notes say while somebody predicts. They begin with what is done, and go on with what comes of it. */
+/**
+ * Hides spoilers in a lesson's notes in prediction mode. A note states the action first, then the
+ * outcome.
+ */
 
 import type { Run } from "./report";
 
-/** Where the first sentence of a note ends, or the part of it before a colon. */
+/** Matches the first sentence of a note, or the part before a colon. */
 const BEGINNING = /^.*?[.:!?](?=\s+\S)/s;
 
-/** The row before which a note tells too much: the first after it in which something is told. */
+/** Returns the entry at which a note is fully revealed: the next one that is not a step. */
 function known(run: Run, note: number): number {
   const next = run.steps.findIndex(({ kind }, index) => index > note && kind !== "step");
   return next < 0 ? run.steps.length - 1 : next;
 }
 
-/** What a note says to somebody who is at a row and predicts. The first one only says what the lesson is about. */
+/**
+ * Returns the part of a note that is visible at entry `at`. The first note is an introduction and
+ * is never hidden.
+ */
 export function beginning(run: Run, note: number, at: number): string {
   const text = run.steps[note]?.text ?? "";
   if (note === 0 || at >= known(run, note)) return text;
@@ -20,7 +26,7 @@ export function beginning(run: Run, note: number, at: number): string {
   return first ? `${first.replace(/[.:]$/, "")} …` : text;
 }
 
-/** The note that a row belongs to, if a part of it was kept back. */
+/** Returns the full note for an entry, if part of it was hidden. */
 export function explanation(run: Run, row: number): string {
   const note = run.steps.findLastIndex(({ kind }, index) => index < row && kind === "note");
   const text = run.steps[note]?.text ?? "";

@@ -1,39 +1,39 @@
-/** What to ask before the next steps are shown. The answers are what the scenario expects. */
+/** Prediction questions about the next steps. The answers are the scenario's expectations. */
 
 import { line } from "./kdl";
 import { type Partition, type Row, type Run, type State, time } from "./report";
 
 export interface Question {
   text: string;
-  /** A number is typed, one of the choices is taken, or any of them are. */
+  /** The input type: a number, single choice or multiple choice. */
   kind: "number" | "one" | "some";
   choices: string[];
   answer: string;
 }
 
 export interface Quiz {
-  /** The steps that will have been carried out, as text. */
+  /** The text of the steps that are about to run. */
   steps: string[];
   questions: Question[];
-  /** The row of the expectation that has the answers. */
+  /** The entry of the expectation that has the answers. */
   row: number;
 }
 
-/** As many as one can hold in the head. */
+/** The maximum number of questions in a quiz. */
 const MOST = 3;
 
-/** The questions to ask before the step after `at` is shown, if there are any. */
+/** Returns the questions to ask before showing the step after `at`, if any. */
 export function quiz(run: Run, at: number): Quiz | null {
   const here = run.steps[at];
   const first = run.steps.findIndex((step, index) => index > at && step.kind !== "step");
   const then = run.steps[first]?.at_ms;
-  // Prose is read first. And where nothing is done and no time passes, there is nothing to predict.
+  // Notes are shown first. If no step runs and no time passes, there is nothing to predict.
   if (!here || run.steps[first]?.kind !== "expectation" || (first === at + 1 && then === here.at_ms)) return null;
   const steps = run.steps.slice(at + 1, first).map((step) => step.text);
-  // An expectation may wait for what it expects.
+  // An expectation may wait for its condition.
   const waits = (then ?? 0) - (run.steps[first - 1]?.at_ms ?? 0);
-  if (waits > 0) steps.push(`(${time(waits).slice(1)} pass)`);
-  // Expectations of one moment are about the same.
+  if (waits > 0) steps.push(`(${time(waits).slice(1)} later)`);
+  // Expectations at the same instant describe the same state.
   for (const [index, step] of run.steps.slice(first).entries()) {
     if (step.kind === "step" || step.at_ms !== then) return null;
     const questions = ask(step, here.state, run.steps.slice(0, at + 1));
@@ -69,30 +69,33 @@ function questionsOf(text: string, before: State, after: State, past: Row[]): We
   return [];
 }
 
-/** What clients have, as numbers: it can be guessed without knowing how the page writes it. */
+/**
+ * Builds a question about a client. The answer is a number, so the user need not know the notation.
+ */
 function ofClients(word: string, [who, ...rest]: string[], props: Map<string, string>, past: Row[]): Weighed | null {
   const assigned = props.get("assigned");
   if (word === "consumed") {
     const more = Number(count(rest)) - read(who ?? "", past);
     return more < 0 ? null : number(`How many records does consumer ${who} read in these steps?`, String(more), 3);
   }
-  if (word === "acquired") return number(`How many records are with consumer ${who} then?`, count(rest), 3);
-  if (word === "committed" && rest[1]) return number(`Where does group ${who} go on in ${rest[0]}?`, rest[1], 2);
+  if (word === "acquired") return number(`How many records has consumer ${who} acquired?`, count(rest), 3);
+  if (word === "committed" && rest[1])
+    return number(`What is the committed offset of group ${who} for ${rest[0]}?`, rest[1], 2);
   if (word !== "member" || !assigned) return null;
   return number(
-    `How many partitions does consumer ${who} have?`,
+    `How many partitions are assigned to consumer ${who}?`,
     count(assigned === "none" ? [] : assigned.split(" ")),
     3,
   );
 }
 
-/** How many records a consumer has read already. */
+/** Returns the number of records that a consumer has already read. */
 function read(who: string, past: Row[]): number {
   const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${who} reads `));
   return told.reduce((sum, text) => sum + Number(text.match(/ (\d+) records?\b/)?.[1] ?? 0), 0);
 }
 
-/** How many records there are; `r0..r9` stands for ten. */
+/** Counts records. A range such as `r0..r9` counts as ten. */
 function count(records: string[]): string {
   const sizes = records.map((name) => {
     const [, first, last] = name.match(/(\d+)\.\..*?(\d+)(?:@\d+)?$/) ?? [];
@@ -108,7 +111,7 @@ function ofPartition(was: Partition, props: Map<string, string>): Weighed[] {
   if (leader) {
     const weight = leader === String(was.leader ?? "none") ? 0 : 5;
     asked.push({
-      text: `Who leads ${was.name} then?`,
+      text: `Which broker is the leader of ${was.name}?`,
       kind: "one",
       choices: [...replicas, "none"],
       answer: leader,
@@ -135,17 +138,17 @@ function ofReplicas(was: Partition, brokers: string[], props: Map<string, string
   const who = brokers.length > 1 ? `replicas ${brokers.join(", ")}` : `replica ${brokers[0]}`;
   const [start, end, mark] = [props.get("log-start"), props.get("log-end"), props.get("high-watermark")];
   const asked: Weighed[] = [];
-  // That a high watermark stays while the log grows is worth a question.
+  // Also ask when the high watermark stays the same while the log grows.
   const moves = (value: string, before?: number) => value !== String(before);
   if (mark && (moves(mark, log?.high_watermark) || (end && moves(end, log?.end)))) {
     asked.push(number(`What is the high watermark of ${who}?`, mark, 3));
   }
-  if (start && moves(start, log?.start)) asked.push(number(`Where does the log of ${who} begin?`, start, 4));
-  if (end && moves(end, log?.end)) asked.push(number(`Where does the log of ${who} end? (The next offset)`, end, 2));
+  if (start && moves(start, log?.start)) asked.push(number(`What is the log start offset of ${who}?`, start, 4));
+  if (end && moves(end, log?.end)) asked.push(number(`What is the log end offset of ${who}?`, end, 2));
   return asked;
 }
 
-/** Whether a step has shown already what came of a record. */
+/** Returns whether an earlier step already showed a record's result. */
 function isTold([producer, record]: string[], past: Row[]): boolean {
   const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${producer} `));
   return told.some((text) =>
@@ -162,7 +165,7 @@ function ofResult([producer, ...records]: string[], props: Map<string, string>):
   const answer = props.get("error");
   if (!answer) return [];
   const choices = ERRORS.includes(answer) ? ERRORS : [...ERRORS, answer];
-  const text = `What answer has producer ${producer} for ${records.join(", ")}? (NONE is success, PENDING no answer yet)`;
+  const text = `What result does producer ${producer} get for ${records.join(", ")}? (NONE: success, PENDING: no response yet)`;
   return [{ text, kind: "one", choices, answer, weight: 1 }];
 }
 

@@ -1,4 +1,4 @@
-/** What the engine tells of a run: the JSON of `klamm scenario run --json`. */
+/** The engine's run report, which is the JSON of `klamm scenario run --json`. */
 
 export interface Reports {
   held: boolean;
@@ -21,15 +21,15 @@ export interface Run {
   variant: string | null;
   held: boolean;
   steps: Row[];
-  /** Clients that no step made, by the ids that they give themselves; empty for one that has none. */
+  /** The ids of clients that no step declared. A client without an id has an empty string. */
   clients?: string[];
 }
 
 export interface Row {
-  /** An event is no step: it tells what happened, whoever brought it about. */
+  /** An event is not a scenario step: it reports something that happened, whatever the cause. */
   kind: "note" | "step" | "expectation" | "event";
   at_ms: number;
-  /** The line of the text that it stands in, from 1. */
+  /** The one-based line number in the scenario. */
   line: number;
   text: string;
   block: string[];
@@ -44,7 +44,7 @@ export interface Failure {
   what: string;
   expected: string;
   actual: string;
-  /** Why it is so, in a line for each reason. */
+  /** The explanation, with one line per reason. */
   why?: string | null;
 }
 
@@ -55,7 +55,7 @@ export interface TraceEvent {
   node: number | null;
   kind: string;
   text: string;
-  /** The same for a person. */
+  /** The event as a human-readable sentence. */
   sentence: string;
 }
 
@@ -68,7 +68,7 @@ export interface State {
 export interface Broker {
   id: number;
   up: boolean;
-  /** `null` while no controller runs that could say so. */
+  /** `null` while no controller is running to report it. */
   fenced: boolean | null;
   paused: boolean;
   waiting: boolean;
@@ -111,17 +111,17 @@ export interface LogRecord {
   value: string;
 }
 
-/** What a run is called as a whole. */
+/** Returns the display title of a run. */
 export function called({ id, title }: Run): string {
   return title.startsWith(id) ? title : `${id}: ${title}`;
 }
 
-/** Whether an event is about one of Kafka's own topics, such as `__consumer_offsets`. */
+/** Returns whether an event concerns an internal topic, such as `__consumer_offsets`. */
 export function isInternal(event: TraceEvent): boolean {
   return /^(?:topic )?__/.test(event.text);
 }
 
-/** A moment of a run for a person: `+1.5 s`. */
+/** Formats a time in a run, such as `+1.5 s`. */
 export function time(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 120) return `+${Number(seconds.toFixed(3))} s`;
@@ -136,10 +136,10 @@ export function time(ms: number): string {
 export function controllerWords(controller: Controller): string {
   if (!controller.up) return "down";
   if (controller.paused) return "paused";
-  return controller.active ? "active" : "stands by";
+  return controller.active ? "active" : "standby";
 }
 
-/** Node ids for a person. Their order says nothing. */
+/** Formats node ids in ascending order. */
 export function list(ids: readonly number[]): string {
   return ids.length ? ids.toSorted((one, other) => one - other).join(", ") : "none";
 }

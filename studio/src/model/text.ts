@@ -1,9 +1,9 @@
-/** A scenario's text: cut at a step, and continued. */
+/** Truncates a scenario at a step so that it can be continued. */
 
 import { openBlocks } from "./kdl";
 import type { Run } from "./report";
 
-/** What a new cluster is made of. */
+/** The scenario for a new cluster. */
 export const FRESH = `scenario "PLAY" title="my own cluster"
 
 cluster brokers=3 controllers=3
@@ -16,7 +16,7 @@ send p a b c
 settle
 `;
 
-/** The text up to the end of a run's step. */
+/** Returns the scenario up to the end of the given step. */
 export function upTo(text: string, run: Run, at: number): string {
   const here = run.steps[at]?.line ?? 0;
   const next = run.steps.slice(at + 1).find((row) => row.line > here);

@@ -1,34 +1,34 @@
-/** The ways that a cluster went. Who goes back and does something else begins a new one. */
+/** The branches of a cluster's history. An action at an earlier step starts a new branch. */
 
 import type { Source } from "../engine/source";
 import type { Reports, Run } from "./report";
 
 export interface Way {
-  /** What was played; of a recording's ways, what was done after it was left. */
+  /** The scenario that was run. For a recording, only the steps after the branch point. */
   text: string;
   reports: Reports;
-  /** The way that it left, and the last step that both have. */
+  /** The parent branch and the last common step. */
   from: { way: number; at: number } | null;
-  /** The last step that it has in common with a recording. */
+  /** The last step in common with the recording. */
   left?: number;
 }
 
-/** What is shown, whatever is done in it. */
+/** The lesson, recording or cluster that is open. Actions do not change it. */
 export interface Subject {
   source: Source;
-  /** The lesson that the first way is. */
+  /** The lesson file of the first branch. */
   file?: string | null;
-  /** What a recording or a cluster is called. */
+  /** The name of the recording or cluster. */
   name?: string;
-  /** What one must know of it. */
+  /** Warnings to display. */
   notes?: string[];
-  /** Why it is shown: what a test failed with. */
+  /** The test's failure message. */
   said?: string;
 }
 
 export interface Studio extends Subject {
   ways: Way[];
-  /** Which way is shown, which of its runs, and which step. */
+  /** The selected branch, run and step. */
   way: number;
   run: number;
   at: number;
@@ -41,19 +41,22 @@ export function begin(subject: Subject, way: Played, run = 0, at = 0): Studio {
   return within({ ...subject, ways: [{ ...way, from: null }], way: 0, run: shown, at });
 }
 
-/** The way and the run that are shown. */
+/** Returns the selected branch and run. */
 export function shown({ ways, way, run }: Studio): { way: Way; run: Run } {
   const found = { way: ways[way], run: ways[way]?.reports.runs[run] };
-  if (!found.way || !found.run) throw new Error("There is nothing to show.");
+  if (!found.way || !found.run) throw new Error("No run to display.");
   return { way: found.way, run: found.run };
 }
 
-/** After something was done at the step that is shown. */
+/**
+ * Returns the state after an action at the selected step, extending the branch or starting a new
+ * one.
+ */
 export function goOn(studio: Studio, played: Played): Studio {
   const { ways, way, at } = studio;
   const steps = (played.reports.runs[studio.run] ?? played.reports.runs[0])?.steps.length ?? 1;
   const next = { ...studio, at: steps - 1 };
-  // Lessons and recordings stay as they are.
+  // Lessons and recordings are never modified.
   const isKept = way === 0 && (Boolean(studio.file) || !studio.source.isText);
   if (at === steps - 2 && isEnd(studio) && !isKept) {
     const from = ways[way]?.from ?? null;
@@ -66,7 +69,7 @@ function isEnd({ ways, way, run, at }: Studio): boolean {
   return at === (ways[way]?.reports.runs[run]?.steps.length ?? 0) - 1;
 }
 
-/** With a step and a run that are there. */
+/** Clamps the selected run and step to valid indices. */
 export function within(studio: Studio): Studio {
   const runs = studio.ways[studio.way]?.reports.runs ?? [];
   const run = Math.max(0, Math.min(studio.run, runs.length - 1));

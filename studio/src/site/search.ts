@@ -1,12 +1,12 @@
-/** Searches the site's pages. Their words are fetched when somebody wants to search. */
+/** Site search. The index is loaded when the search field first gets focus. */
 
-/** A section of a page: its address from the site's root, the page's title, its own, and its text. */
+/** A page section: its URL relative to the site root, the page title, its heading and its text. */
 type Section = [address: string, title: string, words: string, text: string];
 
 const MOST = 12;
 const root = document.currentScript?.dataset.root ?? ".";
 
-/** How well a section fits: 0 when it lacks one of the words. */
+/** Scores a section. Returns 0 if a search term is missing. */
 function fit([, title, words, text]: Section, wanted: string[]): number {
   const [head, body] = [`${title} ${words}`.toLowerCase(), text.toLowerCase()];
   let sum = 0;
@@ -18,7 +18,7 @@ function fit([, title, words, text]: Section, wanted: string[]): number {
   return sum;
 }
 
-/** The text around the first of the words. */
+/** Returns an excerpt around the first match. */
 function around(text: string, wanted: string[]): string {
   const places = wanted.map((word) => text.toLowerCase().indexOf(word)).filter((place) => place >= 0);
   const from = Math.max(0, Math.min(...places, text.length) - 40);
@@ -44,7 +44,7 @@ function prepare(place: HTMLElement): void {
         return row ?? "";
       }),
     );
-    if (wanted.length && sections && !best.length) found.append("Nothing has these words.");
+    if (wanted.length && sections && !best.length) found.append("No results.");
   };
   const fetched = (all: Section[]) => {
     sections = all;

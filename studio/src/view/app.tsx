@@ -1,4 +1,4 @@
-/** The whole page: the steps at one side, the cluster at the other, and time below. */
+/** The root component: the step list and the cluster view side by side, with the timeline below. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { beside } from "../model/beside";
@@ -28,14 +28,14 @@ import { Subject } from "./subject";
 import { TextDialog } from "./text";
 import { Troubles } from "./troubles";
 
-/** How long a step is shown at speed 1 at least, and after its last message has arrived, in milliseconds. */
+/** The minimum time per step at 1× speed, and the pause after its last message, in milliseconds. */
 const [PACE, REST] = [1500, 500];
 
 export function App() {
   const desk = useDesk();
   const { studio, run, way } = desk;
   const [predicts, setPredicts] = useState(false);
-  // A question belongs to the moment that it was asked at, and an answer to its way.
+  // A question is tied to the state in which it was asked, and an answer to its branch.
   const [question, setQuestion] = useState<{ quiz: Quiz; studio: Studio } | null>(null);
   const [guessed, setGuessed] = useState<{ quiz: Quiz; guesses: Guesses | null; way: Way; from: number } | null>(null);
   const asked = question?.studio === studio ? question?.quiz : null;
@@ -50,7 +50,7 @@ export function App() {
     setQuestion(null);
     desk.show({ at: to });
   };
-  // Who has answered sees each step up to what was asked for.
+  // After an answer, show every step up to the expectation without asking again.
   const isAnswered = guessed?.way === way && at > guessed.from && at < guessed.quiz.row;
   const next = () => {
     const found = predicts && run && !asked && !isAnswered ? quiz(run, at) : null;
@@ -78,14 +78,14 @@ export function App() {
 
   const row = run?.steps[at];
   const [state, before] = useMemo(() => (run ? [remembered(run, at), remembered(run, at - 1)] : []), [run, at]);
-  // A trace has decisions and no cluster.
+  // A trace has events but no cluster state.
   const hasCluster = Boolean(state?.brokers.length || state?.controllers.length);
   const changed = state ? changes(before, state) : [];
   const moments = useMoments(desk.moment, row, at);
   const messages = moments.isOld ? null : moments.now.messages;
   const reel = useMemo(() => film(messages ?? []), [messages]);
   const other = useMemo(() => studio && beside(studio, compared), [studio, compared]);
-  // Whoever goes back or jumps sees what was, at rest.
+  // Do not animate after stepping back or jumping.
   const seen = useRef({ at, moves: false });
   if (seen.current.at !== at) seen.current = { at, moves: at > seen.current.at && at <= seen.current.at + 3 };
   return (
@@ -95,7 +95,7 @@ export function App() {
       {!reads && <Troubles trouble={desk.trouble} onForget={desk.forget} />}
       {!studio || !run || !row || !way || !state ? (
         <p class="waits" role="status">
-          {desk.busy ? "The brokers start …" : "There is nothing to show."}
+          {desk.busy ? "Starting brokers…" : "No run to display."}
         </p>
       ) : (
         <>

@@ -1,4 +1,4 @@
-/** Time: each way as a line of steps with what happened in them, and the buttons to move. */
+/** The timeline: one row of steps and markers per branch, and the playback controls. */
 
 import { useEffect } from "preact/hooks";
 import type { Beside } from "../model/beside";
@@ -10,18 +10,18 @@ import type { Studio } from "../model/ways";
 interface Props {
   studio: Studio;
   plays: boolean;
-  /** How long the step is shown, in milliseconds; null while that is not known. */
+  /** The step's display time in milliseconds, or null while unknown. */
   pace: number | null;
   speed: number;
-  /** Another way at the same moment. */
+  /** The compared branch at the same time. */
   other: Beside | null;
-  /** Whether what is still to come is kept back. */
+  /** Whether future steps are hidden. */
   hidden: boolean;
   onPlay: (plays: boolean) => void;
   onSpeed: (speed: number) => void;
   onGo: (to: number) => void;
   onNext: () => void;
-  /** To the next step in which something was decided or went wrong; null where there is none. */
+  /** Jumps to the next step with a marker. Null if there is none. */
   onDecision: (() => void) | null;
   onShow: (to: Partial<Pick<Studio, "way" | "at">>) => void;
 }
@@ -52,7 +52,7 @@ export function Bar({
   }, [plays, isLast, pace, speed, onPlay, onNext]);
   const longest = Math.max(...ways.map(({ reports }) => reports.runs[run]?.steps.length ?? 0));
   return (
-    <section class="time" aria-label="Time">
+    <section class="time" aria-label="Timeline">
       <div class="moves">
         <button type="button" aria-label="First step" title="First step (Home)" onClick={() => onGo(0)} disabled={!at}>
           |◀
@@ -74,8 +74,8 @@ export function Bar({
         </button>
         <button
           type="button"
-          aria-label="Next decision"
-          title="Next step in which something is decided or goes wrong (n)"
+          aria-label="Next marker"
+          title="Next election, ISR change, truncation, fault or error (n)"
           onClick={() => onDecision?.()}
           disabled={!onDecision}
         >
@@ -106,14 +106,14 @@ export function Bar({
       </div>
       <div class="ways" style={{ "--steps": longest }}>
         {ways.map(({ reports, from }, index) => (
-          <section key={index} class="way" aria-label={`Way ${index + 1}`}>
+          <section key={index} class="way" aria-label={`Branch ${index + 1}`}>
             {from && (
               <span class="leaves" aria-hidden="true" style={{ gridColumn: from.at + 1 }}>
                 └
               </span>
             )}
             {(reports.runs[run]?.steps ?? []).map((row, step) => {
-              // What a way has in common with the one that it left is drawn there.
+              // Steps shared with the parent branch are drawn in the parent's row.
               if (from && step <= from.at) return null;
               const found = hidden && step > at ? [] : marks(row);
               const all = reports.runs[run];
@@ -122,7 +122,7 @@ export function Bar({
               const isShown = index === way && step === at;
               const past = index === way && step < at ? "past" : "";
               const isBeside = index === other?.way && step === other.at;
-              // Each way has one step for the tab key: the one at this moment, or its first.
+              // Each branch has one tab stop: the step at the selected time, or its first step.
               const first = from ? from.at + 1 : 0;
               const isStop = isShown || isBeside || (index !== way && index !== other?.way && step === first);
               return (
@@ -133,7 +133,7 @@ export function Bar({
                   style={{ gridColumn: step + 1 }}
                   tabIndex={isStop ? 0 : -1}
                   title={`${time(row.at_ms)} ${words}`}
-                  aria-label={`Step ${step + 1}: ${words}${isBeside ? "; at the moment that is shown" : ""}`}
+                  aria-label={`Step ${step + 1}: ${words}${isBeside ? "; at the selected time" : ""}`}
                   aria-current={isShown ? "step" : undefined}
                   onClick={() => onShow({ way: index, at: step })}
                 >

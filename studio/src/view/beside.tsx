@@ -1,4 +1,4 @@
-/** The way that was left, at the same moment, with what is other there. */
+/** Shows another branch at the same time, and the differences from the current one. */
 
 import { differences, type Beside as Other } from "../model/beside";
 import { remembered } from "../model/memory";
@@ -13,7 +13,7 @@ interface Props {
   onChoose: (way: number) => void;
 }
 
-/** So many partitions are drawn, and so many records of each. */
+/** The maximum number of partitions drawn, and of records in each. */
 const [MOST, SLOTS] = [3, 12];
 
 export function Beside({ studio, state, other, onChoose }: Props) {
@@ -22,11 +22,11 @@ export function Beside({ studio, state, other, onChoose }: Props) {
   if (!there || !row) return null;
   const found = differences(state, there);
   const others = there.partitions.filter(({ name }) => found.some(({ what }) => what.startsWith(`${name}: `)));
-  const way = `Way ${other.way + 1}`;
+  const way = `Branch ${other.way + 1}`;
   return (
     <section class="beside" aria-labelledby="beside-title">
       <h3 id="beside-title">
-        {way} at the same moment <small>{time(row.at_ms)}, after</small> <code>{row.text}</code>
+        {way} at the same time <small>{time(row.at_ms)}, after</small> <code>{row.text}</code>
       </h3>
       {studio.ways.length > 2 && (
         <label>
@@ -35,7 +35,7 @@ export function Beside({ studio, state, other, onChoose }: Props) {
             {studio.ways.map((_, index) =>
               index === studio.way ? null : (
                 <option key={index} value={index}>
-                  way {index + 1}
+                  branch {index + 1}
                 </option>
               ),
             )}
@@ -43,13 +43,13 @@ export function Beside({ studio, state, other, onChoose }: Props) {
         </label>
       )}
       {found.length === 0 ? (
-        <p>Nothing differs.</p>
+        <p>No differences.</p>
       ) : (
         <table class="differences">
           <thead>
             <tr>
-              <th scope="col">What differs</th>
-              <th scope="col">Way {studio.way + 1}, shown above</th>
+              <th scope="col">Property</th>
+              <th scope="col">Branch {studio.way + 1} (current)</th>
               <th scope="col">{way}</th>
             </tr>
           </thead>

@@ -1,10 +1,10 @@
-/** What changed in a step, what was decided in it, and why. */
+/** The state changes and trace events of a step, with their causes. */
 
 import { useState } from "preact/hooks";
 import { causes } from "../model/causes";
 import { isInternal, type Row, type Run, type TraceEvent, time } from "../model/report";
 
-/** So many events are shown at once. */
+/** The number of events shown initially. */
 const MOST = 12;
 
 export function Events({ run, row, changed }: { run: Run; row: Row; changed: string[] }) {
@@ -20,10 +20,10 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
           ))}
         </div>
       ))}
-      {/* What a step was told stands with the client that it names. */}
+      {/* A step's results are shown in the client's box instead. */}
       {row.kind === "event" && row.told.length > 0 && (
         <>
-          <h3>What clients did</h3>
+          <h3>Client activity</h3>
           <ul class="changes">
             {row.told.map((text) => (
               <li key={text}>{text}</li>
@@ -33,7 +33,7 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
       )}
       {changed.length > 0 && (
         <>
-          <h3>What changed</h3>
+          <h3>State changes</h3>
           <ul class="changes">
             {changed.map((text) => (
               <li key={text}>{text}</li>
@@ -51,7 +51,7 @@ function Trace({ run, events }: { run: Run; events: TraceEvent[] }) {
   const shown = all ? events : events.filter((event) => !isInternal(event)).slice(0, MOST);
   return (
     <>
-      <h3>What was decided</h3>
+      <h3>Trace events</h3>
       <ol class="trace">
         {shown.map((event) => (
           <Event key={event.id} run={run} event={event} />
@@ -78,8 +78,8 @@ function Event({ run, event }: { run: Run; event: TraceEvent }) {
         </button>
       )}
       {asks && (
-        <ol class="causes" aria-label="What led to it, the first cause first">
-          {older && <li>It began with something before the first step.</li>}
+        <ol class="causes" aria-label="Causes, earliest first">
+          {older && <li>The root cause occurred before the first step.</li>}
           {chain.slice(0, -1).map((cause) => (
             <li key={cause.id}>
               <Told event={cause} />

@@ -1,4 +1,4 @@
-/** A recording or a scenario of one's own: chosen, or dropped anywhere on the page. */
+/** Opens a recording or scenario from a file picker or by drag and drop. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Desk } from "../studio";
@@ -6,7 +6,7 @@ import type { Desk } from "../studio";
 export function Files({ openFile }: Pick<Desk, "openFile">) {
   const input = useRef<HTMLInputElement>(null);
   const [drops, setDrops] = useState(false);
-  // One listener stays, and does what the page means now.
+  // Register the listeners once, and call the latest callback through a ref.
   const open = useRef(openFile);
   open.current = openFile;
   useEffect(() => {
@@ -34,19 +34,19 @@ export function Files({ openFile }: Pick<Desk, "openFile">) {
     <>
       <button
         type="button"
-        title="A recording or a scenario; it can be dropped here, too"
+        title="Open a recording or scenario, or drop it onto the window"
         onClick={() => input.current?.click()}
       >
-        Open a file
+        Open file
       </button>
       <input
         ref={input}
         type="file"
         hidden
-        aria-label="A recording or a scenario"
+        aria-label="Recording or scenario file"
         onChange={({ currentTarget }) => {
           const file = currentTarget.files?.[0];
-          // The same file can be chosen again.
+          // Allow the same file to be selected again.
           currentTarget.value = "";
           if (file) openFile(file);
         }}

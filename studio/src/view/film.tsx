@@ -1,4 +1,4 @@
-/** The messages of a step: a film over the places, and the same as a list. */
+/** A step's messages, as an animation over the node diagram and as a list. */
 
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
@@ -12,16 +12,16 @@ import { Wires } from "./wires";
 const isCalm = matchMedia("(prefers-reduced-motion: reduce)");
 
 interface Props {
-  /** The places, over which it plays. */
+  /** The element that the animation covers. */
   place: RefObject<HTMLElement | null>;
   film: Film;
-  /** Null until they are known. */
+  /** Null while loading. */
   messages: Message[] | null;
-  /** What a place is called. */
+  /** The display name of each node and client. */
   names: Map<string, string>;
   cuts: Cut[];
   speed: number;
-  /** Whether it begins by itself. */
+  /** Whether to autoplay. */
   begins: boolean;
 }
 
@@ -61,11 +61,11 @@ export function Messages({ place, film, messages, names, cuts, speed, begins }: 
                 setPlays(!plays);
               }}
             >
-              {plays ? "Hold" : "Watch"}
+              {plays ? "Pause" : "Replay"}
             </button>
             <input
               type="range"
-              aria-label="Moment of the step"
+              aria-label="Time within the step"
               aria-valuetext={time(clusterTime(film, at))}
               min="0"
               max={film.length}
@@ -89,7 +89,7 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
   const [isOpen, setOpen] = useState(isCalm.matches);
   const all = useMemo(() => (isOpen ? talks(messages ?? []) : []), [isOpen, messages]);
   if (!messages) return null;
-  if (!messages.length) return <small>No messages to show.</small>;
+  if (!messages.length) return <small>No messages.</small>;
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{messages.length === 1 ? "1 message" : `${messages.length} messages`}</summary>
@@ -104,7 +104,7 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
   );
 }
 
-const SAYS = { request: "request", answer: "answer", failure: "broken connection" };
+const SAYS = { request: "request", answer: "response", failure: "broken connection" };
 
 function inWords({ from, to, api, says, fate, count }: Talk, names: Props["names"]): string {
   const name = (place: string) => names.get(place) ?? place;

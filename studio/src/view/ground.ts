@@ -1,23 +1,23 @@
-/** Where the places stand, and where words can be read between them. */
+/** Measures the node diagram, and positions labels in the gaps. */
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 
-/** Where a place is: its middle, its upper and its lower edge, in pixels. */
+/** The position of a box: its horizontal center, top and bottom, in pixels. */
 interface Spot {
   x: number;
   top: number;
   bottom: number;
 }
 
-/** Where nothing stands: from its upper to its lower edge. */
+/** The top and bottom of an empty horizontal band. */
 type Lane = [number, number];
 
 export interface Ground {
   spots: Map<string, Spot>;
   lanes: Lane[];
   width: number;
-  /** How high a line of text is. */
+  /** The line height in pixels. */
   line: number;
 }
 
@@ -26,7 +26,7 @@ export interface Point {
   y: number;
 }
 
-/** Where the places stand that have their name in `data-place`, and the room between them. */
+/** Measures the elements that have a `data-place` attribute, and the gaps between them. */
 export function useGround(place: RefObject<HTMLElement | null>, shown: unknown): Ground {
   const [ground, setGround] = useState<Ground>({ spots: new Map(), lanes: [], width: 0, line: 0 });
   useLayoutEffect(() => {
@@ -51,7 +51,7 @@ export function useGround(place: RefObject<HTMLElement | null>, shown: unknown):
   return ground;
 }
 
-/** Between rows of places there is room for a line of text. */
+/** Returns the gaps between rows of boxes that fit a line of text. */
 function lanes(spots: Spot[], line: number): Lane[] {
   const found: Lane[] = [];
   let end = 0;
@@ -62,18 +62,18 @@ function lanes(spots: Spot[], line: number): Lane[] {
   return found;
 }
 
-/** A sign, and what it says. */
+/** A symbol's position and label. */
 export interface Mark {
   at: Point;
   text: string;
 }
 
-/** How far words are from their sign. */
+/** The distance between a symbol and its label, in pixels. */
 const GAP = 10;
 
 /**
- * Puts words beside their signs, seen from there: to the side where there is more room, and never over a
- * place. Of equal ones that would lie over one another, one speaks for all.
+ * Returns each label's offset from its symbol: on the side with more space, and never over a box.
+ * Identical labels that would overlap are drawn once.
  */
 export function placed<M extends Mark>({ lanes, width, line }: Ground, marks: M[]): Map<M, Point> {
   const found = new Map<M, Point>();

@@ -1,4 +1,4 @@
-/** The consumer groups: who has which partition, what is committed, and how far behind that is. */
+/** The consumer groups, with their assignments, committed offsets and lag. */
 
 import type { Group, Metric, Moment } from "../engine/moment";
 import type { Desk } from "../studio";
@@ -66,9 +66,9 @@ function Table({ group, old, metrics }: { group: Group; old: Group | undefined; 
                 <tr key={name}>
                   <th scope="row">{name}</th>
                   <td class={changed(old !== undefined && ownersOf(old, name) !== ownersOf(group, name))}>
-                    {ownersOf(group, name) || "nobody"}
+                    {ownersOf(group, name) || "unassigned"}
                   </td>
-                  <td class={`number ${changed(was !== committed)}`}>{committed ?? "nothing"}</td>
+                  <td class={`number ${changed(was !== committed)}`}>{committed ?? "none"}</td>
                   <td class="number">
                     {behind === undefined ? "" : behind}
                     <i class="lag" aria-hidden="true" style={{ width: `${(4 * (behind ?? 0)) / most}rem` }} />

@@ -1,4 +1,4 @@
-/** The lesson, its runs, and what can be done with the page as a whole. */
+/** The header: the lesson and run selectors, and the global actions. */
 
 import { runName } from "../course/chapters";
 import { useCourse } from "../course/course";
@@ -63,7 +63,7 @@ export function Head({ desk, predicts, onPredict, onText }: Props) {
           Predict
         </button>
         <button type="button" onClick={onText} disabled={!studio?.source.isText}>
-          As text
+          Export scenario
         </button>
         <Files openFile={desk.openFile} />
       </header>

@@ -1,13 +1,13 @@
-/** What keys do wherever one is on the page. */
+/** Global keyboard shortcuts. */
 
 import { useEffect, useRef } from "preact/hooks";
 
-/** Where keys have a meaning of their own. */
+/** Elements that handle keys themselves. */
 const FIELDS = "input, select, textarea";
 
-/** Hears keys, except in fields and in what `others` selects. */
+/** Handles key presses, except in form fields and in elements that match `others`. */
 export function useKeys(moves: Record<string, () => void>, others = FIELDS): void {
-  // One listener stays, and does what the page means now.
+  // Register the listener once, and call the latest handlers through a ref.
   const now = useRef(moves);
   now.current = moves;
   useEffect(() => {

@@ -1,27 +1,30 @@
-/** One replica's log: a box a record, and lines at the log end, the high watermark and the last stable offset. */
+/**
+ * A replica's log: one box per record, with lines at the log end offset, high watermark and last
+ * stable offset.
+ */
 
 import { gone } from "../model/changes";
 import type { Log, LogRecord } from "../model/report";
 
-/** How wide a record is, in pixels; the style sheet has the same. */
+/** The width of a record in pixels. Must match the style sheet. */
 export const SLOT = 40;
 
-/** The offsets that are shown, alike for all replicas of a partition. */
+/** The visible offset range, shared by all replicas of a partition. */
 export interface Scale {
   from: number;
   slots: number;
 }
 
-/** What the engine calls the end of a transaction, where others have a value. */
+/** The value that the engine reports for a transaction marker. */
 const MARKER = "(marker)";
 
-/** How many colours there are for leader epochs. */
+/** The number of colors for leader epochs. */
 export const COLOURS = 6;
 
 export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scale: Scale }) {
   const isShown = ({ offset }: LogRecord) => offset >= scale.from && offset < scale.from + scale.slots;
   const known = new Set(was?.records.map(({ offset, epoch }) => `${offset}@${epoch}`));
-  // What is older than all that was told then is not new.
+  // Records older than the previous step's first reported record are not new.
   const first = was?.records[0]?.offset ?? was?.end ?? 0;
   const records = log.records.filter(isShown);
   const taken = new Set(records.map(({ offset }) => offset));
@@ -59,7 +62,7 @@ export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scal
   );
 }
 
-/** How many records are read out. */
+/** The number of records described to screen readers. */
 const LAST = 20;
 
 function inWords({ records, high_watermark, last_stable_offset }: Log): string {

@@ -1,4 +1,4 @@
-/** Text in which words between backticks are code; nothing else in it means anything. */
+/** Renders text between backticks as code. No other markup is interpreted. */
 
 export function Marked({ text }: { text: string }) {
   return <>{text.split("`").map((part, index) => (index % 2 ? <code key={index}>{part}</code> : part))}</>;

@@ -1,11 +1,11 @@
-/** What a dashboard of this cluster would show. */
+/** The metrics panel. */
 
 import { useState } from "preact/hooks";
 import type { Metric } from "../engine/moment";
 import { readings } from "../model/metrics";
 import { Marked } from "./marked";
 
-/** Where there is room they are explained from the start. */
+/** On wide screens, the descriptions are shown by default. */
 const isWide = matchMedia("(min-width: 95rem)");
 
 export function Metrics({ now, before }: { now: Metric[]; before: Metric[] }) {
@@ -17,7 +17,7 @@ export function Metrics({ now, before }: { now: Metric[]; before: Metric[] }) {
       <h3>
         <span id="metrics-title">Metrics</span>
         <button type="button" aria-pressed={explains} onClick={() => setExplains(!explains)}>
-          What they mean
+          Descriptions
         </button>
       </h3>
       <dl>

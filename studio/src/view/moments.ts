@@ -1,21 +1,21 @@
-/** Asks what there is to know of a step besides its row. */
+/** Loads the details of a step. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Moment, UNKNOWN } from "../engine/moment";
 import type { Row } from "../model/report";
 import type { Desk } from "../studio";
 
-/** How long a step is shown before more is asked of it, in milliseconds: the engine would tell it of each step that one passes. */
+/** The debounce delay in milliseconds, so that steps the user skips through are not loaded. */
 const REST = 120;
 
 interface Moments {
   now: Moment;
   before: Moment;
-  /** Whether they are still those of another step. */
+  /** Whether the details still belong to another step. */
   isOld: boolean;
 }
 
-/** What is known of the step that is shown, and of the one before. */
+/** Returns the details of the selected step and of the previous one. */
 export function useMoments(moment: Desk["moment"], row: Row | undefined, at: number): Moments {
   const [found, setFound] = useState<{ row?: Row; now: Moment; before: Moment }>({ now: UNKNOWN, before: UNKNOWN });
   const ask = useRef(moment);
@@ -23,7 +23,7 @@ export function useMoments(moment: Desk["moment"], row: Row | undefined, at: num
   useEffect(() => {
     if (!row) return;
     let isOld = false;
-    // Without it the row is still there.
+    // The entry can be shown without its details.
     const known = (step: number) => ask.current(step).catch(() => UNKNOWN);
     const timer = window.setTimeout(async () => {
       const [now, before] = await Promise.all([known(at), known(at - 1)]);

@@ -1,4 +1,4 @@
-/** The places: clients, brokers and controllers, each with how it is and what can be done to it. */
+/** The node diagram: clients, brokers and controllers, with their status and actions. */
 
 import { useMemo, useRef } from "preact/hooks";
 import type { Message } from "../engine/moment";
@@ -15,7 +15,7 @@ interface Node {
   paused: boolean;
 }
 
-/** What can be done to a node, as the scenario language says it. */
+/** Returns the actions available for a node, as pairs of scenario keyword and label. */
 function doings({ up, paused }: Node): [string, string][] {
   if (!up) return [["start", "Start"]];
   const last: [string, string] = paused ? ["resume", "Resume"] : ["pause", "Pause"];
@@ -27,10 +27,10 @@ interface Props {
   run: Run;
   at: number;
   film: Film;
-  /** Null until they are known. */
+  /** Null while loading. */
   messages: Message[] | null;
   speed: number;
-  /** Whether the messages move by themselves. */
+  /** Whether to autoplay the messages. */
   moves: boolean;
 }
 
@@ -51,7 +51,7 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
     <span class="doings">
       {doings(node).map(([word, label], index) => (
         <button
-          // The button that has the focus keeps it when it becomes another.
+          // Keyed by index, so that a button keeps the focus when its action changes.
           key={index}
           type="button"
           aria-label={`${label} ${name} ${node.id}`}
@@ -96,7 +96,9 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
             >
               <b>Broker {broker.id}</b>
               <span class={old && old.words !== broker.words ? "changed" : ""}>{broker.words}</span>
-              <small>{leads ? `leads ${leads === 1 ? "a partition" : `${leads} partitions`}` : "leads nothing"}</small>
+              <small>
+                {leads ? `leads ${leads === 1 ? "1 partition" : `${leads} partitions`}` : "leads no partitions"}
+              </small>
               {buttons("broker", broker)}
             </li>
           );
@@ -130,7 +132,7 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
       />
       {broken.length > 0 && (
         <div class="broken">
-          <b>Broken on purpose:</b>{" "}
+          <b>Active faults:</b>{" "}
           <ul>
             {broken.map((text) => (
               <li key={text}>{text}</li>

@@ -1,4 +1,4 @@
-/** Many partitions at a glance: of each log its epochs, its end and its high watermark. */
+/** An overview of many partitions, with each log's leader epochs, end offset and high watermark. */
 
 import { changesOf } from "../model/changes";
 import { type Log, list, type Partition } from "../model/report";
@@ -8,7 +8,7 @@ import { role } from "./picture";
 interface Props {
   partitions: Partition[];
   old: (partition: Partition) => Partition | undefined;
-  /** The name of the one that is shown in full. */
+  /** The name of the partition that is shown in detail. */
   shown: string | undefined;
   onChoose: (name: string) => void;
 }
@@ -27,9 +27,7 @@ export function Overview({ partitions, old, shown, onChoose }: Props) {
           <li key={name}>
             <button type="button" aria-pressed={name === shown} onClick={() => onChoose(name)}>
               <b class={isMoved ? "changed" : ""}>{name}</b>
-              <span class={leader === null ? "wrong" : ""}>
-                {leader === null ? "✗ nobody leads" : `led by ${leader}`}
-              </span>
+              <span class={leader === null ? "wrong" : ""}>{leader === null ? "✗ no leader" : `leader ${leader}`}</span>
               <span class={isr.length < replicas.length ? "short" : ""}>
                 {isr.length < replicas.length && "◆ "}ISR {list(isr)}
               </span>
@@ -39,7 +37,7 @@ export function Overview({ partitions, old, shown, onChoose }: Props) {
                   {log && <Strip log={log} start={start} end={end} />}
                 </span>
               ))}
-              <span class="unseen">log ends {replicas.map(({ log }) => log?.end ?? "unknown").join(", ")}</span>
+              <span class="unseen">log end offsets {replicas.map(({ log }) => log?.end ?? "unknown").join(", ")}</span>
             </button>
           </li>
         );

@@ -1,4 +1,4 @@
-/** The partitions: a few in full, many as a map with one of them in full. */
+/** The partitions: all in detail if there are few, otherwise an overview and one in detail. */
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { changesOf } from "../model/changes";
@@ -8,18 +8,18 @@ import { SLOT } from "./lane";
 import { Overview } from "./overview";
 import { Picture } from "./picture";
 
-/** What stands beside the logs, in the root's font size. */
+/** The width of the columns next to the logs, in rem. */
 const BESIDE = 19;
 
-/** How many records are shown at once at most and at least. */
+/** The maximum and minimum number of visible records. */
 const [MOST, LEAST] = [24, 4];
 
-/** So many partitions are shown in full. */
+/** The maximum number of partitions shown in detail. */
 const FEW = 3;
 
 function room(width: number): number {
   const size = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
-  // In a narrow page a replica's name stands above its log.
+  // On a narrow screen, a replica's name is above its log.
   const beside = matchMedia("(max-width: 40rem)").matches ? 0 : BESIDE * size;
   return Math.max(LEAST, Math.min(MOST, Math.floor((width - beside) / SLOT)));
 }
@@ -62,7 +62,7 @@ export function Partitions({ state, before, why }: Props) {
   );
 }
 
-/** The one that was chosen, or else the first in which something happened. */
+/** Returns the selected partition, or else the first with any activity. */
 function inFull(
   partitions: Partition[],
   chosen: string | null,
@@ -80,15 +80,15 @@ function inFull(
   );
 }
 
-/** What the signs in a log mean: how each is drawn, its letter, and its words. */
+/** The legend entries: CSS class, sample letter and description. */
 const SIGNS = [
   ["mark hw", "", "high watermark"],
-  ["mark leo", "", "log end"],
-  ["mark lso", "", "last stable offset, where it is another"],
+  ["mark leo", "", "log end offset"],
+  ["mark lso", "", "last stable offset (if it differs from the high watermark)"],
   ["record epoch-0 open", "a", "above the high watermark"],
   ["record epoch-0 new", "a", "new"],
   ["record epoch-0 cut", "a", "truncated"],
-  ["record epoch-0 pale", "a", "as last seen"],
+  ["record epoch-0 pale", "a", "last known state"],
 ] as const;
 
 function Legend() {

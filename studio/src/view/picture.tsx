@@ -1,4 +1,4 @@
-/** One partition: who leads it, who is in sync, and the replicas' logs below one another. */
+/** One partition: its leader, its ISR and the logs of its replicas. */
 
 import { useState } from "preact/hooks";
 import { list, type Partition, type Replica, type State } from "../model/report";
@@ -9,11 +9,11 @@ import { about, Why } from "./why";
 
 interface Props {
   partition: Partition;
-  /** What it is compared with: as it was a step ago, or as it is in another way. */
+  /** The state to compare with, from the previous step or another branch. */
   before: Partition | undefined;
   state: State;
   slots: number;
-  /** Answers why it is as it is, where that can be asked. */
+  /** Explains the partition's state, if explanations are available. */
   why?: Desk["why"];
 }
 
@@ -24,7 +24,7 @@ export function Picture({ partition, before, state, slots, why }: Props) {
   const starts = partition.replicas.flatMap(({ log }) => (log ? [log.start] : []));
   const start = starts.length ? Math.min(...starts) : 0;
   const from = Math.max(start, Math.max(...ends, 0) - slots * (pages + 1));
-  // Of a long log only the newest records may be told.
+  // For a long log, the engine may report only the latest records.
   const told = Math.min(...partition.replicas.flatMap(({ log }) => log?.records[0]?.offset ?? []));
   const scale: Scale = { from, slots };
   return (
@@ -32,7 +32,7 @@ export function Picture({ partition, before, state, slots, why }: Props) {
       <h3>
         {partition.name}
         <span class={changed(before?.leader !== partition.leader)}>
-          {partition.leader === null ? "nobody leads" : `led by ${partition.leader}`}
+          {partition.leader === null ? "no leader" : `leader ${partition.leader}`}
         </span>
         <span class={changed(before?.leader_epoch !== partition.leader_epoch)}>epoch {partition.leader_epoch}</span>
         <span class={changed(list(before?.isr ?? []) !== list(partition.isr))}>ISR {list(partition.isr)}</span>
@@ -41,12 +41,12 @@ export function Picture({ partition, before, state, slots, why }: Props) {
         )}
         {from > start && (
           <button type="button" disabled={from <= told} onClick={() => setPages(pages + 1)}>
-            ◂ {from - start} before
+            ◂ {from - start} earlier
           </button>
         )}
         {pages > 0 && (
           <button type="button" onClick={() => setPages(0)}>
-            newest ▸
+            latest ▸
           </button>
         )}
       </h3>
@@ -62,7 +62,7 @@ export function Picture({ partition, before, state, slots, why }: Props) {
                 ))}
               </span>
             </th>
-            <th scope="col" title="The next offset">
+            <th scope="col" title="Log end offset">
               end
             </th>
             <th scope="col">
@@ -127,7 +127,7 @@ function Row({ replica, was, role, isUp, scale }: RowProps) {
         </>
       ) : (
         <td class="lane none" colSpan={3}>
-          {isUp ? "has no log yet" : "its log was never seen"}
+          {isUp ? "no log yet" : "log unknown"}
         </td>
       )}
     </tr>

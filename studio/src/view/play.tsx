@@ -1,4 +1,4 @@
-/** What one can do next: send, read, let time pass, cut a link, or write any step. */
+/** The action panel: send, read, advance time, cut a link, or enter any step. */
 
 import { useEffect, useState } from "preact/hooks";
 import type { Word } from "../engine/engine";
@@ -34,7 +34,7 @@ export function Play({ desk, run, at, text }: Props) {
     return desk.act(`${made}consume ${consumer}${only ? "" : ` ${partition}`}`);
   };
   return (
-    <section class="doing" aria-label="Do something">
+    <section class="doing" aria-label="Actions">
       <div class="quick">
         {partitions.length > 1 && (
           <label>
@@ -78,14 +78,14 @@ function Cut({ desk, nodes, text }: { desk: Desk; nodes: { id: number }[]; text:
     </select>
   );
   const cut = () => {
-    // A fault's name is its own for ever.
+    // A fault name cannot be reused.
     const count = text.match(/\bas=cut\d+/g)?.length ?? 0;
     return desk.act(`cut ${from} ${to} as=cut${count + 1} may-not-fire=#true`);
   };
   return (
     <span class="together">
       <button type="button" disabled={from === to} onClick={cut}>
-        Cut the link
+        Cut link
       </button>
       {choice("from node", from, setFrom)}
       {choice("to node", to, setTo)}
@@ -93,7 +93,7 @@ function Cut({ desk, nodes, text }: { desk: Desk; nodes: { id: number }[]; text:
   );
 }
 
-/** So many partitions a new topic can have here. */
+/** The partition counts offered for a new topic. */
 const SIZES = ["1", "3", "6", "12"];
 
 function Topic({ desk, partitions, brokers }: { desk: Desk; partitions: string[]; brokers: number }) {
@@ -110,7 +110,7 @@ function Topic({ desk, partitions, brokers }: { desk: Desk; partitions: string[]
         New topic
       </button>
       <select
-        aria-label="with so many partitions"
+        aria-label="Partition count"
         title="Partitions"
         value={size}
         onChange={(event) => setSize(event.currentTarget.value)}
@@ -123,14 +123,14 @@ function Topic({ desk, partitions, brokers }: { desk: Desk; partitions: string[]
   );
 }
 
-/** A line to write, with help from the grammar's table. */
+/** The step input, with completion and help from the scenario grammar. */
 function Write({ desk }: { desk: Desk }) {
   const [line, setLine] = useState("");
   const [words, setWords] = useState<Word[]>([]);
   useEffect(() => {
     desk.engine.words().then(
       (all) => setWords(all.filter(({ live, place }) => live && ["step", "head"].includes(place))),
-      // Without the table one can write all the same.
+      // The input also works without the grammar.
       () => {},
     );
   }, [desk.engine]);
@@ -144,10 +144,10 @@ function Write({ desk }: { desk: Desk }) {
       }}
     >
       <label>
-        <span class="unseen">A line of the scenario language</span>
+        <span class="unseen">Scenario step</span>
         <input
           list="words"
-          placeholder="or write a step, such as hold-fetches 3"
+          placeholder="or enter a step, such as hold-fetches 3"
           autocomplete="off"
           autocapitalize="none"
           spellcheck={false}
@@ -163,7 +163,7 @@ function Write({ desk }: { desk: Desk }) {
         ))}
       </datalist>
       <button type="submit" disabled={!line.trim()}>
-        Do it
+        Run
       </button>
       {word && <Help word={word} />}
     </form>

@@ -1,10 +1,10 @@
-/** Asks what will be before it is shown, and compares. */
+/** Asks the user for predictions, then compares them with the outcome. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Question, type Quiz, sorted } from "../model/questions";
 import { Marked } from "./marked";
 
-/** One for each question. */
+/** One guess per question. */
 export type Guesses = string[];
 
 export function Predict({ quiz, onAnswer }: { quiz: Quiz; onAnswer: (guesses: Guesses | null) => void }) {
@@ -34,7 +34,7 @@ export function Predict({ quiz, onAnswer }: { quiz: Quiz; onAnswer: (guesses: Gu
       ))}
       <p>
         <button type="submit" class="main">
-          See what happens
+          Submit
         </button>{" "}
         <button type="button" onClick={() => onAnswer(null)}>
           Skip
@@ -85,11 +85,11 @@ function Field({ question, name, guess, onGuess }: FieldProps) {
   );
 }
 
-/** Stands where the verdict will be. */
+/** A placeholder that is shown until the result is known. */
 export function Awaited({ steps }: { steps: number }) {
   return (
     <p class="awaited" role="status">
-      What you said is compared {steps === 1 ? "with the next step" : `in ${steps} steps`}.
+      Your prediction is checked {steps === 1 ? "in the next step" : `in ${steps} steps`}.
     </p>
   );
 }
@@ -97,7 +97,7 @@ export function Awaited({ steps }: { steps: number }) {
 interface VerdictProps {
   quiz: Quiz;
   guesses: Guesses;
-  /** What the lesson says of it. */
+  /** The lesson's explanation. */
   why: string;
 }
 
@@ -106,7 +106,7 @@ export function Verdict({ quiz, guesses, why }: VerdictProps) {
   return (
     <section class="verdict" role="status">
       <h3>
-        {right} of {quiz.questions.length} as you said
+        {right} of {quiz.questions.length} correct
       </h3>
       <ul>
         {quiz.questions.map(({ text, answer }, index) => {

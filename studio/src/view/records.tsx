@@ -1,4 +1,4 @@
-/** The records of a partition as a table: what is too long for the picture can be read here. */
+/** A partition's records as a table, for values that are too long for the diagram. */
 
 import { useState } from "preact/hooks";
 import type { Partition } from "../model/report";

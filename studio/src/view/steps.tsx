@@ -1,4 +1,4 @@
-/** The scenario, step by step, as a list to read and to click. */
+/** The clickable list of scenario steps. */
 
 import { useEffect, useRef } from "preact/hooks";
 import { MARKS, marks } from "../model/marks";
@@ -9,7 +9,7 @@ import { Marked } from "./marked";
 interface Props {
   run: Run;
   at: number;
-  /** Whether what expectations and notes say is kept back until it is reached. */
+  /** Whether expectations and notes are hidden until they are reached. */
   hidden: boolean;
   onGo: (to: number) => void;
 }
@@ -19,7 +19,7 @@ export function Steps({ run, at, hidden, onGo }: Props) {
   useEffect(() => {
     const button = current.current;
     const list = button?.closest("nav");
-    // Whoever goes through the list by keys stays in it.
+    // Keep the focus in the list during keyboard navigation.
     if (list?.contains(document.activeElement)) button?.focus({ preventScroll: true });
     if (!button || !list || list.scrollHeight <= list.clientHeight) return;
     list.scrollTo({ top: button.offsetTop - list.clientHeight / 3 });
@@ -51,7 +51,7 @@ export function Steps({ run, at, hidden, onGo }: Props) {
   );
 }
 
-/** A note's paragraphs. */
+/** Renders a note's paragraphs. */
 function Prose({ text }: { text: string }) {
   return (
     <>

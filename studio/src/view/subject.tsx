@@ -1,11 +1,16 @@
-/** Why something is shown, what one must know of it, and the way back to it. */
+/**
+ * The banner with the test's failure message, any warnings, and a button to return to the initial
+ * content.
+ */
 
 import type { Desk } from "../studio";
 
-/** What a test says may be long. So many lines are seen at once, each with so many letters. */
+/** The number of lines, and of characters per line, in the preview of a failure message. */
 const [LINES, LETTERS] = [6, 200];
 
-/** Where most say what was expected, and what was there instead. */
+/**
+ * Returns the start of a failure message, where most frameworks put the expected and actual values.
+ */
 function beginning(said: string): string {
   const lines = said.trimEnd().split("\n");
   const isLong = (line: string) => line.length > LETTERS;
@@ -23,7 +28,7 @@ export function Subject({ studio, home }: Pick<Desk, "studio" | "home">) {
   if (!home && !said && !notes.length) return null;
   const first = beginning(said ?? "");
   return (
-    <section class="subject" aria-label="What is shown">
+    <section class="subject" aria-label="Run status">
       {home && (
         <button type="button" onClick={home.open}>
           Back to {home.name}
@@ -35,7 +40,7 @@ export function Subject({ studio, home }: Pick<Desk, "studio" | "home">) {
           <pre>{first}</pre>
           {first !== said && (
             <details>
-              <summary>All that it says</summary>
+              <summary>Full message</summary>
               <pre>{said}</pre>
             </details>
           )}

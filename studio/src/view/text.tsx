@@ -1,4 +1,4 @@
-/** The scenario as a text: to copy, to change, to run. */
+/** The dialog to copy, edit and run the scenario. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Desk } from "../studio";
@@ -19,17 +19,17 @@ export function TextDialog({ desk, text, onClose }: Props) {
   const copy = async (what: string, name: string) => {
     try {
       await navigator.clipboard.writeText(what);
-      setCopied(`${name} is copied.`);
+      setCopied(`${name} copied.`);
     } catch {
       area.current?.select();
-      setCopied("This browser does not let the page copy. The text is selected: copy it by hand.");
+      setCopied("The browser denied clipboard access. The scenario is selected; copy it manually.");
     }
   };
   return (
     <dialog ref={dialog} aria-labelledby="text-title" onClose={onClose}>
-      <h2 id="text-title">The scenario as text</h2>
+      <h2 id="text-title">Export scenario</h2>
       <p>
-        Save it as <code>mine.kdl</code>, and <code>klamm scenario run mine.kdl</code> does the same.
+        Save it as <code>mine.kdl</code> and run it with <code>klamm scenario run mine.kdl</code>.
       </p>
       <Troubles trouble={desk.trouble} onForget={desk.forget} />
       <textarea
@@ -40,11 +40,11 @@ export function TextDialog({ desk, text, onClose }: Props) {
         onInput={(event) => setDraft(event.currentTarget.value)}
       />
       <p class="quick">
-        <button type="button" class="main" onClick={() => copy(draft, "The text")}>
+        <button type="button" class="main" onClick={() => copy(draft, "Scenario")}>
           Copy
         </button>
-        <button type="button" onClick={() => copy(location.href, "The link")}>
-          Copy a link
+        <button type="button" onClick={() => copy(location.href, "Link")}>
+          Copy link
         </button>
         <button
           type="button"
@@ -53,7 +53,7 @@ export function TextDialog({ desk, text, onClose }: Props) {
             if (await desk.openText(draft)) dialog.current?.close();
           }}
         >
-          Run what I wrote
+          Run scenario
         </button>
         <button type="button" onClick={() => dialog.current?.close()}>
           Close

@@ -1,4 +1,4 @@
-/** Why something could not be done. */
+/** The error banner. */
 
 import type { Trouble } from "../studio";
 import { Marked } from "./marked";

@@ -1,18 +1,18 @@
-/** Why a partition or a group is as it is: a button that asks, and the answers in sentences. */
+/** The Explain button of a partition or group, and the resulting explanation. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Question, Reasons } from "../engine/moment";
 import type { Desk } from "../studio";
 
-/** How long a step is shown before it is asked about, in milliseconds: nobody reads of those that one passes. */
+/** The debounce delay in milliseconds, so that steps the user skips through are not explained. */
 const REST = 150;
 
 interface Props {
-  /** The partition's or the group's name. */
+  /** The name of the partition or group. */
   name: string;
-  /** What to ask, each under what it is about. */
+  /** The questions, keyed by heading. */
   questions: Record<string, Question>;
-  /** What is asked about. When it changes, it is asked again. */
+  /** The state to explain. The explanation is reloaded when it changes. */
   state: object;
   ask: Desk["why"];
 }
@@ -43,8 +43,8 @@ export function Why({ name, questions, state, ask }: Props) {
   }, [isTold]);
   return (
     <div class="why">
-      <button type="button" aria-expanded={isOpen} aria-label={`Why is ${name} so?`} onClick={() => setOpen(!isOpen)}>
-        Why is it so?
+      <button type="button" aria-expanded={isOpen} aria-label={`Explain ${name}`} onClick={() => setOpen(!isOpen)}>
+        Explain
       </button>
       {answer && (
         <div ref={told}>
@@ -63,7 +63,7 @@ export function Why({ name, questions, state, ask }: Props) {
   );
 }
 
-/** What there is to ask about a partition. */
+/** Returns the questions for a partition. */
 export function about(partition: string): Record<string, Question> {
   return {
     Leader: { partition, about: "leader" },

@@ -1,18 +1,18 @@
-/** The picture of what travels between the places: over them, and drawn for eyes only. */
+/** The SVG overlay of messages between nodes. It is hidden from screen readers. */
 
 import { OWN, TOGETHER } from "../model/clients";
 import type { Cut } from "../model/faults";
 import { type Film, type Flight, placeOf } from "../model/film";
 import { type Ground, type Mark, type Point, placed } from "./ground";
 
-/** Where klamm's own client would be. */
+/** The key of klamm's internal client. */
 const OURS = placeOf(null, OWN);
 
-/** From one place over a bend to another. */
+/** A quadratic curve: start, control point and end. */
 type Wire = [Point, Point, Point];
 
 function wire({ spots, lanes, width }: Ground, from: string, to: string): Wire | null {
-  // A client that has no place is klamm's own: it is at the end of their row.
+  // A client without a box is klamm's internal client, which is drawn at the end of the client row.
   const aside = { x: width - 12, top: 0, bottom: lanes[0]?.[0] ?? 0 };
   const others = from === OURS || to === OURS ? aside : (spots.get(TOGETHER) ?? aside);
   const spot = (name: string) => spots.get(name) ?? (name.startsWith("client") ? others : undefined);
@@ -43,18 +43,18 @@ function along([from, bend, to]: Wire, part: number): Point {
 
 const path = ([from, bend, to]: Wire) => `M${from.x} ${from.y} Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
 
-/** How far a message comes that does not arrive. */
+/** The fraction of its path that a held or lost message travels. */
 const STOP = 0.28;
 
 interface Props {
   ground: Ground;
   film: Film;
-  /** The moment of the film. */
+  /** The animation time. */
   at: number;
   cuts: Cut[];
 }
 
-/** A sign on its way, and what it says. */
+/** A labeled symbol on a path. */
 interface Sign extends Mark {
   key: string;
   kind: string;
@@ -63,7 +63,7 @@ interface Sign extends Mark {
 }
 
 export function Wires({ ground, film, at, cuts }: Props) {
-  // What does not arrive stays where it stopped.
+  // Held and lost messages stay where they stopped.
   const seen = film.flights.filter(({ leaves, arrives, fate }) => leaves <= at && (at < arrives || fate !== "arrives"));
   const signs = [
     ...cuts.flatMap((cut) => cutSign(ground, cut)),
@@ -112,7 +112,7 @@ function message(ground: Ground, flight: Flight, now: number): Sign[] {
   return [{ key: `${from} ${to} ${api} ${says} ${leaves}`, kind: `message ${shape}`, way, at, shape, text }];
 }
 
-/** Those that lie where others stopped are counted with them. */
+/** Merges held or lost messages that stopped at the same position. */
 function stacked(flights: Flight[]): Flight[] {
   const found = new Map<string, Flight>();
   const flying = flights.filter(({ fate }) => fate === "arrives");
@@ -126,7 +126,7 @@ function stacked(flights: Flight[]): Flight[] {
   return [...flying, ...found.values()];
 }
 
-/** Signs around their middle: none is told by its colour alone. */
+/** The symbol shapes, centered on the origin. No symbol is distinguished by color alone. */
 const SIGNS = {
   request: "M-5 0a5 5 0 1 0 10 0a5 5 0 1 0 -10 0",
   answer: "M-4 0a4 4 0 1 0 8 0a4 4 0 1 0 -8 0",

@@ -44,11 +44,12 @@ pub fn cargo_process(klamm: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Copies the README's Rust test verbatim into a project.
+/// Copies the Rust quickstart's test that needs no Kafka client verbatim into a project.
 fn write_test(project: &Path) -> Result<()> {
-    let readme = fs::read_to_string(workspace::root().join("README.md"))?;
-    let (_, test) = readme.split_once("```rust\n").context("the README has no test in Rust")?;
-    let (test, _) = test.split_once("```").context("the README's Rust code block is not closed")?;
+    let page = fs::read_to_string(workspace::root().join("docs/guides/quickstart-rust.md"))?;
+    let (_, section) = page.split_once("## Crash a broker\n").context("the section is missing")?;
+    let (_, test) = section.split_once("```rust\n").context("the quickstart has no test in Rust")?;
+    let (test, _) = test.split_once("```").context("the quickstart's Rust code block is not closed")?;
     fs::create_dir(project.join("tests"))?;
     fs::write(project.join("tests/orders.rs"), test)?;
     Ok(())

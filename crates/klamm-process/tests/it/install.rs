@@ -3,6 +3,6 @@
 use klamm_tests::{install, serve};
 
 #[test]
-fn the_readmes_test_passes_outside_of_the_checkout() {
+fn the_quickstart_test_passes_outside_of_the_checkout() {
     install::cargo_process(&serve::binary().unwrap()).unwrap();
 }

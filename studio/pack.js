@@ -16,10 +16,11 @@ async function zipped(bytes, type, how) {
  * Splits the module with the functions of `src/engine/streams.ts`, and returns the streams as LZMA
  * in base64.
  */
-export async function packed(module, { unaligned, apart, together }, isSmall) {
+export async function packed(module, { unaligned, splitStreams, joinStreams }, isSmall) {
   const plain = unaligned(module);
-  const streams = apart(plain);
-  if (Buffer.compare(plain, together(streams))) throw new Error("splitting and rejoining the engine changed its bytes");
+  const streams = splitStreams(plain);
+  if (Buffer.compare(plain, joinStreams(streams)))
+    throw new Error("splitting and rejoining the engine changed its bytes");
   return (await zipped(streams, "xz", isSmall ? SMALL : QUICK)).toString("base64");
 }
 

@@ -18,9 +18,9 @@ if (!studio || !folder) throw new Error("missing arguments; usage: node site.js 
 const here = import.meta.dirname;
 const root = join(here, "..");
 
-const { pages, wrong } = collect(root);
-if (wrong.length) {
-  console.error(`Broken links:\n  ${wrong.join("\n  ")}`);
+const { pages, brokenLinks } = collect(root);
+if (brokenLinks.length) {
+  console.error(`Broken links:\n  ${brokenLinks.join("\n  ")}`);
   process.exit(1);
 }
 

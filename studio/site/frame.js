@@ -2,7 +2,7 @@
 
 import { posix } from "node:path";
 import { escaped } from "../text/markdown.js";
-import { STUDIO, to, url, way } from "./pages.js";
+import { relativeUrl, STUDIO, to, url } from "./pages.js";
 
 const COURSE = "docs/concepts/README.md";
 const MANUAL = "docs/README.md";
@@ -86,16 +86,16 @@ export function frame(page, pages) {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>${escaped(page.title === "klamm" ? "klamm" : `${page.title} (klamm)`)}</title>
-<link rel="stylesheet" href="${way(here, "site.css")}">
-<script src="${way(here, "search.js")}" data-root="${way(here, ".") || "."}" defer></script>
+<link rel="stylesheet" href="${relativeUrl(here, "site.css")}">
+<script src="${relativeUrl(here, "search.js")}" data-root="${relativeUrl(here, ".") || "."}" defer></script>
 </head>
 <body>
 <a class="skip" href="#text">Skip to content</a>
 <header>
-<a class="name" href="${way(here, "index.html")}">klamm</a>
+<a class="name" href="${relativeUrl(here, "index.html")}">klamm</a>
 <nav aria-label="Site">
 <a href="${to(here, COURSE)}">Course</a>
-<a href="${way(here, STUDIO)}">Studio</a>
+<a href="${relativeUrl(here, STUDIO)}">Studio</a>
 <a href="${to(here, MANUAL)}">Docs</a>
 <a class="small" href="#pages">Pages</a>
 </nav>

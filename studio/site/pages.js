@@ -15,17 +15,17 @@ export function url(path) {
 
 /** Returns the relative URL from a site page to a repository file. */
 export function to(from, path) {
-  return way(from, url(path));
+  return relativeUrl(from, url(path));
 }
 
-export function way(from, there) {
+export function relativeUrl(from, there) {
   return posix.relative(posix.dirname(from), there);
 }
 
 /** Reads all pages, keyed by path, and lists the broken links. */
 export function collect(root) {
   const pages = new Map();
-  const wrong = [];
+  const brokenLinks = [];
   const parts = [];
   const manual = readdirSync(join(root, "docs"), { recursive: true }).filter((file) => file.endsWith(".md"));
   const waiting = ["README.md", ...manual.sort().map((file) => `docs/${file}`)];
@@ -39,7 +39,7 @@ export function collect(root) {
       if (existsSync(join(root, there)) && statSync(join(root, there)).isDirectory())
         there = posix.join(there, "README.md");
       if (there.startsWith("..") || !existsSync(join(root, there))) {
-        wrong.push(`${path}: ${href}`);
+        brokenLinks.push(`${path}: ${href}`);
         return null;
       }
       waiting.push(there);
@@ -50,14 +50,14 @@ export function collect(root) {
     pages.set(path, path.endsWith(".md") ? page(path, text, link, chapters.get(path)) : file(path, text));
   }
   for (const { path, href, there, part } of parts) {
-    if (!pages.get(there).sections.some(({ name }) => name === part)) wrong.push(`${path}: ${href}`);
+    if (!pages.get(there).sections.some(({ name }) => name === part)) brokenLinks.push(`${path}: ${href}`);
   }
-  return { pages, wrong };
+  return { pages, brokenLinks };
 }
 
 function page(path, text, link, chapter) {
   const { blocks, headings, html } = markdown(text, link);
-  const shown = chapter ? played(blocks, chapter, way(url(path), STUDIO)) : blocks;
+  const shown = chapter ? played(blocks, chapter, relativeUrl(url(path), STUDIO)) : blocks;
   return {
     path,
     title: headings[0]?.words ?? path,
@@ -70,7 +70,7 @@ function page(path, text, link, chapter) {
 
 /** Renders a file that is not Markdown. A scenario also gets a link to the studio. */
 function file(path, text) {
-  const play = `<p><a class="play" href="${way(url(path), STUDIO)}#lesson=${path}">Play</a></p>`;
+  const play = `<p><a class="play" href="${relativeUrl(url(path), STUDIO)}#lesson=${path}">Play</a></p>`;
   const title = path.split("/").at(-1);
   const html = `<h1>${escaped(title)}</h1>\n${path.endsWith(".kdl") ? play : ""}<pre><code>${escaped(text)}</code></pre>\n`;
   return { path, title, html, blocks: [], headings: [], sections: [{ name: "", words: title, text }] };

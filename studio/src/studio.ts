@@ -2,55 +2,55 @@
 
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Engine } from "./engine/engine";
+import { RejectedError } from "./engine/error";
 import { given } from "./engine/files";
-import { type Moment, type Question, type Reasons, UNKNOWN } from "./engine/moment";
-import { over } from "./engine/over";
+import { over } from "./engine/finished_run";
+import { followed, LiveCluster } from "./engine/live_cluster";
+import { type Explanation, type Moment, type Question, UNKNOWN } from "./engine/moment";
 import { Recorded } from "./engine/recorded";
-import { Refused } from "./engine/refused";
-import { followed, Served } from "./engine/served";
+import { ScenarioSource } from "./engine/scenario_source";
 import { start } from "./engine/start";
-import { Texts } from "./engine/texts";
+import { type Branch, begin, clampSelection, type Studio } from "./model/branches";
 import { type Lesson, lessons } from "./model/lessons";
 import { hash, type Place, read, write } from "./model/link";
-import type { Mistake, Row, Run } from "./model/report";
-import { begin, type Studio, type Way, within } from "./model/ways";
+import type { Diagnostic, Row, Run } from "./model/report";
 
 const FIRST = "scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl";
 const END = Number.MAX_SAFE_INTEGER;
 
 /** An error to display. */
-export interface Trouble {
+export interface DisplayError {
   message: string;
-  mistakes: Mistake[];
+  mistakes: Diagnostic[];
 }
 
-export interface Desk {
+export interface Store {
   engine: Engine;
   lessons: Lesson[];
   studio: Studio | null;
-  way: Way | null;
+  branch: Branch | null;
   run: Run | null;
   busy: boolean;
-  trouble: Trouble | null;
-  forget: () => void;
+  error: DisplayError | null;
+  dismissError: () => void;
   openLesson: (file: string) => void;
   openText: (text: string) => Promise<boolean>;
   /** Opens a recording or a scenario. */
   openFile: (file: File) => Promise<boolean>;
-  show: (to: Partial<Pick<Studio, "way" | "run" | "at">>) => void;
+  show: (to: Partial<Pick<Studio, "branch" | "run" | "at">>) => void;
   /** Runs a line of the scenario language at the selected step. */
   act: (line: string) => Promise<boolean>;
   /** Returns the messages, metrics and groups of a step in the current branch. */
   moment: (at: number) => Promise<Moment>;
   /** Explains the state at the selected step, with one explanation per question. */
-  why: (questions: Question[]) => Promise<Reasons[]>;
+  why: (questions: Question[]) => Promise<Explanation[]>;
   /** The name of the initial content and a function to return to it. Null while it is shown. */
   home: { name: string; open: () => void } | null;
 }
 
-export function useDesk(): Desk {
+export function useStore(): Store {
   const engine = useMemo(() => new Engine(), []);
-  const texts = useMemo(() => new Texts(engine), [engine]);
+  const texts = useMemo(() => new ScenarioSource(engine), [engine]);
   const all = useMemo(lessons, []);
   const first = useMemo(start, []);
   const [studio, setStudio] = useState<Studio | null>(null);
@@ -59,14 +59,14 @@ export function useDesk(): Desk {
   /** The queue that serializes tasks. */
   const queue = useRef<Promise<unknown>>(Promise.resolve());
   const [busy, setBusy] = useState(false);
-  const [trouble, setTrouble] = useState<Trouble | null>(null);
+  const [error, setError] = useState<DisplayError | null>(null);
   /** The cache of step details. */
   const moments = useMemo(() => new WeakMap<Row, Promise<Moment>>(), []);
   /** The last state of the initial content. */
   const home = useRef<Studio | null>(null);
 
   const fail = useCallback((error: unknown) => {
-    setTrouble({ message: (error as Error).message, mistakes: error instanceof Refused ? error.mistakes : [] });
+    setError({ message: (error as Error).message, mistakes: error instanceof RejectedError ? error.mistakes : [] });
   }, []);
 
   const change = useCallback((to: (studio: Studio | null) => Studio | null) => {
@@ -79,7 +79,7 @@ export function useDesk(): Desk {
     (task: (studio: Studio | null) => Promise<Studio>): Promise<boolean> => {
       setBusy(true);
       const done = queue.current.then(async () => {
-        setTrouble(null);
+        setError(null);
         try {
           const found = await task(now.current);
           change(() => found);
@@ -100,11 +100,13 @@ export function useDesk(): Desk {
   const open = useCallback(
     (text: string, file: string | null, place: Partial<Place> = {}) =>
       work(async () => {
-        const { others = [], way = 0, run = 0, at = 0 } = place;
+        const { others = [], branch = 0, run = 0, at = 0 } = place;
         const first = begin({ source: texts, file }, { text, reports: await texts.run(text) }, run, at);
-        const ways = [...first.ways];
-        for (const other of others) ways.push({ ...other, reports: await texts.run(other.text) });
-        return others.length ? within({ ...first, ways, way: Math.min(way, others.length), at }) : first;
+        const branches = [...first.branches];
+        for (const other of others) branches.push({ ...other, reports: await texts.run(other.text) });
+        return others.length
+          ? clampSelection({ ...first, branches, branch: Math.min(branch, others.length), at })
+          : first;
       }),
     [texts, work],
   );
@@ -164,11 +166,11 @@ export function useDesk(): Desk {
 
   useEffect(() => {
     if (first?.engine !== "served") return;
-    const [source, end] = [new Served(), new AbortController()];
-    source.follow((heard) => {
-      if (!home.current) setTrouble(heard.trouble ? { message: heard.trouble, mistakes: [] } : null);
-      home.current = followed(home.current, source, heard);
-      change((shown) => (shown && shown.source !== source ? shown : followed(shown, source, heard)));
+    const [source, end] = [new LiveCluster(), new AbortController()];
+    source.follow((update) => {
+      if (!home.current) setError(update.error ? { message: update.error, mistakes: [] } : null);
+      home.current = followed(home.current, source, update);
+      change((shown) => (shown && shown.source !== source ? shown : followed(shown, source, update)));
     }, end.signal);
     return () => end.abort();
   }, [first, change]);
@@ -177,19 +179,19 @@ export function useDesk(): Desk {
     if (studio && studio.source === home.current?.source) home.current = studio;
   }, [studio]);
 
-  const way = studio?.ways[studio.way] ?? null;
-  const shown = (studio && way?.reports.runs[studio.run]) ?? null;
+  const branch = studio?.branches[studio.branch] ?? null;
+  const shown = (studio && branch?.reports.runs[studio.run]) ?? null;
 
   useEffect(() => {
     if (!studio?.source.isText) return;
-    const { file, ways, way, run, at } = studio;
-    const others = ways.flatMap(({ text, from }) => (from ? [{ text, from }] : []));
-    let isOld = false;
-    write({ file: file ?? undefined, text: ways[0]?.text, others, way, run, at }).then((fragment) => {
-      if (!isOld) history.replaceState(null, "", fragment);
+    const { file, branches, branch, run, at } = studio;
+    const others = branches.flatMap(({ text, from }) => (from ? [{ text, from }] : []));
+    let isStale = false;
+    write({ file: file ?? undefined, text: branches[0]?.text, others, branch, run, at }).then((fragment) => {
+      if (!isStale) history.replaceState(null, "", fragment);
     });
     return () => {
-      isOld = true;
+      isStale = true;
     };
   }, [studio]);
 
@@ -223,15 +225,15 @@ export function useDesk(): Desk {
     engine,
     lessons: all,
     studio,
-    way,
+    branch,
     run: shown,
     busy,
-    trouble,
-    forget: () => setTrouble(null),
+    error,
+    dismissError: () => setError(null),
     openLesson,
     openText: (text) => open(text, null, { at: END }),
     openFile,
-    show: (to) => change((studio) => studio && within({ ...studio, ...to })),
+    show: (to) => change((studio) => studio && clampSelection({ ...studio, ...to })),
     act,
     moment,
     why: async (questions) => studio?.source.why(studio, questions) ?? [],

@@ -63,8 +63,8 @@ function parts(blocks, html, href) {
   const made = [];
   let text = [];
   const flush = () => {
-    const told = html(text).trim();
-    if (told) made.push({ kind: "text", html: told });
+    const rendered = html(text).trim();
+    if (rendered) made.push({ kind: "text", html: rendered });
     text = [];
   };
   for (let at = 0; at < blocks.length; at += 1) {

@@ -11,7 +11,7 @@ import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";
 
 const [executablePath, site] = process.argv.slice(2);
-const troubles = [];
+const errors = [];
 const course = page => page.getByRole("complementary", { name: "Course" });
 /** Locates the selected step. */
 const step = page => page.locator(".steps [aria-current]");
@@ -19,18 +19,18 @@ const step = page => page.locator(".steps [aria-current]");
 // Chromium's sandbox needs privileges that containers rarely grant, and the pages are trusted.
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
-  leads_somewhere();
+  links_resolve();
   await reads_without_scripts();
   const page = await open(await browser.newContext());
   await searches(page);
   await takes_a_chapter(page);
   await takes_the_course(page);
-  await obeys_a_quick_finger(page);
+  await handles_click_before_effects(page);
   await finds_other_lessons(page);
-  assert.deepEqual(troubles, []);
+  assert.deepEqual(errors, []);
   console.log("OK");
 } catch (error) {
-  console.log(`FAILED ${error.stack ?? error} ${troubles.join("\n")}`);
+  console.log(`FAILED ${error.stack ?? error} ${errors.join("\n")}`);
   process.exitCode = 1;
 } finally {
   await browser.close();
@@ -39,15 +39,15 @@ try {
 async function open(context, address = "index.html") {
   const page = await context.newPage();
   page.setDefaultTimeout(90_000);
-  page.on("pageerror", error => troubles.push(`error: ${error}`));
-  page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-  page.on("request", request => /^(file|blob):/.test(request.url()) || troubles.push(`unexpected request to ${request.url()}`));
+  page.on("pageerror", error => errors.push(`error: ${error}`));
+  page.on("console", message => message.type() === "error" && errors.push(`console: ${message.text()}`));
+  page.on("request", request => /^(file|blob):/.test(request.url()) || errors.push(`unexpected request to ${request.url()}`));
   await page.goto(new URL(address, pathToFileURL(join(site, "/"))).href);
   return page;
 }
 
 // Checks that every internal link and anchor exists, independently of the site builder's own check.
-function leads_somewhere() {
+function links_resolve() {
   const texts = new Map(readdirSync(site, { recursive: true })
     .filter(file => file.endsWith(".html") && file !== "studio.html")
     .map(file => [join(site, file), readFileSync(join(site, file), "utf8")]));
@@ -91,7 +91,7 @@ async function searches(page) {
 async function takes_a_chapter(page) {
   await page.getByRole("link", { name: "Play", exact: true }).first().click();
   await course(page).getByRole("heading", { name: "3. The high watermark" }).waitFor();
-  await step(page).filter({ hasText: "Ten records that every replica has." }).waitFor();
+  await step(page).filter({ hasText: "Ten records are written to every replica." }).waitFor();
 
   const played = course(page).getByRole("link", { name: "✓ Play again" });
   for (const code of ["produce p count=10", "settle"]) {
@@ -102,7 +102,7 @@ async function takes_a_chapter(page) {
 
   // The questions come from the scenario's expectations.
   await course(page).getByRole("link", { name: "Play", exact: true }).click();
-  await step(page).filter({ hasText: "no follower gets anything" }).waitFor();
+  await step(page).filter({ hasText: "Follower fetches are now blocked" }).waitFor();
   const form = page.getByRole("form", { name: "Predict" });
   await page.keyboard.press("ArrowRight");
   await form.waitFor();
@@ -140,11 +140,11 @@ async function takes_the_course(page) {
       if (kind !== "scene") continue;
       const link = course(page).locator(`a[href="${href}"]`);
       await link.click();
-      await step(page).filter({ hasText: from }).waitFor().catch(error => explained(page, error));
+      await step(page).filter({ hasText: from }).waitFor().catch(error => rethrow_with_context(page, error));
       await plays_to_the_end(page, link);
     }
     const task = parts.find(({ kind }) => kind === "task");
-    await does(page, task.text.match(/title="(.*?)"/)[1]);
+    await completes_task(page, task.text.match(/title="(.*?)"/)[1]);
     const next = chapters[number + 1];
     if (next) await course(page).getByRole("link", { name: `${next.title} →` }).click();
   }
@@ -163,21 +163,21 @@ async function plays_to_the_end(page, link) {
   }
 }
 
-async function does(page, task) {
-  const ways = course(page).locator("details pre code");
+async function completes_task(page, task) {
+  const solution = course(page).locator("details pre code");
   const field = page.getByLabel("Scenario step");
   await course(page).getByRole("button", { name: /^Start task|^✓ Restart task/ }).click();
   await page.locator(".steps h2", { hasText: task }).waitFor();
-  for (const line of (await ways.textContent()).trim().split("\n")) {
+  for (const line of (await solution.textContent()).trim().split("\n")) {
     await field.fill(line);
     await field.press("Enter");
     await page.waitForFunction(field => field.value === "", await field.elementHandle());
   }
-  await course(page).getByText("Task complete.").waitFor().catch(error => explained(page, error));
+  await course(page).getByText("Task complete.").waitFor().catch(error => rethrow_with_context(page, error));
 }
 
 // Clicks a scene just after a lesson has rendered, before its effects have run.
-async function obeys_a_quick_finger(page) {
+async function handles_click_before_effects(page) {
   const chapters = JSON.parse(await page.locator("#course").textContent());
   for (const { href: chapter, parts } of chapters.slice(0, 3)) {
     const scene = parts.findLast(({ kind }) => kind === "scene");
@@ -193,15 +193,15 @@ async function obeys_a_quick_finger(page) {
       }).observe(document.body, { subtree: true, childList: true, characterData: true });
       click(chapter);
     }), [chapter, scene.href]);
-    await step(page).filter({ hasText: scene.from }).waitFor().catch(error => explained(page, error));
+    await step(page).filter({ hasText: scene.from }).waitFor().catch(error => rethrow_with_context(page, error));
     await course(page).getByRole("button", { name: "All chapters" }).click();
   }
 }
 
 /** Rethrows the error with the URL, the selected step and any alert. */
-async function explained(page, error) {
-  const said = await page.locator(".steps [aria-current], [role=alert]").allInnerTexts();
-  throw new Error(`${page.url()}\n${said.join("\n")}\n${error.message}`);
+async function rethrow_with_context(page, error) {
+  const texts = await page.locator(".steps [aria-current], [role=alert]").allInnerTexts();
+  throw new Error(`${page.url()}\n${texts.join("\n")}\n${error.message}`);
 }
 
 async function finds_other_lessons(page) {

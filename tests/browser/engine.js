@@ -22,24 +22,24 @@ try {
   await page.evaluate(begin, module.toString("base64"));
 
   const files = [...new Set(JSON.parse(expected).runs.map(run => run.file))];
-  const answers = [];
+  const responses = [];
   for (const name of files) {
     const text = readFileSync(join(root, name), "utf8");
-    answers.push(await page.evaluate(request => window.ask(request), JSON.stringify({ op: "run", name, text })));
+    responses.push(await page.evaluate(request => window.ask(request), JSON.stringify({ op: "run", name, text })));
   }
   // The CLI reports the runs of all files in one document.
-  const runs = answers.map(answer => answer.match(/^\{"held":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${answer}`);
-  const told = `{"held":true,"runs":[${runs.join(",")}]}`;
-  if (told !== expected) {
+  const runs = responses.map(response => response.match(/^\{"held":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${response}`);
+  const actual = `{"held":true,"runs":[${runs.join(",")}]}`;
+  if (actual !== expected) {
     let at = 0;
-    while (told[at] === expected[at]) at += 1;
+    while (actual[at] === expected[at]) at += 1;
     const near = text => text.slice(Math.max(0, at - 200), at + 100);
-    assert.fail(`browser output:\n  ${near(told)}\nCLI output:\n  ${near(expected)}`);
+    assert.fail(`browser output:\n  ${near(actual)}\nCLI output:\n  ${near(expected)}`);
   }
 
   // This allocation cannot succeed, so the engine panics and leaves the error in the response
   // buffer.
-  const last = JSON.parse(await page.evaluate(() => window.last_words(2 ** 32 - 1)));
+  const last = JSON.parse(await page.evaluate(() => window.panic_response(2 ** 32 - 1)));
   assert.ok(last.panicked && last.error.includes("capacity overflow"), JSON.stringify(last));
 
   console.log(`OK ${files.length} files`);
@@ -57,14 +57,14 @@ async function begin(base64) {
   const { memory, klamm_allocate, klamm_ask, klamm_answer, klamm_answer_len, klamm_free } = instance.exports;
   window.ask = request => {
     const text = new TextEncoder().encode(request);
-    const room = klamm_allocate(text.length);
-    new Uint8Array(memory.buffer, room, text.length).set(text);
+    const pointer = klamm_allocate(text.length);
+    new Uint8Array(memory.buffer, pointer, text.length).set(text);
     const length = klamm_ask();
-    const answer = new TextDecoder().decode(new Uint8Array(memory.buffer, klamm_answer(), length));
+    const response = new TextDecoder().decode(new Uint8Array(memory.buffer, klamm_answer(), length));
     klamm_free();
-    return answer;
+    return response;
   };
-  window.last_words = length => {
+  window.panic_response = length => {
     try {
       klamm_allocate(length);
       return "null";

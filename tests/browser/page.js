@@ -16,10 +16,10 @@ const report = JSON.parse(readFileSync(json_file, "utf8"));
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
 try {
   const page = await browser.newPage();
-  const troubles = [];
-  page.on("pageerror", error => troubles.push(`error: ${error}`));
-  page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-  page.on("request", request => request.url().startsWith("file:") || troubles.push(`unexpected request to ${request.url()}`));
+  const errors = [];
+  page.on("pageerror", error => errors.push(`error: ${error}`));
+  page.on("console", message => message.type() === "error" && errors.push(`console: ${message.text()}`));
+  page.on("request", request => request.url().startsWith("file:") || errors.push(`unexpected request to ${request.url()}`));
   await page.goto(pathToFileURL(page_file).href);
 
   const opened = Math.max(0, report.runs.findIndex(run => !run.held));
@@ -43,7 +43,7 @@ try {
     await page.keyboard.press("ArrowLeft");
     assert.equal(await shown_step(page), Math.max(1, run.steps.length - 1), "the left arrow steps back from the last step");
   }
-  assert.deepEqual(troubles, []);
+  assert.deepEqual(errors, []);
   console.log(`OK ${report.runs.length} runs, ${steps} steps`);
 } catch (error) {
   console.log(`FAILED ${error.stack ?? error}`);

@@ -9,7 +9,7 @@ import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
-import { browse, failure, replica, step } from "./hands.js";
+import { browse, failure, replica, step } from "./actions.js";
 
 const [chromium, page_file, recording] = process.argv.slice(2);
 

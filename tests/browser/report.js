@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { browse, failure, reads_messages, replica, step } from "./hands.js";
+import { browse, failure, labels_do_not_overlap, replica, step } from "./actions.js";
 
 const [chromium, page_file] = process.argv.slice(2);
 
@@ -43,8 +43,8 @@ await browse(chromium, /^(file|blob):/, async open => {
     assert.equal(await brokers.evaluate(list => list.offsetTop), top);
     const produce = page.locator(".talks li", { hasText: /→ broker \d: Produce request/ });
     if (await produce.count()) {
-      await leaves_its_client(page, await produce.innerText());
-      await reads_messages(page);
+      await starts_at_its_client(page, await produce.innerText());
+      await labels_do_not_overlap(page);
       sent += 1;
     }
   }
@@ -53,15 +53,15 @@ await browse(chromium, /^(file|blob):/, async open => {
 });
 
 // Checks that the request in the diagram starts at the client named in the message list.
-async function leaves_its_client(page, told) {
+async function starts_at_its_client(page, entry) {
   const clients = page.getByRole("list", { name: "Clients" }).getByRole("listitem");
   const names = await clients.allInnerTexts();
-  const at = names.findIndex(name => told.includes(` ${name.trim()} →`));
-  assert.ok(at >= 0, `${told} matches none of the clients ${names}`);
-  const film = page.getByRole("slider", { name: "Time within the step" });
-  await film.press("Home");
+  const at = names.findIndex(name => entry.includes(` ${name.trim()} →`));
+  assert.ok(at >= 0, `${entry} matches none of the clients ${names}`);
+  const slider = page.getByRole("slider", { name: "Time within the step" });
+  await slider.press("Home");
   const produce = page.locator(".wires .request", { hasText: "Produce" });
-  while (!(await produce.count())) await film.press("ArrowRight");
+  while (!(await produce.count())) await slider.press("ArrowRight");
   const { x, y, width, height } = await clients.nth(at).boundingBox();
   const leaves = await produce.locator("> path").evaluate(path => {
     const [start, picture] = [path.getPointAtLength(0), path.ownerSVGElement.getBoundingClientRect()];

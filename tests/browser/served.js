@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { browse, replica, step } from "./hands.js";
+import { browse, replica, step } from "./actions.js";
 
 const [chromium, klamm, page_file] = process.argv.slice(2);
 
@@ -22,21 +22,21 @@ async function serve(port = "0") {
 }
 
 // Sends a control API request from outside the browser.
-async function elsewhere(http, path, body = "") {
-  const answer = await fetch(http + path, { method: "POST", body, headers: { "Content-Type": "text/plain" } });
-  assert.equal(answer.status, 200, await answer.clone().text());
+async function post(http, path, body = "") {
+  const response = await fetch(http + path, { method: "POST", body, headers: { "Content-Type": "text/plain" } });
+  assert.equal(response.status, 200, await response.clone().text());
 }
 
 const { child, http } = await serve();
-await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, troubles) => {
+await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) => {
   const page = await open(http);
   await page.getByRole("heading", { name: "Live", exact: true }).waitFor();
   const row = text => page.locator(".steps li", { hasText: text });
 
   // Entries appear as events happen, and the latest is selected.
-  await elsewhere(http, "/v1/steps", 'create-topic orders replicas="1,2,3"');
+  await post(http, "/v1/steps", 'create-topic orders replicas="1,2,3"');
   await row("orders").waitFor();
-  await elsewhere(http, "/v1/steps", "producer p acks=all\nproduce p a b");
+  await post(http, "/v1/steps", "producer p acks=all\nproduce p a b");
   await row("produced 2 records to orders-0").waitFor();
   assert.equal((await replica(page, 1)).log, "epoch 0: a, b");
 
@@ -48,7 +48,7 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, troubles)
   assert.equal(await page.getByRole("list", { name: "Clients" }).getByText("klamm").count(), 0);
 
   // Pause the clock, so that only clicks change the state.
-  await elsewhere(http, "/v1/clock/pause");
+  await post(http, "/v1/clock/pause");
   await page.getByRole("button", { name: "Crash broker 1", exact: true }).click();
   await row("crash 1").waitFor();
   // The controller fences a broker after 9 to 10.1 s.
@@ -84,8 +84,8 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, troubles)
   await page.getByRole("status").getByText("The cluster is not responding.").waitFor({ state: "detached" });
   again.child.kill();
   // The browser logs an error for each request that failed while the cluster was down.
-  const others = troubles.filter(trouble => !/ERR_(CONNECTION_REFUSED|INCOMPLETE_CHUNKED_ENCODING|CONNECTION_RESET|EMPTY_RESPONSE)/.test(trouble));
-  troubles.splice(0, troubles.length, ...others);
+  const others = errors.filter(problem => !/ERR_(CONNECTION_REFUSED|INCOMPLETE_CHUNKED_ENCODING|CONNECTION_RESET|EMPTY_RESPONSE)/.test(problem));
+  errors.splice(0, errors.length, ...others);
 });
 // A cluster that is still running would keep this process alive.
 process.exit();

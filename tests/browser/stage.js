@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { browse, reads_messages } from "./hands.js";
+import { browse, labels_do_not_overlap } from "./actions.js";
 
 const [executablePath, page_file] = process.argv.slice(2);
 
@@ -21,22 +21,22 @@ cut 1 2 as=left may-not-fire=#true
 cut 1 3 as=right may-not-fire=#true
 `;
 
-await browse(executablePath, /^(file|blob):/, async (open, troubles) => {
+await browse(executablePath, /^(file|blob):/, async (open, errors) => {
   const page = await open(pathToFileURL(page_file).href);
-  page.on("dialog", dialog => troubles.push(`dialog: ${dialog.message()}`));
+  page.on("dialog", dialog => errors.push(`dialog: ${dialog.message()}`));
   await page.setViewportSize({ width: 1200, height: 900 });
   await page.locator(".clock").waitFor();
   await messages_travel(page);
   await many_nodes_leave_room(page);
   await metrics_move(page);
-  await ways_stand_beside(page);
-  await many_partitions_are_a_map(page);
-  await topics_are_made_by_clicks(page);
-  await text_is_no_markup(page);
+  await branches_are_compared(page);
+  await many_partitions_show_an_overview(page);
+  await creates_a_topic(page);
+  await values_are_escaped(page);
   await groups_have_owners(page);
   await has_room_beside_the_course(page);
   await fits_a_phone(page);
-  await stands_still(page);
+  await respects_reduced_motion(page);
 });
 
 // Runs a scenario and shows its last step.
@@ -56,24 +56,24 @@ async function act(page, line) {
 }
 
 // Waits for `count` matches, and checks that there are no more.
-async function sees(locator, count) {
+async function expect_count(locator, count) {
   await locator.nth(count - 1).waitFor({ state: "attached" });
   assert.equal(await locator.count(), count);
 }
 
 async function messages_travel(page) {
   await play(page, CUT);
-  await sees(page.locator(".cut-link"), 2);
+  await expect_count(page.locator(".cut-link"), 2);
 
   // The produce request moves as the animation advances.
   await act(page, "send p c");
-  const film = page.getByRole("slider", { name: "Time within the step" });
-  await film.press("Home");
+  const slider = page.getByRole("slider", { name: "Time within the step" });
+  await slider.press("Home");
   const places = new Set();
   for (let moment = 0; moment < 100; moment += 1) {
     const signs = page.locator(".wires .request", { hasText: "Produce" }).locator("g");
     for (const place of await signs.evaluateAll(all => all.map(sign => sign.getAttribute("transform")))) places.add(place);
-    await film.press("ArrowRight");
+    await slider.press("ArrowRight");
   }
   assert.ok(places.size > 2, `the produce request was seen at ${places.size} positions`);
 
@@ -84,14 +84,14 @@ async function messages_travel(page) {
   await list.filter({ hasText: /broker 1 → broker [23]: Fetch response.*, held/ }).first().waitFor();
 
   await page.locator(".film summary").press("Enter");
-  await reads_messages(page);
+  await labels_do_not_overlap(page);
 
   // The slider shows cluster time.
   await act(page, "advance 1s");
-  await film.press("Home");
-  const first = await film.getAttribute("aria-valuetext");
-  await film.press("End");
-  const last = await film.getAttribute("aria-valuetext");
+  await slider.press("Home");
+  const first = await slider.getAttribute("aria-valuetext");
+  await slider.press("End");
+  const last = await slider.getAttribute("aria-valuetext");
   assert.notEqual(first, last);
 }
 
@@ -103,9 +103,9 @@ topic orders replicas="1,4,6"
 producer p
 send p a
 `);
-  await reads_messages(page);
+  await labels_do_not_overlap(page);
   await page.goto(shown);
-  await sees(page.locator(".cut-link"), 2);
+  await expect_count(page.locator(".cut-link"), 2);
 }
 
 async function metric(page, name) {
@@ -122,25 +122,25 @@ async function metrics_move(page) {
   assert.match(await metric(page, "UnderReplicatedPartitions"), /ISR is smaller than their replica set/);
 }
 
-async function ways_stand_beside(page) {
+async function branches_are_compared(page) {
   assert.equal(await page.locator(".beside").count(), 0);
   await page.keyboard.press("Escape");
   await page.locator(".steps [aria-current]").focus();
   await page.keyboard.press("ArrowLeft");
   await act(page, "heal");
   await act(page, "advance 1m");
-  const beside = page.getByRole("region", { name: /^Branch 1 at the same time/ });
-  const row = beside.locator(".differences tr", { hasText: "orders-0: ISR" });
+  const comparison = page.getByRole("region", { name: /^Branch 1 at the same time/ });
+  const row = comparison.locator(".differences tr", { hasText: "orders-0: ISR" });
   await row.waitFor();
   assert.deepEqual(await row.locator("td").allInnerTexts(), ["1, 2, 3", "1"]);
-  await sees(beside.locator(".partition"), 1);
+  await expect_count(comparison.locator(".partition"), 1);
 
   // The other branch is reachable by keyboard.
   await page.locator(".way button.same").press("Enter");
   await page.getByRole("region", { name: /^Branch 2 at the same time/ }).waitFor();
 }
 
-async function many_partitions_are_a_map(page) {
+async function many_partitions_show_an_overview(page) {
   await play(page, `cluster brokers=3
 topic orders partitions=12
 producer p
@@ -148,8 +148,8 @@ produce p to=orders-7 count=60
 settle
 `);
   const map = page.getByRole("list", { name: "Partitions" });
-  await sees(map.getByRole("button"), 12);
-  await sees(page.locator(".partition"), 1);
+  await expect_count(map.getByRole("button"), 12);
+  await expect_count(page.locator(".partition"), 1);
   await map.getByRole("button", { name: /^orders-7 / }).press("Enter");
   const picture = page.locator(".partition", { has: page.getByRole("heading", { name: /^orders-7/ }) });
 
@@ -162,16 +162,16 @@ settle
   assert.ok(Number((await earlier.innerText()).match(/\d+/)[0]) < count);
 }
 
-async function topics_are_made_by_clicks(page) {
+async function creates_a_topic(page) {
   await page.getByRole("button", { name: "New cluster" }).click();
   await page.getByRole("heading", { name: "my own cluster" }).waitFor();
   await page.getByRole("button", { name: "New topic" }).click();
   const map = page.getByRole("list", { name: "Partitions" });
   await map.getByRole("button", { name: /^topic1-2/ }).waitFor();
-  await sees(map.getByRole("button"), 4);
+  await expect_count(map.getByRole("button"), 4);
 }
 
-async function text_is_no_markup(page) {
+async function values_are_escaped(page) {
   const evil = "<img src=x onerror=alert(1)>";
   await play(page, `cluster brokers=3
 topic orders
@@ -180,7 +180,7 @@ produce p "${evil}"
 settle
 `);
   await page.locator(".records summary").press("Enter");
-  await sees(page.locator(".records td", { hasText: evil }), 3);
+  await expect_count(page.locator(".records td", { hasText: evil }), 3);
   await page.getByLabel("Scenario step").fill(`create-topic "${evil}"`);
   await page.keyboard.press("Enter");
   await page.getByRole("alert").filter({ hasText: evil }).waitFor();
@@ -228,7 +228,7 @@ async function fits_a_phone(page) {
 }
 
 // With reduced motion, messages are listed and do not autoplay.
-async function stands_still(page) {
+async function respects_reduced_motion(page) {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await page.reload();
   await play(page, CUT);

@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { browse, replica, step } from "./hands.js";
+import { browse, replica, step } from "./actions.js";
 
 const [chromium, page_file, mine] = process.argv.slice(2);
 
@@ -29,8 +29,8 @@ async function learns(page) {
   while (!(await form.isVisible())) await page.keyboard.press("ArrowRight");
 
   // The outcome is hidden until it is reached.
-  const told = page.locator(".steps .note button");
-  assert.equal(await told.filter({ hasText: "cuts its log" }).count(), 0);
+  const notes = page.locator(".steps .note button");
+  assert.equal(await notes.filter({ hasText: "truncates its log" }).count(), 0);
 
   // Ten records were sent. One guess is correct and one is not.
   const asked = await step(page);

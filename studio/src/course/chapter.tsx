@@ -1,6 +1,6 @@
 /** Renders a chapter: its text, scenes and task. */
 
-import { type Chapter, deeds, type Scene, type Task } from "./chapters";
+import { activityKeys, type Chapter, type Scene, type Task } from "./chapters";
 import type { Course } from "./course";
 
 interface Props {
@@ -11,7 +11,7 @@ interface Props {
 
 export function ChapterText({ course, chapter, number }: Props) {
   const [before, after] = [course.chapters[number - 2], course.chapters[number]];
-  const isDone = deeds(chapter).every((name) => course.done.has(name));
+  const isDone = activityKeys(chapter).every((name) => course.done.has(name));
   return (
     <article>
       <h2>
@@ -19,8 +19,8 @@ export function ChapterText({ course, chapter, number }: Props) {
       </h2>
       {chapter.parts.map((part, index) => {
         const name = `${chapter.name}/${index}`;
-        if (part.kind === "scene") return <ToPlay key={name} course={course} name={name} scene={part} />;
-        if (part.kind === "task") return <ToDo key={name} course={course} name={name} task={part} />;
+        if (part.kind === "scene") return <SceneLink key={name} course={course} name={name} scene={part} />;
+        if (part.kind === "task") return <TaskStatus key={name} course={course} name={name} task={part} />;
         // Trusted HTML, generated from the repository's Markdown at build time.
         return <div key={name} dangerouslySetInnerHTML={{ __html: part.html }} />;
       })}
@@ -36,9 +36,9 @@ export function ChapterText({ course, chapter, number }: Props) {
   );
 }
 
-function ToPlay({ course, name, scene }: { course: Course; name: string; scene: Scene }) {
+function SceneLink({ course, name, scene }: { course: Course; name: string; scene: Scene }) {
   const isDone = course.done.has(name);
-  const plays = course.doing === name;
+  const plays = course.activity === name;
   return (
     <p class={`deed ${plays ? "doing-it" : ""}`}>
       <a href={scene.href} class="main">
@@ -52,18 +52,18 @@ function ToPlay({ course, name, scene }: { course: Course; name: string; scene: 
   );
 }
 
-function ToDo({ course, name, task }: { course: Course; name: string; task: Task }) {
+function TaskStatus({ course, name, task }: { course: Course; name: string; task: Task }) {
   const isDone = course.done.has(name);
   const [missing] = course.missing;
   return (
-    <div class={`deed ${course.doing === name ? "doing-it" : ""}`}>
+    <div class={`deed ${course.activity === name ? "doing-it" : ""}`}>
       <p>
         <button type="button" class="main" onClick={() => course.begin(name, task)}>
           {isDone ? "✓ Restart task" : "Start task"}
         </button>{" "}
         {isDone && "Task complete."}
       </p>
-      {course.doing === name && missing && (
+      {course.activity === name && missing && (
         <p role="status">
           Not yet. {missing.what}: expected <code>{missing.expected}</code>, got <code>{missing.actual}</code>.
         </p>

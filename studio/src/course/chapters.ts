@@ -39,7 +39,7 @@ export function chapters(): Chapter[] {
 }
 
 /** Returns the storage keys of a chapter's scenes and tasks. */
-export function deeds({ name, parts }: Chapter): string[] {
+export function activityKeys({ name, parts }: Chapter): string[] {
   return parts.flatMap((part, index) => (part.kind === "text" ? [] : [`${name}/${index}`]));
 }
 

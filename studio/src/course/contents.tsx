@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { grouped, type Lesson, search } from "../model/lessons";
-import { deeds } from "./chapters";
+import { activityKeys } from "./chapters";
 import type { Course } from "./course";
 
 export function Contents({ course, lessons }: { course: Course; lessons: Lesson[] }) {
@@ -16,7 +16,7 @@ export function Contents({ course, lessons }: { course: Course; lessons: Lesson[
       </p>
       <ol class="chapters">
         {course.chapters.map((chapter) => {
-          const all = deeds(chapter);
+          const all = activityKeys(chapter);
           const done = all.filter((name) => course.done.has(name)).length;
           return (
             <li key={chapter.name}>

@@ -1,20 +1,20 @@
 /** The learner's position and progress in the course. */
 
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Branch } from "../model/branches";
 import { hash } from "../model/link";
 import type { Failure } from "../model/report";
-import type { Way } from "../model/ways";
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 import { type Chapter, chapters, place, type Scene, type Task } from "./chapters";
-import { done, keepDone, keepOpen, open } from "./memory";
+import { done, open, saveDone, saveOpen } from "./storage";
 
 /** The active scene or task, and the branch that was shown before it. */
-interface Doing {
+interface Activity {
   name: string;
   what: Scene | Task;
-  before: Way | undefined;
+  before: Branch | undefined;
   /** The lesson that has already been moved to the scene's first step. */
-  begun: Way | null;
+  begun: Branch | null;
 }
 
 export interface Course {
@@ -24,7 +24,7 @@ export interface Course {
   isOpen: boolean;
   done: ReadonlySet<string>;
   /** The key of the active scene or task. */
-  doing: string | null;
+  activity: string | null;
   /** The task's expectations that still fail. */
   missing: Failure[];
   show: (name: string | null) => void;
@@ -32,33 +32,33 @@ export interface Course {
 }
 
 /** Returns the chapter and scene in the URL fragment. */
-function asked(change?: HashChangeEvent): { chapter: string; scene: number } | null {
+function linkTarget(change?: HashChangeEvent): { chapter: string; scene: number } | null {
   const parts = new URLSearchParams(hash(change).slice(1));
   const chapter = parts.get("chapter");
   return chapter === null ? null : { chapter, scene: Number(parts.get("scene") ?? Number.NaN) };
 }
 
-export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): Course {
-  const { studio, engine, run, way } = desk;
+export function useCourse(store: Store, onPredict: (predicts: boolean) => void): Course {
+  const { studio, engine, run, branch } = store;
   const all = useMemo(chapters, []);
-  const [name, setName] = useState(() => asked()?.chapter ?? open());
+  const [name, setName] = useState(() => linkTarget()?.chapter ?? open());
   const [finished, setFinished] = useState(done);
-  const [doing, setDoing] = useState<Doing | null>(null);
+  const [activity, setActivity] = useState<Activity | null>(null);
   const [missing, setMissing] = useState<Failure[]>([]);
-  const lesson = studio?.ways[0];
+  const lesson = studio?.branches[0];
   const shown = useRef(lesson);
   shown.current = lesson;
 
   const show = useCallback((name: string | null) => {
     setName(name);
-    keepOpen(name);
+    saveOpen(name);
   }, []);
 
   const finish = useCallback((name: string) => {
     setFinished((before) => {
       if (before.has(name)) return before;
       const now = new Set(before).add(name);
-      keepDone(now);
+      saveDone(now);
       return now;
     });
   }, []);
@@ -67,12 +67,12 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
   // listener is never replaced, because a click during the replacement would be lost.
   useEffect(() => {
     const follow = (change?: HashChangeEvent) => {
-      const to = asked(change);
+      const to = linkTarget(change);
       if (!to) return;
       show(to.chapter);
       const what = all.find(({ name }) => name === to.chapter)?.parts[to.scene];
-      if (what?.kind !== "scene") return setDoing(null);
-      setDoing({ name: `${to.chapter}/${to.scene}`, what, before: shown.current, begun: null });
+      if (what?.kind !== "scene") return setActivity(null);
+      setActivity({ name: `${to.chapter}/${to.scene}`, what, before: shown.current, begun: null });
       onPredict(what.asks);
     };
     follow();
@@ -81,43 +81,43 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
   }, [all, show, onPredict]);
 
   useEffect(() => {
-    if (doing?.what.kind !== "scene" || !studio || !lesson || studio.file !== doing.what.file) return;
-    const { run, first, last } = place(doing.what, lesson.reports.runs);
-    if (doing.begun !== lesson) {
-      if (lesson === doing.before) return;
+    if (activity?.what.kind !== "scene" || !studio || !lesson || studio.file !== activity.what.file) return;
+    const { run, first, last } = place(activity.what, lesson.reports.runs);
+    if (activity.begun !== lesson) {
+      if (lesson === activity.before) return;
       // The user may have switched to something else since this render.
-      setDoing((now) => (now === doing ? { ...doing, begun: lesson } : now));
-      desk.show({ way: 0, run, at: first });
+      setActivity((now) => (now === activity ? { ...activity, begun: lesson } : now));
+      store.show({ branch: 0, run, at: first });
       // On a small screen, the steps and the cluster view are below the text.
       if (matchMedia("(max-width: 60rem)").matches) document.querySelector(".steps")?.scrollIntoView();
-    } else if (studio.way === 0 && studio.run === run && studio.at >= last) finish(doing.name);
-  }, [doing, studio, lesson, desk.show, finish]);
+    } else if (studio.branch === 0 && studio.run === run && studio.at >= last) finish(activity.name);
+  }, [activity, studio, lesson, store.show, finish]);
 
   useEffect(() => {
-    if (doing?.what.kind !== "task" || !way || way === doing.before) return;
-    const { text, goal } = doing.what;
-    if (!way.text.startsWith(text.trimEnd())) return setDoing((now) => (now === doing ? null : now));
-    let isOld = false;
-    engine.run(`${way.text.trimEnd()}\n${goal}\n`).then(
+    if (activity?.what.kind !== "task" || !branch || branch === activity.before) return;
+    const { text, goal } = activity.what;
+    if (!branch.text.startsWith(text.trimEnd())) return setActivity((now) => (now === activity ? null : now));
+    let isStale = false;
+    engine.run(`${branch.text.trimEnd()}\n${goal}\n`).then(
       ({ runs }) => {
-        if (isOld) return;
+        if (isStale) return;
         const failures = runs[0]?.steps.at(-1)?.failures ?? [];
         setMissing(failures);
-        if (runs[0]?.held) finish(doing.name);
+        if (runs[0]?.held) finish(activity.name);
       },
       // The cluster view already reports the error.
       () => {},
     );
     return () => {
-      isOld = true;
+      isStale = true;
     };
-  }, [doing, way, engine, finish]);
+  }, [activity, branch, engine, finish]);
 
   const begin = (name: string, task: Task) => {
     setMissing([]);
     onPredict(false);
-    setDoing({ name, what: task, before: way ?? undefined, begun: null });
-    desk.openText(task.text);
+    setActivity({ name, what: task, before: branch ?? undefined, begun: null });
+    store.openText(task.text);
   };
 
   return {
@@ -125,7 +125,7 @@ export function useCourse(desk: Desk, onPredict: (predicts: boolean) => void): C
     chapter: all.find((one) => one.name === name) ?? null,
     isOpen: name !== null,
     done: finished,
-    doing: run ? (doing?.name ?? null) : null,
+    activity: run ? (activity?.name ?? null) : null,
     missing,
     show,
     begin,

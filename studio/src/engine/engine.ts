@@ -1,11 +1,11 @@
 /** The client for the WebAssembly engine that runs klamm's brokers in the browser. */
 
-import type { Mistake, Reports, Row } from "../model/report";
-import type { Group, Message, Metric, Moment, Question, Reasons } from "./moment";
-import { Refused } from "./refused";
+import type { Diagnostic, Reports, Row } from "../model/report";
+import { RejectedError } from "./error";
+import type { Explanation, Group, Message, Metric, Moment, Question } from "./moment";
 
 /** A keyword of the scenario language. */
-export interface Word {
+export interface Keyword {
   name: string;
   place: string;
   live: boolean;
@@ -16,11 +16,11 @@ export interface Word {
 }
 
 /** The request timeout in milliseconds, counted from when the engine starts the request. */
-const PATIENCE = 20_000;
+const TIMEOUT_MS = 20_000;
 /** The timeout for requests that replay a recording. */
-const PATIENCE_WITH_RECORDINGS = 120_000;
+const REPLAY_TIMEOUT_MS = 120_000;
 
-type Waiting = { done: (answer: unknown) => void; fail: (error: Error) => void; patience: number; timer?: number };
+type Waiting = { done: (response: unknown) => void; fail: (error: Error) => void; timeoutMs: number; timer?: number };
 
 /** A named recording in base64, optionally gzipped. */
 export interface Recording {
@@ -43,7 +43,7 @@ export interface Fork {
   messages: Message[];
   play(text: string): Promise<{ rows: Row[]; messages: Message[] }>;
   look(): Promise<{ metrics: Metric[]; groups: Group[] }>;
-  why(questions: Question[]): Promise<Reasons[]>;
+  why(questions: Question[]): Promise<Explanation[]>;
 }
 
 export class Engine {
@@ -54,20 +54,20 @@ export class Engine {
   #recording: Recording | undefined;
 
   run(text: string): Promise<Reports> {
-    return this.#ask<Reports>({ op: "run", name: "studio.kdl", text });
+    return this.#request<Reports>({ op: "run", name: "studio.kdl", text });
   }
 
   /**
    * Returns the messages, metrics and groups of a scenario step. `run` and `step` are zero-based.
    */
   moment(text: string, run: number, step: number): Promise<Moment> {
-    return this.#ask<Moment>({ op: "moment", text, run, step });
+    return this.#request<Moment>({ op: "moment", text, run, step });
   }
 
   /** Replays a recording. */
   async replay(recording: Recording): Promise<Replayed> {
     const request = { op: "replay", ...recording };
-    const played = await this.#ask<Replayed>(request, PATIENCE_WITH_RECORDINGS);
+    const played = await this.#request<Replayed>(request, REPLAY_TIMEOUT_MS);
     this.#recording = recording;
     return played;
   }
@@ -76,50 +76,53 @@ export class Engine {
   async forked<T>(recording: Recording, step: number, messages: boolean, use: (fork: Fork) => Promise<T>): Promise<T> {
     // The engine holds one recording at a time, and loses it when terminated.
     if (this.#recording !== recording) await this.replay(recording);
-    return this.#use({ op: "fork", step, messages }, PATIENCE_WITH_RECORDINGS, use);
+    return this.#use({ op: "fork", step, messages }, REPLAY_TIMEOUT_MS, use);
   }
 
   /**
    * Opens a cluster in the state after the given number of steps. It is closed when `use` finishes.
    */
   opened<T>(place: { text: string; run: number; steps: number }, use: (fork: Fork) => Promise<T>): Promise<T> {
-    return this.#use({ op: "open", ...place }, PATIENCE, use);
+    return this.#use({ op: "open", ...place }, TIMEOUT_MS, use);
   }
 
-  async #use<T>(request: object, patience: number, use: (fork: Fork) => Promise<T>): Promise<T> {
-    const { session, messages = [] } = await this.#ask<{ session: number; messages?: Message[] }>(request, patience);
-    const why = async (question: Question): Promise<Reasons> => {
-      const { sentences } = await this.#ask<{ sentences: { text: string }[] }>({ op: "why", session, ...question });
+  async #use<T>(request: object, timeoutMs: number, use: (fork: Fork) => Promise<T>): Promise<T> {
+    const { session, messages = [] } = await this.#request<{ session: number; messages?: Message[] }>(
+      request,
+      timeoutMs,
+    );
+    const why = async (question: Question): Promise<Explanation> => {
+      const { sentences } = await this.#request<{ sentences: { text: string }[] }>({ op: "why", session, ...question });
       return sentences.map(({ text }) => text);
     };
     try {
       return await use({
         messages,
-        play: (text) => this.#ask({ op: "play", session, text, messages: true }),
-        look: () => this.#ask({ op: "look", session }),
+        play: (text) => this.#request({ op: "play", session, text, messages: true }),
+        look: () => this.#request({ op: "look", session }),
         why: (questions) => Promise.all(questions.map(why)),
       });
     } finally {
-      await this.#ask({ op: "close", session });
+      await this.#request({ op: "close", session });
     }
   }
 
-  async words(): Promise<Word[]> {
-    return (await this.#ask<{ words: Word[] }>({ op: "words" })).words;
+  async words(): Promise<Keyword[]> {
+    return (await this.#request<{ words: Keyword[] }>({ op: "words" })).words;
   }
 
-  async #ask<T>(request: object, patience = PATIENCE): Promise<T> {
+  async #request<T>(request: object, timeoutMs = TIMEOUT_MS): Promise<T> {
     this.#worker ??= this.#start();
     const id = ++this.#last;
-    const answer = await new Promise<unknown>((done, fail) => {
-      this.#waiting.set(id, { done, fail, patience });
+    const response = await new Promise<unknown>((done, fail) => {
+      this.#waiting.set(id, { done, fail, timeoutMs });
       this.#worker?.postMessage({ id, request });
     });
-    const { error, mistakes, panicked } = answer as { error?: string; mistakes?: Mistake[]; panicked?: boolean };
+    const { error, mistakes, panicked } = response as { error?: string; mistakes?: Diagnostic[]; panicked?: boolean };
     if (panicked) this.#recording = undefined;
-    if (error && mistakes) throw new Refused("Invalid input:", mistakes);
+    if (error && mistakes) throw new RejectedError("Invalid input:", mistakes);
     if (error) throw new Error(error);
-    return answer as T;
+    return response as T;
   }
 
   #start(): Worker {
@@ -127,30 +130,30 @@ export class Engine {
     const url = URL.createObjectURL(new Blob([program], { type: "text/javascript" }));
     const worker = new Worker(url);
     worker.postMessage({ module: document.getElementById("engine")?.textContent });
-    worker.addEventListener("message", ({ data }: MessageEvent<{ id: number; answer?: unknown }>) => {
+    worker.addEventListener("message", ({ data }: MessageEvent<{ id: number; response?: unknown }>) => {
       const waiting = this.#waiting.get(data.id);
       if (!waiting) return;
-      if (!("answer" in data)) {
+      if (!("response" in data)) {
         // The engine has just started this request. Startup and queueing do not count toward the
         // timeout.
-        waiting.timer = window.setTimeout(() => this.#giveUp(waiting.patience), waiting.patience);
+        waiting.timer = window.setTimeout(() => this.#abort(waiting.timeoutMs), waiting.timeoutMs);
         return;
       }
       this.#waiting.delete(data.id);
       window.clearTimeout(waiting.timer);
-      waiting.done(data.answer);
+      waiting.done(data.response);
     });
     return worker;
   }
 
   /** Terminates the worker after a timeout. The next request starts a new one. */
-  #giveUp(patience: number): void {
+  #abort(timeoutMs: number): void {
     this.#worker?.terminate();
     this.#worker = undefined;
     this.#recording = undefined;
     for (const { fail, timer } of this.#waiting.values()) {
       window.clearTimeout(timer);
-      fail(new Error(`Timed out after ${patience / 1000} seconds. Simulate less time or run fewer steps.`));
+      fail(new Error(`Timed out after ${timeoutMs / 1000} seconds. Simulate less time or run fewer steps.`));
     }
     this.#waiting.clear();
   }

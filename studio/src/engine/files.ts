@@ -1,16 +1,16 @@
 /** Reads a file that the user opened: a recording or a scenario. */
 
 /** The magic bytes of recordings and gzip files. */
-const BEGINNINGS = [[...new TextEncoder().encode("KLAMMREC")], [0x1f, 0x8b]];
+const MAGIC_BYTES = [[...new TextEncoder().encode("KLAMMREC")], [0x1f, 0x8b]];
 /** The maximum sizes of a scenario and a recording, in bytes. */
 const [MAX_TEXT, MAX_RECORDING] = [1 << 20, 256 << 20];
 
-export type Given = { name: string; text: string } | { name: string; recording: string };
+export type OpenedFile = { name: string; text: string } | { name: string; recording: string };
 
-export async function given(file: File): Promise<Given> {
+export async function given(file: File): Promise<OpenedFile> {
   const { name, size } = file;
   const head = new Uint8Array(await file.slice(0, 8).arrayBuffer());
-  if (BEGINNINGS.some((beginning) => beginning.every((byte, at) => head[at] === byte))) {
+  if (MAGIC_BYTES.some((magic) => magic.every((byte, at) => head[at] === byte))) {
     if (size > MAX_RECORDING) throw new Error(`${name} exceeds the ${MAX_RECORDING >> 20} MiB limit for recordings.`);
     return { name, recording: await base64(file) };
   }

@@ -51,7 +51,7 @@ export interface Moment {
 export type Question = { partition: string; about: "leader" | "isr" | "high-watermark" } | { group: string };
 
 /** The sentences of an explanation, conclusion first. */
-export type Reasons = string[];
+export type Explanation = string[];
 
 /** The placeholder for a step without details. */
 export const UNKNOWN: Moment = { messages: [], metrics: [], groups: [] };

@@ -2,21 +2,21 @@
  * A recorded run. The recording never changes; an action at one of its steps starts a new branch.
  */
 
-import { played } from "../model/mend";
+import { applyAction, begin, type Studio, shown } from "../model/branches";
+import { played } from "../model/expected_errors";
 import type { Reports, Row, Run } from "../model/report";
 import { upTo } from "../model/text";
-import { begin, goOn, type Studio, shown } from "../model/ways";
 import type { Engine, Recording } from "./engine";
-import type { Moment, Question, Reasons } from "./moment";
+import type { Explanation, Moment, Question } from "./moment";
 import type { Source } from "./source";
 
 /** The maximum number of characters of the test's failure message in the last timeline entry. */
-const LETTERS = 200;
+const MAX_CHARS = 200;
 
 /** Formats a test's failure message as one line. */
 function failure(said: string): string {
-  const letters = [...said.replace(/\s+/g, " ").trim()];
-  return `Test failed: ${letters.slice(0, LETTERS).join("")}${letters.length > LETTERS ? "…" : ""}`;
+  const chars = [...said.replace(/\s+/g, " ").trim()];
+  return `Test failed: ${chars.slice(0, MAX_CHARS).join("")}${chars.length > MAX_CHARS ? "…" : ""}`;
 }
 
 export class Recorded implements Source {
@@ -41,21 +41,21 @@ export class Recorded implements Source {
   }
 
   async act(studio: Studio, line: string): Promise<Studio> {
-    const { way, run } = shown(studio);
+    const { branch, run } = shown(studio);
     // Up to its branch point, a branch is identical to the recording.
-    const left = Math.min(studio.at, way.left ?? studio.at);
-    const begun = `${upTo(way.text, run, studio.at)}\n${line}\n`.trimStart();
+    const left = Math.min(studio.at, branch.left ?? studio.at);
+    const begun = `${upTo(branch.text, run, studio.at)}\n${line}\n`.trimStart();
     const { text, reports } = await played(begun, 0, (text) => this.#leave(left, text));
-    return goOn(studio, { text, reports, left });
+    return applyAction(studio, { text, reports, left });
   }
 
   async moment(studio: Studio, at: number): Promise<Moment> {
-    const { way, run } = shown(studio);
-    const left = Math.min(at, way.left ?? at);
+    const { branch, run } = shown(studio);
+    const left = Math.min(at, branch.left ?? at);
     return this.engine.forked(this.recording, left, at === left, async (fork) => {
       let messages = fork.messages;
       if (at > left) {
-        const [steps, before] = [upTo(way.text, run, at), upTo(way.text, run, at - 1)];
+        const [steps, before] = [upTo(branch.text, run, at), upTo(branch.text, run, at - 1)];
         // Inside a block, the preceding steps cannot be run on their own.
         const isWhole = steps.startsWith(before);
         if (isWhole && before) await fork.play(before);
@@ -66,11 +66,11 @@ export class Recorded implements Source {
     });
   }
 
-  why(studio: Studio, questions: Question[]): Promise<Reasons[]> {
-    const { way, run } = shown(studio);
-    const left = Math.min(studio.at, way.left ?? studio.at);
+  why(studio: Studio, questions: Question[]): Promise<Explanation[]> {
+    const { branch, run } = shown(studio);
+    const left = Math.min(studio.at, branch.left ?? studio.at);
     return this.engine.forked(this.recording, left, false, async (fork) => {
-      if (studio.at > left) await fork.play(upTo(way.text, run, studio.at));
+      if (studio.at > left) await fork.play(upTo(branch.text, run, studio.at));
       return fork.why(questions);
     });
   }

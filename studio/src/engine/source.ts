@@ -3,8 +3,8 @@
  * does not depend on which.
  */
 
-import type { Studio } from "../model/ways";
-import type { Moment, Question, Reasons } from "./moment";
+import type { Studio } from "../model/branches";
+import type { Explanation, Moment, Question } from "./moment";
 
 export interface Source {
   /** Whether a branch's text is a scenario that can be copied, linked to and run elsewhere. */
@@ -14,5 +14,5 @@ export interface Source {
   /** Returns the details of a step in the current branch. */
   moment(studio: Studio, at: number): Promise<Moment>;
   /** Explains the state at the selected step, with one explanation per question. */
-  why(studio: Studio, questions: Question[]): Promise<Reasons[]>;
+  why(studio: Studio, questions: Question[]): Promise<Explanation[]>;
 }

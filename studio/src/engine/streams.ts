@@ -16,9 +16,9 @@ enum Stream {
   /** An alignment hint, which engines may ignore. It is omitted. */
   Alignment,
   /** The offset of a load. */
-  Read,
+  LoadOffset,
   /** The offset of a store. */
-  Written,
+  StoreOffset,
   Constant,
   /** A 64-bit constant. */
   Long,
@@ -29,7 +29,7 @@ enum Stream {
 const STREAMS = 12;
 
 /** The size in bytes of the header, which holds the stream lengths. */
-const HEAD = 4 * STREAMS;
+const HEADER_SIZE = 4 * STREAMS;
 
 /** Returns the module with all alignment hints set to zero, which does not change its behavior. */
 export function unaligned(module: Uint8Array): Uint8Array {
@@ -44,20 +44,20 @@ export function unaligned(module: Uint8Array): Uint8Array {
 }
 
 /** Splits a module returned by `unaligned` into streams. */
-export function apart(module: Uint8Array): Uint8Array {
+export function splitStreams(module: Uint8Array): Uint8Array {
   const lengths = new Uint32Array(STREAMS);
   const go = (place: (stream: Stream, byte: number) => void) => {
-    const locals = new Recent();
+    const locals = new MoveToFront();
     let at = 0;
     const take = (stream: Stream) => {
       const byte = module[at++] ?? 0;
-      place(stream, stream === Stream.Local ? locals.placeOf(byte) : byte);
+      place(stream, stream === Stream.Local ? locals.indexOf(byte) : byte);
       return byte;
     };
-    walk({ take, at: () => at, begin: () => locals.forget() }, module.length);
+    walk({ take, at: () => at, begin: () => locals.reset() }, module.length);
   };
   go((stream) => count(lengths, stream));
-  const streams = new Uint8Array(HEAD + module.length - (lengths[Stream.Alignment] ?? 0));
+  const streams = new Uint8Array(HEADER_SIZE + module.length - (lengths[Stream.Alignment] ?? 0));
   streams.set(new Uint8Array(lengths.buffer));
   const places = starts(lengths);
   go((stream, byte) => {
@@ -66,11 +66,11 @@ export function apart(module: Uint8Array): Uint8Array {
   return streams;
 }
 
-export function together(streams: Uint8Array): Uint8Array<ArrayBuffer> {
-  const lengths = new Uint32Array(streams.slice(0, HEAD).buffer);
+export function joinStreams(streams: Uint8Array): Uint8Array<ArrayBuffer> {
+  const lengths = new Uint32Array(streams.slice(0, HEADER_SIZE).buffer);
   const places = starts(lengths);
   const module = new Uint8Array(lengths.reduce((one, other) => one + other));
-  const locals = new Recent();
+  const locals = new MoveToFront();
   let at = 0;
   const take = (stream: Stream) => {
     let byte = stream === Stream.Alignment ? 0 : (streams[count(places, stream)] ?? 0);
@@ -78,7 +78,7 @@ export function together(streams: Uint8Array): Uint8Array<ArrayBuffer> {
     module[at++] = byte;
     return byte;
   };
-  walk({ take, at: () => at, begin: () => locals.forget() }, module.length);
+  walk({ take, at: () => at, begin: () => locals.reset() }, module.length);
   return module;
 }
 
@@ -88,14 +88,14 @@ const BYTES = Uint8Array.from({ length: 256 }, (_, byte) => byte);
  * A move-to-front table. Functions often have the same access patterns with different local
  * indices.
  */
-class Recent {
+class MoveToFront {
   readonly #bytes = BYTES.slice();
 
-  forget(): void {
+  reset(): void {
     this.#bytes.set(BYTES);
   }
 
-  placeOf(byte: number): number {
+  indexOf(byte: number): number {
     const place = this.#bytes.indexOf(byte);
     this.at(place);
     return place;
@@ -113,7 +113,7 @@ class Recent {
 
 /** Returns the start offset of each stream. */
 function starts(lengths: Uint32Array): Uint32Array {
-  let next = HEAD;
+  let next = HEADER_SIZE;
   return lengths.map((length, stream) => {
     const start = next;
     if (stream !== Stream.Alignment) next += length;
@@ -128,7 +128,7 @@ function count(numbers: Uint32Array, stream: Stream): number {
   return before;
 }
 
-interface Way {
+interface Cursor {
   /** Returns the next byte, which belongs to `stream`. */
   take(stream: Stream): number;
   /** Returns the number of bytes consumed. */
@@ -141,7 +141,7 @@ interface Way {
 const NAMING = [0x25, 0x26, 0x3f, 0x40, 0xd0, 0xd2];
 
 /** Traverses a module of `length` bytes. */
-function walk({ take, at, begin }: Way, length: number): void {
+function walk({ take, at, begin }: Cursor, length: number): void {
   const bytes = (stream: Stream, count: number) => {
     for (let left = count; left > 0; left -= 1) take(stream);
   };
@@ -162,7 +162,7 @@ function walk({ take, at, begin }: Way, length: number): void {
   };
   /** Consumes the immediates of a vector instruction. */
   const vector = (code: number) => {
-    if (code <= 11 || (code >= 84 && code <= 93)) memory(Stream.Read);
+    if (code <= 11 || (code >= 84 && code <= 93)) memory(Stream.LoadOffset);
     if (code === 12 || code === 13) bytes(Stream.Constant, 16);
     if ((code >= 21 && code <= 34) || (code >= 84 && code <= 91)) bytes(Stream.Other, 1);
   };
@@ -171,7 +171,7 @@ function walk({ take, at, begin }: Way, length: number): void {
     // Numeric instructions have no immediates.
     if (code >= 0x45 && code <= 0xc4) return;
     if (code >= 0x20 && code <= 0x22) number(Stream.Local);
-    else if (code >= 0x28 && code <= 0x3e) memory(code < 0x36 ? Stream.Read : Stream.Written);
+    else if (code >= 0x28 && code <= 0x3e) memory(code < 0x36 ? Stream.LoadOffset : Stream.StoreOffset);
     else if (code === 0x41) number(Stream.Constant);
     else if (code === 0x42) number(Stream.Long);
     else if (code === 0x43 || code === 0x44) bytes(Stream.Constant, code === 0x43 ? 4 : 8);

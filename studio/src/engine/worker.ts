@@ -1,7 +1,7 @@
 /** Runs the engine in a web worker to keep the UI responsive. */
 
 import { XzReadableStream } from "xz-decompress";
-import { together } from "./streams";
+import { joinStreams } from "./streams";
 
 interface Exports {
   memory: WebAssembly.Memory;
@@ -17,7 +17,7 @@ type Message = { module: string } | { id: number; request: unknown };
 let module: Promise<WebAssembly.Module>;
 let engine: Promise<Exports> | undefined;
 
-async function begin(): Promise<Exports> {
+async function instantiate(): Promise<Exports> {
   const instance = await WebAssembly.instantiate(await module);
   return instance.exports as unknown as Exports;
 }
@@ -28,28 +28,28 @@ async function unpacked(text: string): Promise<ArrayBuffer> {
   const bytes = new Uint8Array(letters.length);
   for (let at = 0; at < bytes.length; at += 1) bytes[at] = letters.charCodeAt(at);
   const streams = new Response(new XzReadableStream(new Blob([bytes]).stream()));
-  return together(new Uint8Array(await streams.arrayBuffer())).buffer;
+  return joinStreams(new Uint8Array(await streams.arrayBuffer())).buffer;
 }
 
-function answer(exports: Exports): unknown {
+function readResponse(exports: Exports): unknown {
   const bytes = new Uint8Array(exports.memory.buffer, exports.klamm_answer(), exports.klamm_answer_len());
   return JSON.parse(new TextDecoder().decode(bytes));
 }
 
-async function ask(id: number, request: unknown): Promise<unknown> {
-  engine ??= begin();
+async function handle(id: number, request: unknown): Promise<unknown> {
+  engine ??= instantiate();
   const exports = await engine;
   postMessage({ id });
   const text = new TextEncoder().encode(JSON.stringify(request));
-  const room = exports.klamm_allocate(text.length);
-  new Uint8Array(exports.memory.buffer, room, text.length).set(text);
+  const pointer = exports.klamm_allocate(text.length);
+  new Uint8Array(exports.memory.buffer, pointer, text.length).set(text);
   try {
     exports.klamm_ask();
-    return answer(exports);
+    return readResponse(exports);
   } catch {
     // A panic kills the instance, but leaves the error in the response buffer.
     engine = undefined;
-    return answer(exports);
+    return readResponse(exports);
   } finally {
     if (engine) exports.klamm_free();
   }
@@ -61,8 +61,8 @@ addEventListener("message", async ({ data }: MessageEvent<Message>) => {
     return;
   }
   try {
-    postMessage({ id: data.id, answer: await ask(data.id, data.request) });
+    postMessage({ id: data.id, response: await handle(data.id, data.request) });
   } catch (error) {
-    postMessage({ id: data.id, answer: { error: `The engine failed to run in this browser: ${error}` } });
+    postMessage({ id: data.id, response: { error: `The engine failed to run in this browser: ${error}` } });
   }
 });

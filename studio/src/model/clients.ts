@@ -35,28 +35,29 @@ export function clients(run: Run, at: number): Client[] {
 const [PLACES, NAMED] = [5, 50];
 
 /** The key of the box that external clients share. */
-export const TOGETHER = "clients";
+export const SHARED_BOX = "clients";
 
 /**
  * The client id of klamm's internal clients, such as the one that creates a test's initial topics.
  */
-export const OWN = "klamm";
+export const INTERNAL_CLIENT = "klamm";
 
 /**
  * Returns the boxes for clients that no step declared. They appear in every step to keep the layout
  * stable.
  */
-export function outsiders(run: Run, made: Client[]): { place: string; name: string; ids: string }[] {
-  const ids = (run.clients ?? []).filter((id) => id !== OWN && !made.some(({ name }) => name === id));
+export function externalClients(run: Run, made: Client[]): { place: string; name: string; ids: string }[] {
+  const ids = (run.clients ?? []).filter((id) => id !== INTERNAL_CLIENT && !made.some(({ name }) => name === id));
   if (ids.length > PLACES) {
     const named = ids.slice(0, NAMED).map((id) => id || "(no client id)");
     if (ids.length > NAMED) named.push("…");
-    return [{ place: TOGETHER, name: `${ids.length} clients`, ids: named.join(", ") }];
+    return [{ place: SHARED_BOX, name: `${ids.length} clients`, ids: named.join(", ") }];
   }
   return ids.map((id) => ({ place: `client ${id}`, name: clientName(id), ids: "" }));
 }
 
-export const clientName = (id: string): string => (id === OWN ? OWN : id ? `client ${id}` : "unnamed client");
+export const clientName = (id: string): string =>
+  id === INTERNAL_CLIENT ? INTERNAL_CLIENT : id ? `client ${id}` : "unnamed client";
 
 /**
  * Returns the first of a, b … z, a1 … that is not in the scenario. A producer can send each name

@@ -4,7 +4,13 @@
  */
 
 /** A branch, with the index of its parent and their last common step. */
-export interface Left {
+export interface LinkedBranch {
+  text: string;
+  from: { branch: number; at: number };
+}
+
+/** A branch as it is stored in links, where the parent's key is `way`. */
+interface StoredBranch {
   text: string;
   from: { way: number; at: number };
 }
@@ -13,9 +19,9 @@ export interface Place {
   /** The first branch: either a lesson's file or a custom scenario. */
   file?: string;
   text?: string;
-  others: Left[];
+  others: LinkedBranch[];
   /** The index of the current branch. */
-  way: number;
+  branch: number;
   run: number;
   at: number;
 }
@@ -30,10 +36,13 @@ export async function write(place: Place): Promise<string> {
   const parts = new URLSearchParams();
   if (place.file) parts.set("lesson", place.file);
   else if (place.text) parts.set("text", await packed(place.text));
-  const others = JSON.stringify(place.others);
+  const stored = place.others.map(
+    ({ text, from }): StoredBranch => ({ text, from: { way: from.branch, at: from.at } }),
+  );
+  const others = JSON.stringify(stored);
   if (place.others.length && others.length <= MAX_LENGTH) {
     parts.set("others", await packed(others));
-    if (place.way) parts.set("way", String(place.way + 1));
+    if (place.branch) parts.set("way", String(place.branch + 1));
   }
   if (place.run) parts.set("run", String(place.run));
   parts.set("step", String(place.at + 1));
@@ -44,8 +53,8 @@ export async function read(fragment: string): Promise<Place | null> {
   const parts = new URLSearchParams(fragment.replace(/^#/, ""));
   const [file, text] = [parts.get("lesson"), parts.get("text")];
   const place = {
-    others: left(JSON.parse(await unpacked(parts.get("others") ?? EMPTY))),
-    way: count(parts.get("way"), 1) - 1,
+    others: parseBranches(JSON.parse(await unpacked(parts.get("others") ?? EMPTY))),
+    branch: count(parts.get("way"), 1) - 1,
     run: count(parts.get("run"), 0),
     at: count(parts.get("step"), 1) - 1,
   };
@@ -57,12 +66,12 @@ export async function read(fragment: string): Promise<Place | null> {
 const EMPTY = "i44FAA";
 
 /** Validates the untrusted branches from a link. Each parent must precede its branch. */
-function left(others: Left[]): Left[] {
+function parseBranches(others: StoredBranch[]): LinkedBranch[] {
   const isUpTo = (number: number, most: number) => Number.isSafeInteger(number) && number >= 0 && number <= most;
-  const isWay = ({ text, from }: Left, index: number) =>
+  const isBranch = ({ text, from }: StoredBranch, index: number) =>
     typeof text === "string" && isUpTo(from.way, index) && isUpTo(from.at, Number.MAX_SAFE_INTEGER);
-  if (!others.every(isWay)) throw new Error("It contains an invalid branch.");
-  return others;
+  if (!others.every(isBranch)) throw new Error("It contains an invalid branch.");
+  return others.map(({ text, from }) => ({ text, from: { branch: from.way, at: from.at } }));
 }
 
 function count(text: string | null, otherwise: number): number {

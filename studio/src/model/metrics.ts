@@ -45,8 +45,8 @@ export function readings(now: Metric[], before: Metric[]): Reading[] {
     return {
       name: watched.tag ? `${watched.name},${watched.tag.join("=")}` : watched.name,
       doc: metric.doc,
-      value: inWords(value, watched),
-      was: was === null || was === value ? null : inWords(was, watched),
+      value: describe(value, watched),
+      was: was === null || was === value ? null : describe(was, watched),
       alarms: watched.alarms === true && value > 0,
     };
   });
@@ -60,6 +60,6 @@ function read(metric: Metric | undefined, { tag, byEach }: Watched): number | nu
   return parts.length ? Math.max(...parts) : null;
 }
 
-function inWords(value: number, { unit }: Watched): string {
+function describe(value: number, { unit }: Watched): string {
   return `${Number(value.toPrecision(4)).toLocaleString("en")}${unit ? ` ${unit}` : ""}`;
 }

@@ -20,7 +20,7 @@ export interface Quiz {
 }
 
 /** The maximum number of questions in a quiz. */
-const MOST = 3;
+const MAX_QUESTIONS = 3;
 
 /** Returns the questions to ask before showing the step after `at`, if any. */
 export function quiz(run: Run, at: number): Quiz | null {
@@ -51,13 +51,13 @@ function ask(expectation: Row, before: State, past: Row[]): Question[] {
     .filter(({ text }) => !known.has(text) && known.add(text))
     .filter(({ weight }) => weight > 0)
     .sort((one, other) => other.weight - one.weight)
-    .slice(0, MOST)
+    .slice(0, MAX_QUESTIONS)
     .map(({ weight: _, ...question }) => question);
 }
 
 function questionsOf(text: string, before: State, after: State, past: Row[]): Weighed[] {
   const { word, args, props } = line(text);
-  if (word === "result") return isTold(args, past) ? [] : ofResult(args, props);
+  if (word === "result") return isResultShown(args, past) ? [] : ofResult(args, props);
   const ofClient = ofClients(word, args, props, past);
   if (ofClient) return [ofClient];
   const named = word === "partition" ? args[0] : props.get("of");
@@ -72,26 +72,26 @@ function questionsOf(text: string, before: State, after: State, past: Row[]): We
 /**
  * Builds a question about a client. The answer is a number, so the user need not know the notation.
  */
-function ofClients(word: string, [who, ...rest]: string[], props: Map<string, string>, past: Row[]): Weighed | null {
+function ofClients(word: string, [client, ...rest]: string[], props: Map<string, string>, past: Row[]): Weighed | null {
   const assigned = props.get("assigned");
   if (word === "consumed") {
-    const more = Number(count(rest)) - read(who ?? "", past);
-    return more < 0 ? null : number(`How many records does consumer ${who} read in these steps?`, String(more), 3);
+    const more = Number(count(rest)) - read(client ?? "", past);
+    return more < 0 ? null : number(`How many records does consumer ${client} read in these steps?`, String(more), 3);
   }
-  if (word === "acquired") return number(`How many records has consumer ${who} acquired?`, count(rest), 3);
+  if (word === "acquired") return number(`How many records has consumer ${client} acquired?`, count(rest), 3);
   if (word === "committed" && rest[1])
-    return number(`What is the committed offset of group ${who} for ${rest[0]}?`, rest[1], 2);
+    return number(`What is the committed offset of group ${client} for ${rest[0]}?`, rest[1], 2);
   if (word !== "member" || !assigned) return null;
   return number(
-    `How many partitions are assigned to consumer ${who}?`,
+    `How many partitions are assigned to consumer ${client}?`,
     count(assigned === "none" ? [] : assigned.split(" ")),
     3,
   );
 }
 
 /** Returns the number of records that a consumer has already read. */
-function read(who: string, past: Row[]): number {
-  const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${who} reads `));
+function read(client: string, past: Row[]): number {
+  const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${client} reads `));
   return told.reduce((sum, text) => sum + Number(text.match(/ (\d+) records?\b/)?.[1] ?? 0), 0);
 }
 
@@ -135,21 +135,21 @@ function ofPartition(was: Partition, props: Map<string, string>): Weighed[] {
 
 function ofReplicas(was: Partition, brokers: string[], props: Map<string, string>): Weighed[] {
   const log = was.replicas.find(({ broker }) => String(broker) === brokers[0])?.log;
-  const who = brokers.length > 1 ? `replicas ${brokers.join(", ")}` : `replica ${brokers[0]}`;
+  const client = brokers.length > 1 ? `replicas ${brokers.join(", ")}` : `replica ${brokers[0]}`;
   const [start, end, mark] = [props.get("log-start"), props.get("log-end"), props.get("high-watermark")];
   const asked: Weighed[] = [];
   // Also ask when the high watermark stays the same while the log grows.
   const moves = (value: string, before?: number) => value !== String(before);
   if (mark && (moves(mark, log?.high_watermark) || (end && moves(end, log?.end)))) {
-    asked.push(number(`What is the high watermark of ${who}?`, mark, 3));
+    asked.push(number(`What is the high watermark of ${client}?`, mark, 3));
   }
-  if (start && moves(start, log?.start)) asked.push(number(`What is the log start offset of ${who}?`, start, 4));
-  if (end && moves(end, log?.end)) asked.push(number(`What is the log end offset of ${who}?`, end, 2));
+  if (start && moves(start, log?.start)) asked.push(number(`What is the log start offset of ${client}?`, start, 4));
+  if (end && moves(end, log?.end)) asked.push(number(`What is the log end offset of ${client}?`, end, 2));
   return asked;
 }
 
 /** Returns whether an earlier step already showed a record's result. */
-function isTold([producer, record]: string[], past: Row[]): boolean {
+function isResultShown([producer, record]: string[], past: Row[]): boolean {
   const told = past.flatMap((row) => row.told).filter((text) => text.startsWith(`${producer} `));
   return told.some((text) =>
     text

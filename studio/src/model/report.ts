@@ -3,10 +3,10 @@
 export interface Reports {
   held: boolean;
   runs: Run[];
-  mistakes?: Mistake[];
+  mistakes?: Diagnostic[];
 }
 
-export interface Mistake {
+export interface Diagnostic {
   line: number | null;
   column: number | null;
   message: string;
@@ -112,7 +112,7 @@ export interface LogRecord {
 }
 
 /** Returns the display title of a run. */
-export function called({ id, title }: Run): string {
+export function runTitle({ id, title }: Run): string {
   return title.startsWith(id) ? title : `${id}: ${title}`;
 }
 
@@ -133,7 +133,7 @@ export function time(ms: number): string {
   return `+${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
-export function controllerWords(controller: Controller): string {
+export function controllerStatus(controller: Controller): string {
   if (!controller.up) return "down";
   if (controller.paused) return "paused";
   return controller.active ? "active" : "standby";

@@ -4,7 +4,7 @@ import { openBlocks } from "./kdl";
 import type { Run } from "./report";
 
 /** The scenario for a new cluster. */
-export const FRESH = `scenario "PLAY" title="my own cluster"
+export const NEW_CLUSTER = `scenario "PLAY" title="my own cluster"
 
 cluster brokers=3 controllers=3
 config min.insync.replicas=2

@@ -3,7 +3,7 @@
 /** A page section: its URL relative to the site root, the page title, its heading and its text. */
 type Section = [address: string, title: string, words: string, text: string];
 
-const MOST = 12;
+const MAX_RESULTS = 12;
 const root = document.currentScript?.dataset.root ?? ".";
 
 /** Scores a section. Returns 0 if a search term is missing. */
@@ -35,12 +35,12 @@ function prepare(place: HTMLElement): void {
     const fits = (sections ?? []).map((section) => ({ section, sum: wanted.length ? fit(section, wanted) : 0 }));
     const best = fits.filter(({ sum }) => sum).sort((one, other) => other.sum - one.sum);
     found.replaceChildren(
-      ...best.slice(0, MOST).map(({ section: [address, title, words, text] }) => {
-        const [row, link, told] = ["li", "a", "small"].map((name) => document.createElement(name));
+      ...best.slice(0, MAX_RESULTS).map(({ section: [address, title, words, text] }) => {
+        const [row, link, excerpt] = ["li", "a", "small"].map((name) => document.createElement(name));
         link?.setAttribute("href", `${root}/${address}`);
         link?.append(words && words !== title ? `${title}: ${words}` : title);
-        told?.append(around(text, wanted));
-        row?.append(link ?? "", told ?? "");
+        excerpt?.append(around(text, wanted));
+        row?.append(link ?? "", excerpt ?? "");
         return row ?? "";
       }),
     );

@@ -1,43 +1,45 @@
 /** The root component: the step list and the cluster view side by side, with the timeline below. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { beside } from "../model/beside";
+import type { Branch, Studio } from "../model/branches";
 import { changes } from "../model/changes";
-import { film } from "../model/film";
+import { beside } from "../model/compare";
+import { withLastKnownLogs } from "../model/last_known";
 import { nextMarked } from "../model/marks";
-import { remembered } from "../model/memory";
+import { animation } from "../model/messages";
 import { beginning, explanation } from "../model/prose";
 import { type Quiz, quiz } from "../model/questions";
-import { called } from "../model/report";
-import type { Studio, Way } from "../model/ways";
-import { useDesk } from "../studio";
-import { Bar } from "./bar";
-import { Beside } from "./beside";
+import { runTitle } from "../model/report";
+import { useStore } from "../studio";
+import { Comparison } from "./compare";
+import { ErrorBanner } from "./errors";
 import { Events } from "./events";
 import { Groups } from "./groups";
-import { Head } from "./head";
+import { Header } from "./header";
 import { useKeys } from "./keys";
 import { Metrics } from "./metrics";
 import { useMoments } from "./moments";
 import { Nodes } from "./nodes";
 import { Partitions } from "./partitions";
 import { Play } from "./play";
-import { Awaited, type Guesses, Predict, Verdict } from "./predict";
+import { type Guesses, PendingVerdict, Predict, Verdict } from "./predict";
 import { Steps } from "./steps";
 import { Subject } from "./subject";
 import { TextDialog } from "./text";
-import { Troubles } from "./troubles";
+import { Timeline } from "./timeline";
 
 /** The minimum time per step at 1× speed, and the pause after its last message, in milliseconds. */
 const [PACE, REST] = [1500, 500];
 
 export function App() {
-  const desk = useDesk();
-  const { studio, run, way } = desk;
+  const store = useStore();
+  const { studio, run, branch } = store;
   const [predicts, setPredicts] = useState(false);
   // A question is tied to the state in which it was asked, and an answer to its branch.
   const [question, setQuestion] = useState<{ quiz: Quiz; studio: Studio } | null>(null);
-  const [guessed, setGuessed] = useState<{ quiz: Quiz; guesses: Guesses | null; way: Way; from: number } | null>(null);
+  const [guessed, setGuessed] = useState<{ quiz: Quiz; guesses: Guesses | null; branch: Branch; from: number } | null>(
+    null,
+  );
   const asked = question?.studio === studio ? question?.quiz : null;
   const [plays, setPlays] = useState(false);
   const [speed, setSpeed] = useState(1);
@@ -48,10 +50,10 @@ export function App() {
 
   const go = (to: number) => {
     setQuestion(null);
-    desk.show({ at: to });
+    store.show({ at: to });
   };
   // After an answer, show every step up to the expectation without asking again.
-  const isAnswered = guessed?.way === way && at > guessed.from && at < guessed.quiz.row;
+  const isAnswered = guessed?.branch === branch && at > guessed.from && at < guessed.quiz.row;
   const next = () => {
     const found = predicts && run && !asked && !isAnswered ? quiz(run, at) : null;
     if (found && studio) {
@@ -60,8 +62,8 @@ export function App() {
     } else if (!asked) go(at + 1);
   };
   const answer = (guesses: Guesses | null) => {
-    if (!asked || !way) return;
-    setGuessed({ quiz: asked, guesses, way, from: at });
+    if (!asked || !branch) return;
+    setGuessed({ quiz: asked, guesses, branch, from: at });
     go(at + 1);
   };
 
@@ -73,67 +75,70 @@ export function App() {
   useKeys(reads ? {} : { " ": () => setPlays(!plays) }, "button, summary, a");
 
   useEffect(() => {
-    if (run) document.title = `${called(run)} (klamm studio)`;
+    if (run) document.title = `${runTitle(run)} (klamm studio)`;
   }, [run]);
 
   const row = run?.steps[at];
-  const [state, before] = useMemo(() => (run ? [remembered(run, at), remembered(run, at - 1)] : []), [run, at]);
+  const [state, before] = useMemo(
+    () => (run ? [withLastKnownLogs(run, at), withLastKnownLogs(run, at - 1)] : []),
+    [run, at],
+  );
   // A trace has events but no cluster state.
   const hasCluster = Boolean(state?.brokers.length || state?.controllers.length);
   const changed = state ? changes(before, state) : [];
-  const moments = useMoments(desk.moment, row, at);
-  const messages = moments.isOld ? null : moments.now.messages;
-  const reel = useMemo(() => film(messages ?? []), [messages]);
+  const moments = useMoments(store.moment, row, at);
+  const messages = moments.isStale ? null : moments.now.messages;
+  const stepAnimation = useMemo(() => animation(messages ?? []), [messages]);
   const other = useMemo(() => studio && beside(studio, compared), [studio, compared]);
   // Do not animate after stepping back or jumping.
   const seen = useRef({ at, moves: false });
   if (seen.current.at !== at) seen.current = { at, moves: at > seen.current.at && at <= seen.current.at + 3 };
   return (
     <>
-      <Head desk={desk} predicts={predicts} onPredict={setPredicts} onText={() => setReads(true)} />
-      <Subject studio={studio} home={desk.home} />
-      {!reads && <Troubles trouble={desk.trouble} onForget={desk.forget} />}
-      {!studio || !run || !row || !way || !state ? (
+      <Header store={store} predicts={predicts} onPredict={setPredicts} onText={() => setReads(true)} />
+      <Subject studio={studio} home={store.home} />
+      {!reads && <ErrorBanner error={store.error} onDismiss={store.dismissError} />}
+      {!studio || !run || !row || !branch || !state ? (
         <p class="waits" role="status">
-          {desk.busy ? "Starting brokers…" : "No run to display."}
+          {store.busy ? "Starting brokers…" : "No run to display."}
         </p>
       ) : (
         <>
           <div class="columns">
             <Steps run={run} at={at} hidden={predicts} onGo={go} />
-            <main id="stage" class={predicts ? "asks" : ""} aria-busy={desk.busy}>
+            <main id="stage" class={predicts ? "asks" : ""} aria-busy={store.busy}>
               <div class="picture">
-                {asked && <Predict key={`${studio.way}-${asked.row}`} quiz={asked} onAnswer={answer} />}
-                {guessed?.guesses && guessed.way === way && guessed.quiz.row === at && (
+                {asked && <Predict key={`${studio.branch}-${asked.row}`} quiz={asked} onAnswer={answer} />}
+                {guessed?.guesses && guessed.branch === branch && guessed.quiz.row === at && (
                   <Verdict quiz={guessed.quiz} guesses={guessed.guesses} why={explanation(run, at)} />
                 )}
-                {guessed?.guesses && isAnswered && <Awaited steps={guessed.quiz.row - at} />}
+                {guessed?.guesses && isAnswered && <PendingVerdict steps={guessed.quiz.row - at} />}
                 {hasCluster && (
                   <Nodes
-                    desk={desk}
+                    store={store}
                     run={run}
                     at={at}
-                    film={reel}
+                    animation={stepAnimation}
                     messages={messages}
                     speed={speed}
                     moves={seen.current.moves}
                   />
                 )}
-                {hasCluster && <Play desk={desk} run={run} at={at} text={way.text} />}
-                <Partitions state={state} before={before} why={desk.why} />
-                {other && <Beside studio={studio} state={state} other={other} onChoose={setCompared} />}
+                {hasCluster && <Play store={store} run={run} at={at} text={branch.text} />}
+                <Partitions state={state} before={before} why={store.why} />
+                {other && <Comparison studio={studio} state={state} other={other} onChoose={setCompared} />}
               </div>
               <div class="meaning">
                 <Events run={run} row={row} changed={changed} />
-                <Groups now={moments.now} before={moments.before} why={desk.why} />
+                <Groups now={moments.now} before={moments.before} why={store.why} />
                 <Metrics now={moments.now.metrics} before={moments.before.metrics} />
               </div>
             </main>
           </div>
-          <Bar
+          <Timeline
             studio={studio}
             plays={plays}
-            pace={messages && Math.max(PACE, reel.length + REST)}
+            pace={messages && Math.max(PACE, stepAnimation.length + REST)}
             speed={speed}
             other={other}
             hidden={predicts}
@@ -142,13 +147,13 @@ export function App() {
             onGo={go}
             onNext={next}
             onDecision={decision === null ? null : decide}
-            onShow={desk.show}
+            onShow={store.show}
           />
           <p class="unseen" role="status">
             Step {at + 1} of {last + 1}: {predicts && row.kind === "note" ? beginning(run, at, at) : row.text}{" "}
             {changed.join(" ")}
           </p>
-          {reads && <TextDialog desk={desk} text={way.text} onClose={() => setReads(false)} />}
+          {reads && <TextDialog store={store} text={branch.text} onClose={() => setReads(false)} />}
         </>
       )}
     </>

@@ -5,7 +5,7 @@ import { causes } from "../model/causes";
 import { isInternal, type Row, type Run, type TraceEvent, time } from "../model/report";
 
 /** The number of events shown initially. */
-const MOST = 12;
+const MAX_EVENTS = 12;
 
 export function Events({ run, row, changed }: { run: Run; row: Row; changed: string[] }) {
   return (
@@ -48,7 +48,7 @@ export function Events({ run, row, changed }: { run: Run; row: Row; changed: str
 
 function Trace({ run, events }: { run: Run; events: TraceEvent[] }) {
   const [all, setAll] = useState(false);
-  const shown = all ? events : events.filter((event) => !isInternal(event)).slice(0, MOST);
+  const shown = all ? events : events.filter((event) => !isInternal(event)).slice(0, MAX_EVENTS);
   return (
     <>
       <h3>Trace events</h3>
@@ -67,27 +67,32 @@ function Trace({ run, events }: { run: Run; events: TraceEvent[] }) {
 }
 
 function Event({ run, event }: { run: Run; event: TraceEvent }) {
-  const [asks, setAsks] = useState(false);
-  const { chain, older } = asks ? causes(run, event) : { chain: [], older: false };
+  const [isExpanded, setExpanded] = useState(false);
+  const { chain, older } = isExpanded ? causes(run, event) : { chain: [], older: false };
   return (
     <li>
-      <Told event={event} />{" "}
+      <EventSentence event={event} />{" "}
       {event.cause !== null && (
-        <button type="button" aria-expanded={asks} aria-label={`Why: ${event.sentence}`} onClick={() => setAsks(!asks)}>
+        <button
+          type="button"
+          aria-expanded={isExpanded}
+          aria-label={`Why: ${event.sentence}`}
+          onClick={() => setExpanded(!isExpanded)}
+        >
           Why?
         </button>
       )}
-      {asks && (
+      {isExpanded && (
         <ol class="causes" aria-label="Causes, earliest first">
           {older && <li>The root cause occurred before the first step.</li>}
           {chain.slice(0, -1).map((cause) => (
             <li key={cause.id}>
-              <Told event={cause} />
+              <EventSentence event={cause} />
             </li>
           ))}
           <li>
             <b>
-              <Told event={event} />
+              <EventSentence event={event} />
             </b>
           </li>
         </ol>
@@ -96,7 +101,7 @@ function Event({ run, event }: { run: Run; event: TraceEvent }) {
   );
 }
 
-function Told({ event }: { event: TraceEvent }) {
+function EventSentence({ event }: { event: TraceEvent }) {
   return (
     <span title={event.text}>
       <small>{time(event.at_ms)}</small> {event.sentence}

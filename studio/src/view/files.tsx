@@ -1,9 +1,9 @@
 /** Opens a recording or scenario from a file picker or by drag and drop. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 
-export function Files({ openFile }: Pick<Desk, "openFile">) {
+export function Files({ openFile }: Pick<Store, "openFile">) {
   const input = useRef<HTMLInputElement>(null);
   const [drops, setDrops] = useState(false);
   // Register the listeners once, and call the latest callback through a ref.

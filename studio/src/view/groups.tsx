@@ -1,7 +1,7 @@
 /** The consumer groups, with their assignments, committed offsets and lag. */
 
 import type { Group, Metric, Moment } from "../engine/moment";
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 import { Why } from "./why";
 
 interface Place {
@@ -14,7 +14,7 @@ const nameOf = ({ topic, partition }: Place) => `${topic}-${partition}`;
 interface Props {
   now: Moment;
   before: Moment;
-  why: Desk["why"];
+  why: Store["why"];
 }
 
 export function Groups({ now, before, why }: Props) {

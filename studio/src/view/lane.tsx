@@ -57,7 +57,7 @@ export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scal
         {line("leo", log.end)}
         {line("hw", log.high_watermark)}
       </div>
-      <span class="unseen">{inWords(log)}</span>
+      <span class="unseen">{describe(log)}</span>
     </>
   );
 }
@@ -65,7 +65,7 @@ export function Lane({ log, was, scale }: { log: Log; was: Log | undefined; scal
 /** The number of records described to screen readers. */
 const LAST = 20;
 
-function inWords({ records, high_watermark, last_stable_offset }: Log): string {
+function describe({ records, high_watermark, last_stable_offset }: Log): string {
   if (!records.length) return "no records";
   const shown = records.slice(-LAST);
   const earlier = records.length - shown.length;

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { Metric } from "../engine/moment";
 import { readings } from "../model/metrics";
-import { Marked } from "./marked";
+import { InlineCode } from "./inline_code";
 
 /** On wide screens, the descriptions are shown by default. */
 const isWide = matchMedia("(min-width: 95rem)");
@@ -30,7 +30,7 @@ export function Metrics({ now, before }: { now: Metric[]; before: Metric[] }) {
               {alarms && <span class="alarms"> ⚠ should be 0</span>}
               {explains && (
                 <p>
-                  <Marked text={doc} />
+                  <InlineCode text={doc} />
                 </p>
               )}
             </dd>

@@ -2,12 +2,12 @@
 
 import { useMemo, useRef } from "preact/hooks";
 import type { Message } from "../engine/moment";
-import { clientName, clients, OWN, outsiders } from "../model/clients";
+import { clientName, clients, externalClients, INTERNAL_CLIENT } from "../model/clients";
 import { cuts, faults } from "../model/faults";
-import type { Film } from "../model/film";
-import { controllerWords, type Run } from "../model/report";
-import type { Desk } from "../studio";
-import { Messages } from "./film";
+import type { MessageAnimation } from "../model/messages";
+import { controllerStatus, type Run } from "../model/report";
+import type { Store } from "../studio";
+import { Messages } from "./messages";
 
 interface Node {
   id: number;
@@ -16,17 +16,17 @@ interface Node {
 }
 
 /** Returns the actions available for a node, as pairs of scenario keyword and label. */
-function doings({ up, paused }: Node): [string, string][] {
+function nodeActions({ up, paused }: Node): [string, string][] {
   if (!up) return [["start", "Start"]];
   const last: [string, string] = paused ? ["resume", "Resume"] : ["pause", "Pause"];
   return paused ? [["crash", "Crash"], last] : [["crash", "Crash"], ["stop", "Stop"], last];
 }
 
 interface Props {
-  desk: Desk;
+  store: Store;
   run: Run;
   at: number;
-  film: Film;
+  animation: MessageAnimation;
   /** Null while loading. */
   messages: Message[] | null;
   speed: number;
@@ -34,28 +34,28 @@ interface Props {
   moves: boolean;
 }
 
-export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
+export function Nodes({ store, run, at, animation, messages, speed, moves }: Props) {
   const place = useRef<HTMLElement>(null);
   const state = run.steps[at]?.state;
   const before = run.steps[at - 1]?.state;
   const broken = useMemo(() => faults(run, at), [run, at]);
   if (!state) return null;
   const made = clients(run, at);
-  const others = outsiders(run, made);
+  const others = externalClients(run, made);
   const names = new Map([
-    ...["", OWN].map((id): [string, string] => [`client ${id}`, clientName(id)]),
+    ...["", INTERNAL_CLIENT].map((id): [string, string] => [`client ${id}`, clientName(id)]),
     ...state.brokers.map(({ id }): [string, string] => [`node ${id}`, `broker ${id}`]),
     ...state.controllers.map(({ id }): [string, string] => [`node ${id}`, `controller ${id}`]),
   ]);
   const buttons = (name: string, node: Node) => (
     <span class="doings">
-      {doings(node).map(([word, label], index) => (
+      {nodeActions(node).map(([word, label], index) => (
         <button
           // Keyed by index, so that a button keeps the focus when its action changes.
           key={index}
           type="button"
           aria-label={`${label} ${name} ${node.id}`}
-          onClick={() => desk.act(`${word} ${node.id}`)}
+          onClick={() => store.act(`${word} ${node.id}`)}
         >
           {label}
         </button>
@@ -107,13 +107,13 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
       <ul class="controllers" aria-label="Controllers">
         {state.controllers.map((controller) => {
           const old = before?.controllers.find(({ id }) => id === controller.id);
-          const words = controllerWords(controller);
+          const words = controllerStatus(controller);
           return (
             <li key={controller.id} class={`node ${sign(controller, false)}`} data-place={`node ${controller.id}`}>
               <details>
                 <summary>
                   <b>Controller {controller.id}</b>{" "}
-                  <span class={old && controllerWords(old) !== words ? "changed" : ""}>{words}</span>
+                  <span class={old && controllerStatus(old) !== words ? "changed" : ""}>{words}</span>
                 </summary>
                 {buttons("controller", controller)}
               </details>
@@ -123,7 +123,7 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
       </ul>
       <Messages
         place={place}
-        film={film}
+        animation={animation}
         messages={messages}
         names={names}
         cuts={cuts(broken)}
@@ -138,7 +138,7 @@ export function Nodes({ desk, run, at, film, messages, speed, moves }: Props) {
               <li key={text}>{text}</li>
             ))}
           </ul>
-          <button type="button" onClick={() => desk.act("heal")}>
+          <button type="button" onClick={() => store.act("heal")}>
             Heal all
           </button>
         </div>

@@ -3,7 +3,7 @@
 import { changesOf } from "../model/changes";
 import { type Log, list, type Partition } from "../model/report";
 import { COLOURS } from "./lane";
-import { role } from "./picture";
+import { role } from "./partition";
 
 interface Props {
   partitions: Partition[];

@@ -3,31 +3,31 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { changesOf } from "../model/changes";
 import type { Partition, State } from "../model/report";
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 import { SLOT } from "./lane";
 import { Overview } from "./overview";
-import { Picture } from "./picture";
+import { PartitionView } from "./partition";
 
 /** The width of the columns next to the logs, in rem. */
-const BESIDE = 19;
+const LABEL_WIDTH = 19;
 
 /** The maximum and minimum number of visible records. */
-const [MOST, LEAST] = [24, 4];
+const [MAX_SLOTS, MIN_SLOTS] = [24, 4];
 
 /** The maximum number of partitions shown in detail. */
-const FEW = 3;
+const MAX_DETAILED = 3;
 
-function room(width: number): number {
+function slotCount(width: number): number {
   const size = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
   // On a narrow screen, a replica's name is above its log.
-  const beside = matchMedia("(max-width: 40rem)").matches ? 0 : BESIDE * size;
-  return Math.max(LEAST, Math.min(MOST, Math.floor((width - beside) / SLOT)));
+  const beside = matchMedia("(max-width: 40rem)").matches ? 0 : LABEL_WIDTH * size;
+  return Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, Math.floor((width - beside) / SLOT)));
 }
 
 interface Props {
   state: State;
   before: State | undefined;
-  why: Desk["why"];
+  why: Store["why"];
 }
 
 export function Partitions({ state, before, why }: Props) {
@@ -36,19 +36,19 @@ export function Partitions({ state, before, why }: Props) {
   const [chosen, setChosen] = useState<string | null>(null);
   useLayoutEffect(() => {
     if (!place.current) return;
-    const observer = new ResizeObserver(([entry]) => setSlots(room(entry?.contentRect.width ?? 0)));
+    const observer = new ResizeObserver(([entry]) => setSlots(slotCount(entry?.contentRect.width ?? 0)));
     observer.observe(place.current);
     return () => observer.disconnect();
   }, []);
   const { partitions } = state;
   const old = (partition: Partition) => before?.partitions.find(({ name }) => name === partition.name);
-  const isMany = partitions.length > FEW;
+  const isMany = partitions.length > MAX_DETAILED;
   const shown = isMany ? partitions.filter((partition) => partition === inFull(partitions, chosen, old)) : partitions;
   return (
     <div class="partitions" ref={place}>
       {isMany && <Overview partitions={partitions} old={old} shown={shown[0]?.name} onChoose={setChosen} />}
       {shown.map((partition) => (
-        <Picture
+        <PartitionView
           key={partition.name}
           partition={partition}
           before={old(partition)}

@@ -1,20 +1,20 @@
 /** The action panel: send, read, advance time, cut a link, or enter any step. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { Word } from "../engine/engine";
+import type { Keyword } from "../engine/engine";
 import { clients, freshRecord } from "../model/clients";
 import type { Run } from "../model/report";
-import type { Desk } from "../studio";
-import { Marked } from "./marked";
+import type { Store } from "../studio";
+import { InlineCode } from "./inline_code";
 
 interface Props {
-  desk: Desk;
+  store: Store;
   run: Run;
   at: number;
   text: string;
 }
 
-export function Play({ desk, run, at, text }: Props) {
+export function Play({ store, run, at, text }: Props) {
   const state = run.steps[at]?.state;
   const known = clients(run, at);
   const producers = known.filter(({ role, settings }) => role === "producer" && !settings.includes("transactional"));
@@ -26,12 +26,12 @@ export function Play({ desk, run, at, text }: Props) {
   const send = () => {
     const producer = producers[0]?.name ?? "sender";
     const made = producers.length ? "" : "producer sender\n";
-    return desk.act(`${made}send ${producer} ${freshRecord(text)}${only ? "" : ` to=${partition}`}`);
+    return store.act(`${made}send ${producer} ${freshRecord(text)}${only ? "" : ` to=${partition}`}`);
   };
   const read = () => {
     const consumer = consumers[0]?.name ?? "reader";
     const made = consumers.length ? "" : "consumer reader\n";
-    return desk.act(`${made}consume ${consumer}${only ? "" : ` ${partition}`}`);
+    return store.act(`${made}consume ${consumer}${only ? "" : ` ${partition}`}`);
   };
   return (
     <section class="doing" aria-label="Actions">
@@ -54,20 +54,20 @@ export function Play({ desk, run, at, text }: Props) {
         </button>
         <span class="together">
           {["1s", "10s", "30s"].map((span) => (
-            <button key={span} type="button" onClick={() => desk.act(`advance ${span}`)}>
+            <button key={span} type="button" onClick={() => store.act(`advance ${span}`)}>
               +{span.replace("s", " s")}
             </button>
           ))}
         </span>
-        <Cut desk={desk} nodes={[...(state?.brokers ?? []), ...(state?.controllers ?? [])]} text={text} />
-        <Topic desk={desk} partitions={partitions} brokers={state?.brokers.filter(({ up }) => up).length ?? 0} />
+        <Cut store={store} nodes={[...(state?.brokers ?? []), ...(state?.controllers ?? [])]} text={text} />
+        <Topic store={store} partitions={partitions} brokers={state?.brokers.filter(({ up }) => up).length ?? 0} />
       </div>
-      <Write desk={desk} />
+      <Write store={store} />
     </section>
   );
 }
 
-function Cut({ desk, nodes, text }: { desk: Desk; nodes: { id: number }[]; text: string }) {
+function Cut({ store, nodes, text }: { store: Store; nodes: { id: number }[]; text: string }) {
   const [from, setFrom] = useState("1");
   const [to, setTo] = useState("2");
   const choice = (label: string, value: string, onChoice: (value: string) => void) => (
@@ -80,7 +80,7 @@ function Cut({ desk, nodes, text }: { desk: Desk; nodes: { id: number }[]; text:
   const cut = () => {
     // A fault name cannot be reused.
     const count = text.match(/\bas=cut\d+/g)?.length ?? 0;
-    return desk.act(`cut ${from} ${to} as=cut${count + 1} may-not-fire=#true`);
+    return store.act(`cut ${from} ${to} as=cut${count + 1} may-not-fire=#true`);
   };
   return (
     <span class="together">
@@ -96,13 +96,13 @@ function Cut({ desk, nodes, text }: { desk: Desk; nodes: { id: number }[]; text:
 /** The partition counts offered for a new topic. */
 const SIZES = ["1", "3", "6", "12"];
 
-function Topic({ desk, partitions, brokers }: { desk: Desk; partitions: string[]; brokers: number }) {
+function Topic({ store, partitions, brokers }: { store: Store; partitions: string[]; brokers: number }) {
   const [size, setSize] = useState("3");
   const create = () => {
     const topics = new Set(partitions.map((name) => name.replace(/-\d+$/, "")));
     let number = 1;
     while (topics.has(`topic${number}`)) number += 1;
-    return desk.act(`create-topic topic${number} partitions=${size} replication-factor=${Math.min(3, brokers)}`);
+    return store.act(`create-topic topic${number} partitions=${size} replication-factor=${Math.min(3, brokers)}`);
   };
   return (
     <span class="together">
@@ -124,23 +124,23 @@ function Topic({ desk, partitions, brokers }: { desk: Desk; partitions: string[]
 }
 
 /** The step input, with completion and help from the scenario grammar. */
-function Write({ desk }: { desk: Desk }) {
+function Write({ store }: { store: Store }) {
   const [line, setLine] = useState("");
-  const [words, setWords] = useState<Word[]>([]);
+  const [words, setWords] = useState<Keyword[]>([]);
   useEffect(() => {
-    desk.engine.words().then(
+    store.engine.words().then(
       (all) => setWords(all.filter(({ live, place }) => live && ["step", "head"].includes(place))),
       // The input also works without the grammar.
       () => {},
     );
-  }, [desk.engine]);
+  }, [store.engine]);
   const first = line.trimStart().split(/\s/)[0];
   const word = words.find(({ name }) => name === first);
   return (
     <form
       onSubmit={async (event) => {
         event.preventDefault();
-        if (line.trim() && (await desk.act(line.trim()))) setLine("");
+        if (line.trim() && (await store.act(line.trim()))) setLine("");
       }}
     >
       <label>
@@ -170,11 +170,11 @@ function Write({ desk }: { desk: Desk }) {
   );
 }
 
-function Help({ word }: { word: Word }) {
+function Help({ word }: { word: Keyword }) {
   return (
     <div class="help" aria-live="polite">
       <p>
-        <Marked text={word.doc} />
+        <InlineCode text={word.doc} />
       </p>
       <pre>{word.example}</pre>
       {word.args.length + word.props.length > 0 && (
@@ -189,7 +189,7 @@ function Help({ word }: { word: Word }) {
             <div key={name}>
               <dt>{name}=</dt>
               <dd>
-                <Marked text={doc} />
+                <InlineCode text={doc} />
               </dd>
             </div>
           ))}

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Question, type Quiz, sorted } from "../model/questions";
-import { Marked } from "./marked";
+import { InlineCode } from "./inline_code";
 
 /** One guess per question. */
 export type Guesses = string[];
@@ -86,7 +86,7 @@ function Field({ question, name, guess, onGuess }: FieldProps) {
 }
 
 /** A placeholder that is shown until the result is known. */
-export function Awaited({ steps }: { steps: number }) {
+export function PendingVerdict({ steps }: { steps: number }) {
   return (
     <p class="awaited" role="status">
       Your prediction is checked {steps === 1 ? "in the next step" : `in ${steps} steps`}.
@@ -121,7 +121,7 @@ export function Verdict({ quiz, guesses, why }: VerdictProps) {
       </ul>
       {why && (
         <p>
-          <Marked text={why} />
+          <InlineCode text={why} />
         </p>
       )}
     </section>

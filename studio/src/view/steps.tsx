@@ -4,7 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { MARKS, marks } from "../model/marks";
 import { beginning } from "../model/prose";
 import { type Row, type Run, time } from "../model/report";
-import { Marked } from "./marked";
+import { InlineCode } from "./inline_code";
 
 interface Props {
   run: Run;
@@ -57,7 +57,7 @@ function Prose({ text }: { text: string }) {
     <>
       {text.split(/\n\s*\n/).map((paragraph) => (
         <span key={paragraph} class="prose">
-          <Marked text={paragraph} />
+          <InlineCode text={paragraph} />
         </span>
       ))}
     </>

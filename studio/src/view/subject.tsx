@@ -3,7 +3,7 @@
  * content.
  */
 
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 
 /** The number of lines, and of characters per line, in the preview of a failure message. */
 const [LINES, LETTERS] = [6, 200];
@@ -23,7 +23,7 @@ function beginning(said: string): string {
     .join("\n");
 }
 
-export function Subject({ studio, home }: Pick<Desk, "studio" | "home">) {
+export function Subject({ studio, home }: Pick<Store, "studio" | "home">) {
   const { said, notes = [] } = studio ?? {};
   if (!home && !said && !notes.length) return null;
   const first = beginning(said ?? "");

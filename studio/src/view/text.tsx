@@ -1,16 +1,16 @@
 /** The dialog to copy, edit and run the scenario. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Desk } from "../studio";
-import { Troubles } from "./troubles";
+import type { Store } from "../studio";
+import { ErrorBanner } from "./errors";
 
 interface Props {
-  desk: Desk;
+  store: Store;
   text: string;
   onClose: () => void;
 }
 
-export function TextDialog({ desk, text, onClose }: Props) {
+export function TextDialog({ store, text, onClose }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const area = useRef<HTMLTextAreaElement>(null);
   const [draft, setDraft] = useState(text);
@@ -31,7 +31,7 @@ export function TextDialog({ desk, text, onClose }: Props) {
       <p>
         Save it as <code>mine.kdl</code> and run it with <code>klamm scenario run mine.kdl</code>.
       </p>
-      <Troubles trouble={desk.trouble} onForget={desk.forget} />
+      <ErrorBanner error={store.error} onDismiss={store.dismissError} />
       <textarea
         ref={area}
         aria-label="Scenario"
@@ -50,7 +50,7 @@ export function TextDialog({ desk, text, onClose }: Props) {
           type="button"
           disabled={draft === text}
           onClick={async () => {
-            if (await desk.openText(draft)) dialog.current?.close();
+            if (await store.openText(draft)) dialog.current?.close();
           }}
         >
           Run scenario

@@ -1,11 +1,11 @@
 /** The Explain button of a partition or group, and the resulting explanation. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Question, Reasons } from "../engine/moment";
-import type { Desk } from "../studio";
+import type { Explanation, Question } from "../engine/moment";
+import type { Store } from "../studio";
 
 /** The debounce delay in milliseconds, so that steps the user skips through are not explained. */
-const REST = 150;
+const DEBOUNCE_MS = 150;
 
 interface Props {
   /** The name of the partition or group. */
@@ -14,41 +14,41 @@ interface Props {
   questions: Record<string, Question>;
   /** The state to explain. The explanation is reloaded when it changes. */
   state: object;
-  ask: Desk["why"];
+  ask: Store["why"];
 }
 
 export function Why({ name, questions, state, ask }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const [answer, setAnswer] = useState<{ reasons: Reasons[]; trouble?: string } | null>(null);
-  const told = useRef<HTMLDivElement>(null);
+  const [answer, setAnswer] = useState<{ reasons: Explanation[]; error?: string } | null>(null);
+  const panel = useRef<HTMLDivElement>(null);
   const now = useRef({ ask, questions });
   now.current = { ask, questions };
   useEffect(() => {
     if (!isOpen) return setAnswer(null);
-    let isOld = false;
+    let isStale = false;
     const timer = window.setTimeout(async () => {
       const { ask, questions } = now.current;
       const asked = ask(Object.values(questions)).then((reasons) => ({ reasons }));
-      const found = await asked.catch((error: Error) => ({ reasons: [], trouble: error.message }));
-      if (!isOld) setAnswer(found);
-    }, REST);
+      const found = await asked.catch((error: Error) => ({ reasons: [], error: error.message }));
+      if (!isStale) setAnswer(found);
+    }, DEBOUNCE_MS);
     return () => {
-      isOld = true;
+      isStale = true;
       window.clearTimeout(timer);
     };
   }, [isOpen, state]);
-  const isTold = answer !== null;
+  const isLoaded = answer !== null;
   useEffect(() => {
-    if (isTold) told.current?.scrollIntoView({ block: "nearest" });
-  }, [isTold]);
+    if (isLoaded) panel.current?.scrollIntoView({ block: "nearest" });
+  }, [isLoaded]);
   return (
     <div class="why">
       <button type="button" aria-expanded={isOpen} aria-label={`Explain ${name}`} onClick={() => setOpen(!isOpen)}>
         Explain
       </button>
       {answer && (
-        <div ref={told}>
-          {answer.trouble && <p>{answer.trouble}</p>}
+        <div ref={panel}>
+          {answer.error && <p>{answer.error}</p>}
           {answer.reasons.map((sentences, index) => (
             <section key={Object.keys(questions)[index]}>
               <h4>{Object.keys(questions)[index]}</h4>

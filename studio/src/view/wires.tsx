@@ -1,20 +1,20 @@
 /** The SVG overlay of messages between nodes. It is hidden from screen readers. */
 
-import { OWN, TOGETHER } from "../model/clients";
+import { INTERNAL_CLIENT, SHARED_BOX } from "../model/clients";
 import type { Cut } from "../model/faults";
-import { type Film, type Flight, placeOf } from "../model/film";
-import { type Ground, type Mark, type Point, placed } from "./ground";
+import { endpointKey, type Flight, type MessageAnimation } from "../model/messages";
+import { type Layout, type Mark, type Point, placed } from "./layout";
 
 /** The key of klamm's internal client. */
-const OURS = placeOf(null, OWN);
+const INTERNAL_KEY = endpointKey(null, INTERNAL_CLIENT);
 
 /** A quadratic curve: start, control point and end. */
 type Wire = [Point, Point, Point];
 
-function wire({ spots, lanes, width }: Ground, from: string, to: string): Wire | null {
+function wire({ spots, lanes, width }: Layout, from: string, to: string): Wire | null {
   // A client without a box is klamm's internal client, which is drawn at the end of the client row.
   const aside = { x: width - 12, top: 0, bottom: lanes[0]?.[0] ?? 0 };
-  const others = from === OURS || to === OURS ? aside : (spots.get(TOGETHER) ?? aside);
+  const others = from === INTERNAL_KEY || to === INTERNAL_KEY ? aside : (spots.get(SHARED_BOX) ?? aside);
   const spot = (name: string) => spots.get(name) ?? (name.startsWith("client") ? others : undefined);
   const [one, other] = [spot(from), spot(to)];
   if (!one || !other) return null;
@@ -47,8 +47,8 @@ const path = ([from, bend, to]: Wire) => `M${from.x} ${from.y} Q${bend.x} ${bend
 const STOP = 0.28;
 
 interface Props {
-  ground: Ground;
-  film: Film;
+  layout: Layout;
+  animation: MessageAnimation;
   /** The animation time. */
   at: number;
   cuts: Cut[];
@@ -58,25 +58,27 @@ interface Props {
 interface Sign extends Mark {
   key: string;
   kind: string;
-  way: Wire;
+  curve: Wire;
   shape: keyof typeof SIGNS;
 }
 
-export function Wires({ ground, film, at, cuts }: Props) {
+export function Wires({ layout, animation, at, cuts }: Props) {
   // Held and lost messages stay where they stopped.
-  const seen = film.flights.filter(({ leaves, arrives, fate }) => leaves <= at && (at < arrives || fate !== "arrives"));
+  const seen = animation.flights.filter(
+    ({ leaves, arrives, fate }) => leaves <= at && (at < arrives || fate !== "arrives"),
+  );
   const signs = [
-    ...cuts.flatMap((cut) => cutSign(ground, cut)),
-    ...stacked(seen).flatMap((flight) => message(ground, flight, at)),
+    ...cuts.flatMap((cut) => cutSign(layout, cut)),
+    ...stacked(seen).flatMap((flight) => message(layout, flight, at)),
   ];
-  const words = placed(ground, signs);
+  const words = placed(layout, signs);
   return (
     <svg class="wires" aria-hidden="true">
       {signs.map((sign) => {
         const beside = words.get(sign);
         return (
           <g key={sign.key} class={sign.kind}>
-            <path d={path(sign.way)} />
+            <path d={path(sign.curve)} />
             <g transform={`translate(${sign.at.x} ${sign.at.y})`}>
               <path class="sign" d={SIGNS[sign.shape]} />
               {beside && (
@@ -92,24 +94,24 @@ export function Wires({ ground, film, at, cuts }: Props) {
   );
 }
 
-function cutSign(ground: Ground, { from, to, one_way }: Cut): Sign[] {
-  const way = wire(ground, from, to);
-  if (!way) return [];
-  const at = along(way, 0.5);
-  const text = one_way ? (at.x < way[2].x ? "→" : "←") : "";
-  return [{ key: `${from} ${to}`, kind: "cut-link", way, at, shape: "cut", text }];
+function cutSign(layout: Layout, { from, to, one_way }: Cut): Sign[] {
+  const curve = wire(layout, from, to);
+  if (!curve) return [];
+  const at = along(curve, 0.5);
+  const text = one_way ? (at.x < curve[2].x ? "→" : "←") : "";
+  return [{ key: `${from} ${to}`, kind: "cut-link", curve, at, shape: "cut", text }];
 }
 
-function message(ground: Ground, flight: Flight, now: number): Sign[] {
+function message(layout: Layout, flight: Flight, now: number): Sign[] {
   const { from, to, api, says, fate, count, leaves, arrives } = flight;
-  const way = wire(ground, from, to);
-  if (!way) return [];
+  const curve = wire(layout, from, to);
+  if (!curve) return [];
   const part = Math.min(1, (now - leaves) / (arrives - leaves || 1));
-  const at = along(way, fate === "arrives" ? part : part * STOP);
+  const at = along(curve, fate === "arrives" ? part : part * STOP);
   const stopped = fate !== "arrives" && part === 1 ? fate : null;
   const text = [api, count > 1 && `×${count}`, stopped].filter(Boolean).join(" ");
   const shape = stopped ?? says;
-  return [{ key: `${from} ${to} ${api} ${says} ${leaves}`, kind: `message ${shape}`, way, at, shape, text }];
+  return [{ key: `${from} ${to} ${api} ${says} ${leaves}`, kind: `message ${shape}`, curve, at, shape, text }];
 }
 
 /** Merges held or lost messages that stopped at the same position. */

@@ -5,12 +5,12 @@
 
 import type { Message } from "../engine/moment";
 
-export interface Film {
+export interface MessageAnimation {
   flights: Flight[];
   /** The duration in animation milliseconds. */
   length: number;
   /** Keyframes that map animation time to cluster time. */
-  clock: { film: number; cluster: number }[];
+  clock: { animation: number; cluster: number }[];
 }
 
 /** Identical messages that travel together. */
@@ -27,23 +27,23 @@ export interface Flight {
 }
 
 /** The maximum duration, unless showing one message of each kind takes longer. */
-const LONG = 5000;
-const LONGEST = 8000;
+const TARGET_MS = 5000;
+const MAX_MS = 8000;
 
 /** The minimum flight time of a message, and the pause shown for 9 ms of cluster time. */
-const [FLIES, PAUSE] = [450, 60];
+const [FLIGHT_MS, PAUSE] = [450, 60];
 
 /** The maximum number of messages of each kind that are shown. */
 const REPEATS = 6;
 
 /** Returns the key of a message's sender or recipient in the diagram. */
-export const placeOf = (node: number | null, client: string | null): string =>
+export const endpointKey = (node: number | null, client: string | null): string =>
   node === null ? `client ${client ?? ""}` : `node ${node}`;
 
-export function film(messages: Message[]): Film {
+export function animation(messages: Message[]): MessageAnimation {
   for (let repeats = REPEATS; ; repeats -= 1) {
-    const made = record(seldom(messages, repeats));
-    if (made.length <= LONG || repeats === 1) return shortened(made);
+    const made = schedule(limitRepeats(messages, repeats));
+    if (made.length <= TARGET_MS || repeats === 1) return shortened(made);
   }
 }
 
@@ -53,7 +53,7 @@ const kind = ({ from, to, client, api, says, fate }: Message) => [from, to, clie
  * Keeps the first few messages of each kind, because heartbeats and empty fetches repeat
  * indefinitely.
  */
-function seldom(messages: Message[], repeats: number): Message[] {
+function limitRepeats(messages: Message[], repeats: number): Message[] {
   const seen = new Map<string, number>();
   return messages.filter((message) => {
     const count = (seen.get(kind(message)) ?? 0) + 1;
@@ -73,10 +73,10 @@ interface Event {
  * Schedules the messages in chronological order. Within one instant, a node sends only after it has
  * received, which shows causality even though no cluster time passes.
  */
-function record(messages: Message[]): Film {
+function schedule(messages: Message[]): MessageAnimation {
   const times = messages.map(() => ({ leaves: 0, arrives: 0 }));
   const received = new Map<string, number>();
-  const clock: Film["clock"] = [];
+  const clock: MessageAnimation["clock"] = [];
   let [now, earlier, latest] = [0, 0, 0];
   for (const { message, leaves, cluster } of inOrder(messages)) {
     const { from, to, client, fate } = messages[message] as Message;
@@ -86,19 +86,19 @@ function record(messages: Message[]): Film {
       now = cluster;
     }
     if (leaves) {
-      time.leaves = Math.max(earlier, received.get(placeOf(from, client)) ?? 0);
-      time.arrives = time.leaves + FLIES;
+      time.leaves = Math.max(earlier, received.get(endpointKey(from, client)) ?? 0);
+      time.arrives = time.leaves + FLIGHT_MS;
     } else {
-      time.arrives = Math.max(earlier, time.leaves + FLIES);
-      received.set(placeOf(to, client), time.arrives);
+      time.arrives = Math.max(earlier, time.leaves + FLIGHT_MS);
+      received.set(endpointKey(to, client), time.arrives);
     }
-    const film = leaves ? time.leaves : time.arrives;
-    latest = Math.max(latest, film);
-    clock.push({ film, cluster });
+    const animation = leaves ? time.leaves : time.arrives;
+    latest = Math.max(latest, animation);
+    clock.push({ animation, cluster });
     if (fate !== "arrives") latest = Math.max(latest, time.arrives);
   }
-  clock.sort((one, other) => one.film - other.film || one.cluster - other.cluster);
-  return { flights: together(messages, times), length: latest, clock };
+  clock.sort((one, other) => one.animation - other.animation || one.cluster - other.cluster);
+  return { flights: mergeFlights(messages, times), length: latest, clock };
 }
 
 /** Sorts the events. Messages sent at an earlier instant arrive before new ones leave. */
@@ -107,14 +107,14 @@ function inOrder(messages: Message[]): Event[] {
     { message, leaves: true, cluster: sent_ms },
     ...(arrives_ms === null ? [] : [{ message, leaves: false, cluster: arrives_ms }]),
   ]);
-  const isOld = ({ message, leaves, cluster }: Event) => !leaves && cluster > (messages[message]?.sent_ms ?? 0);
+  const isStale = ({ message, leaves, cluster }: Event) => !leaves && cluster > (messages[message]?.sent_ms ?? 0);
   return events.sort(
     (one, other) =>
-      one.cluster - other.cluster || Number(isOld(other)) - Number(isOld(one)) || one.message - other.message,
+      one.cluster - other.cluster || Number(isStale(other)) - Number(isStale(one)) || one.message - other.message,
   );
 }
 
-function together(messages: Message[], times: { leaves: number; arrives: number }[]): Flight[] {
+function mergeFlights(messages: Message[], times: { leaves: number; arrives: number }[]): Flight[] {
   const flights = new Map<string, Flight>();
   for (const [index, message] of messages.entries()) {
     const { leaves, arrives } = times[index] ?? { leaves: 0, arrives: 0 };
@@ -126,8 +126,8 @@ function together(messages: Message[], times: { leaves: number; arrives: number 
     }
     const { from, to, client, api, says, fate } = message;
     flights.set(key, {
-      from: placeOf(from, client),
-      to: placeOf(to, client),
+      from: endpointKey(from, client),
+      to: endpointKey(to, client),
       api,
       says,
       fate,
@@ -139,26 +139,26 @@ function together(messages: Message[], times: { leaves: number; arrives: number 
   return [...flights.values()];
 }
 
-function shortened(made: Film): Film {
-  const by = Math.min(1, LONGEST / (made.length || 1));
+function shortened(made: MessageAnimation): MessageAnimation {
+  const by = Math.min(1, MAX_MS / (made.length || 1));
   return {
     flights: made.flights.map((flight) => ({ ...flight, leaves: flight.leaves * by, arrives: flight.arrives * by })),
     length: made.length * by,
-    clock: made.clock.map(({ film, cluster }) => ({ film: film * by, cluster })),
+    clock: made.clock.map(({ animation, cluster }) => ({ animation: animation * by, cluster })),
   };
 }
 
 /** Converts animation time to cluster time. */
-export function clusterTime({ clock }: Film, at: number): number {
-  const next = clock.findIndex(({ film }) => film >= at);
+export function clusterTime({ clock }: MessageAnimation, at: number): number {
+  const next = clock.findIndex(({ animation }) => animation >= at);
   const [from, to] = [clock[next - 1], clock[next] ?? clock.at(-1)];
   if (!to) return 0;
-  if (!from || to.film === from.film) return to.cluster;
-  return from.cluster + ((at - from.film) / (to.film - from.film)) * (to.cluster - from.cluster);
+  if (!from || to.animation === from.animation) return to.cluster;
+  return from.cluster + ((at - from.animation) / (to.animation - from.animation)) * (to.cluster - from.cluster);
 }
 
 /** A summary of the messages of one kind, for the message list. */
-export interface Talk {
+export interface MessageSummary {
   from: string;
   to: string;
   api: string;
@@ -169,8 +169,8 @@ export interface Talk {
 }
 
 /** Counts the messages of each kind, in order of first occurrence. */
-export function talks(messages: Message[]): Talk[] {
-  const found = new Map<string, Talk>();
+export function summarize(messages: Message[]): MessageSummary[] {
+  const found = new Map<string, MessageSummary>();
   for (const message of messages) {
     const known = found.get(kind(message));
     if (known) {
@@ -179,8 +179,8 @@ export function talks(messages: Message[]): Talk[] {
     }
     const { from, to, client, api, says, fate, sent_ms: first_ms } = message;
     found.set(kind(message), {
-      from: placeOf(from, client),
-      to: placeOf(to, client),
+      from: endpointKey(from, client),
+      to: endpointKey(to, client),
       api,
       says,
       fate,

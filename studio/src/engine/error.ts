@@ -1,10 +1,10 @@
-import type { Mistake } from "../model/report";
+import type { Diagnostic } from "../model/report";
 
 /** A rejected action, with the scenario's diagnostics if there are any. */
-export class Refused extends Error {
+export class RejectedError extends Error {
   constructor(
     message: string,
-    readonly mistakes: Mistake[] = [],
+    readonly mistakes: Diagnostic[] = [],
   ) {
     super(message);
   }

@@ -4,17 +4,17 @@ import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Message } from "../engine/moment";
 import type { Cut } from "../model/faults";
-import { clusterTime, type Film, type Talk, talks } from "../model/film";
+import { clusterTime, type MessageAnimation, type MessageSummary, summarize } from "../model/messages";
 import { time } from "../model/report";
-import { useGround } from "./ground";
+import { useLayout } from "./layout";
 import { Wires } from "./wires";
 
-const isCalm = matchMedia("(prefers-reduced-motion: reduce)");
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 interface Props {
   /** The element that the animation covers. */
   place: RefObject<HTMLElement | null>;
-  film: Film;
+  animation: MessageAnimation;
   /** Null while loading. */
   messages: Message[] | null;
   /** The display name of each node and client. */
@@ -25,39 +25,39 @@ interface Props {
   begins: boolean;
 }
 
-export function Messages({ place, film, messages, names, cuts, speed, begins }: Props) {
-  const [at, setAt] = useState(film.length);
+export function Messages({ place, animation, messages, names, cuts, speed, begins }: Props) {
+  const [at, setAt] = useState(animation.length);
   const [plays, setPlays] = useState(false);
-  const ground = useGround(place, film);
+  const layout = useLayout(place, animation);
   useLayoutEffect(() => {
-    const moves = begins && !isCalm.matches;
-    setAt(moves ? 0 : film.length);
+    const moves = begins && !reducedMotion.matches;
+    setAt(moves ? 0 : animation.length);
     setPlays(moves);
-  }, [film, begins]);
+  }, [animation, begins]);
   useEffect(() => {
     if (!plays) return;
     let before = performance.now();
     let frame = requestAnimationFrame(function show(now) {
       const passed = (now - before) * speed;
       before = now;
-      setAt((at) => Math.min(film.length, at + passed));
+      setAt((at) => Math.min(animation.length, at + passed));
       frame = requestAnimationFrame(show);
     });
     return () => cancelAnimationFrame(frame);
-  }, [plays, film, speed]);
+  }, [plays, animation, speed]);
   useEffect(() => {
-    if (at >= film.length) setPlays(false);
-  }, [at, film]);
+    if (at >= animation.length) setPlays(false);
+  }, [at, animation]);
   return (
     <>
-      <Wires ground={ground} film={film} at={at} cuts={cuts} />
+      <Wires layout={layout} animation={animation} at={at} cuts={cuts} />
       <div class="film">
-        {film.length > 0 && (
+        {animation.length > 0 && (
           <>
             <button
               type="button"
               onClick={() => {
-                if (at >= film.length) setAt(0);
+                if (at >= animation.length) setAt(0);
                 setPlays(!plays);
               }}
             >
@@ -66,17 +66,17 @@ export function Messages({ place, film, messages, names, cuts, speed, begins }: 
             <input
               type="range"
               aria-label="Time within the step"
-              aria-valuetext={time(clusterTime(film, at))}
+              aria-valuetext={time(clusterTime(animation, at))}
               min="0"
-              max={film.length}
-              step={film.length / 100}
+              max={animation.length}
+              step={animation.length / 100}
               value={at}
               onInput={(event) => {
                 setPlays(false);
                 setAt(Number(event.currentTarget.value));
               }}
             />
-            <output>{time(clusterTime(film, at))}</output>
+            <output>{time(clusterTime(animation, at))}</output>
           </>
         )}
         <List messages={messages} names={names} />
@@ -86,8 +86,8 @@ export function Messages({ place, film, messages, names, cuts, speed, begins }: 
 }
 
 function List({ messages, names }: Pick<Props, "messages" | "names">) {
-  const [isOpen, setOpen] = useState(isCalm.matches);
-  const all = useMemo(() => (isOpen ? talks(messages ?? []) : []), [isOpen, messages]);
+  const [isOpen, setOpen] = useState(reducedMotion.matches);
+  const all = useMemo(() => (isOpen ? summarize(messages ?? []) : []), [isOpen, messages]);
   if (!messages) return null;
   if (!messages.length) return <small>No messages.</small>;
   return (
@@ -96,7 +96,7 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
       <ol class="talks">
         {all.map((talk) => (
           <li key={`${talk.from} ${talk.to} ${talk.api} ${talk.says} ${talk.fate}`} class={talk.fate}>
-            <small>{time(talk.first_ms)}</small> {inWords(talk, names)}
+            <small>{time(talk.first_ms)}</small> {describe(talk, names)}
           </li>
         ))}
       </ol>
@@ -106,7 +106,7 @@ function List({ messages, names }: Pick<Props, "messages" | "names">) {
 
 const SAYS = { request: "request", answer: "response", failure: "broken connection" };
 
-function inWords({ from, to, api, says, fate, count }: Talk, names: Props["names"]): string {
+function describe({ from, to, api, says, fate, count }: MessageSummary, names: Props["names"]): string {
   const name = (place: string) => names.get(place) ?? place;
   const times = count > 1 ? `, ${count} times` : "";
   return `${name(from)} → ${name(to)}: ${api} ${SAYS[says]}${times}${fate === "arrives" ? "" : `, ${fate}`}`;

@@ -13,7 +13,7 @@ interface Spot {
 /** The top and bottom of an empty horizontal band. */
 type Lane = [number, number];
 
-export interface Ground {
+export interface Layout {
   spots: Map<string, Spot>;
   lanes: Lane[];
   width: number;
@@ -27,8 +27,8 @@ export interface Point {
 }
 
 /** Measures the elements that have a `data-place` attribute, and the gaps between them. */
-export function useGround(place: RefObject<HTMLElement | null>, shown: unknown): Ground {
-  const [ground, setGround] = useState<Ground>({ spots: new Map(), lanes: [], width: 0, line: 0 });
+export function useLayout(place: RefObject<HTMLElement | null>, shown: unknown): Layout {
+  const [layout, setLayout] = useState<Layout>({ spots: new Map(), lanes: [], width: 0, line: 0 });
   useLayoutEffect(() => {
     const all = place.current;
     if (!all) return;
@@ -41,14 +41,14 @@ export function useGround(place: RefObject<HTMLElement | null>, shown: unknown):
       });
       const line = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
       const spots = new Map(found);
-      setGround({ spots, lanes: lanes([...spots.values()], line), width: origin.width, line });
+      setLayout({ spots, lanes: lanes([...spots.values()], line), width: origin.width, line });
     };
     measure();
     const observer = new ResizeObserver(measure);
     observer.observe(all);
     return () => observer.disconnect();
   }, [place, shown]);
-  return ground;
+  return layout;
 }
 
 /** Returns the gaps between rows of boxes that fit a line of text. */
@@ -75,7 +75,7 @@ const GAP = 10;
  * Returns each label's offset from its symbol: on the side with more space, and never over a box.
  * Identical labels that would overlap are drawn once.
  */
-export function placed<M extends Mark>({ lanes, width, line }: Ground, marks: M[]): Map<M, Point> {
+export function placed<M extends Mark>({ lanes, width, line }: Layout, marks: M[]): Map<M, Point> {
   const found = new Map<M, Point>();
   const taken: { from: number; to: number; y: number; text: string }[] = [];
   const inner = ({ at }: M) => Math.abs(at.x - width / 2);

@@ -1,39 +1,39 @@
 /** Shows another branch at the same time, and the differences from the current one. */
 
-import { differences, type Beside as Other } from "../model/beside";
-import { remembered } from "../model/memory";
+import type { Studio } from "../model/branches";
+import { differences, type Comparison as Other } from "../model/compare";
+import { withLastKnownLogs } from "../model/last_known";
 import { type State, time } from "../model/report";
-import type { Studio } from "../model/ways";
-import { Picture } from "./picture";
+import { PartitionView } from "./partition";
 
 interface Props {
   studio: Studio;
   state: State;
   other: Other;
-  onChoose: (way: number) => void;
+  onChoose: (branch: number) => void;
 }
 
 /** The maximum number of partitions drawn, and of records in each. */
-const [MOST, SLOTS] = [3, 12];
+const [MAX_PARTITIONS, SLOTS] = [3, 12];
 
-export function Beside({ studio, state, other, onChoose }: Props) {
-  const there = remembered(other.run, other.at);
+export function Comparison({ studio, state, other, onChoose }: Props) {
+  const there = withLastKnownLogs(other.run, other.at);
   const row = other.run.steps[other.at];
   if (!there || !row) return null;
   const found = differences(state, there);
   const others = there.partitions.filter(({ name }) => found.some(({ what }) => what.startsWith(`${name}: `)));
-  const way = `Branch ${other.way + 1}`;
+  const branch = `Branch ${other.branch + 1}`;
   return (
     <section class="beside" aria-labelledby="beside-title">
       <h3 id="beside-title">
-        {way} at the same time <small>{time(row.at_ms)}, after</small> <code>{row.text}</code>
+        {branch} at the same time <small>{time(row.at_ms)}, after</small> <code>{row.text}</code>
       </h3>
-      {studio.ways.length > 2 && (
+      {studio.branches.length > 2 && (
         <label>
           Compare with{" "}
-          <select value={other.way} onChange={(event) => onChoose(Number(event.currentTarget.value))}>
-            {studio.ways.map((_, index) =>
-              index === studio.way ? null : (
+          <select value={other.branch} onChange={(event) => onChoose(Number(event.currentTarget.value))}>
+            {studio.branches.map((_, index) =>
+              index === studio.branch ? null : (
                 <option key={index} value={index}>
                   branch {index + 1}
                 </option>
@@ -49,8 +49,8 @@ export function Beside({ studio, state, other, onChoose }: Props) {
           <thead>
             <tr>
               <th scope="col">Property</th>
-              <th scope="col">Branch {studio.way + 1} (current)</th>
-              <th scope="col">{way}</th>
+              <th scope="col">Branch {studio.branch + 1} (current)</th>
+              <th scope="col">{branch}</th>
             </tr>
           </thead>
           <tbody>
@@ -64,8 +64,8 @@ export function Beside({ studio, state, other, onChoose }: Props) {
           </tbody>
         </table>
       )}
-      {others.slice(0, MOST).map((partition) => (
-        <Picture
+      {others.slice(0, MAX_PARTITIONS).map((partition) => (
+        <PartitionView
           key={partition.name}
           partition={partition}
           before={state.partitions.find(({ name }) => name === partition.name)}

@@ -1,11 +1,11 @@
 /** Finished runs that were produced elsewhere and cannot be continued. */
 
+import { begin, type Studio } from "../model/branches";
 import type { Reports } from "../model/report";
-import { begin, type Studio } from "../model/ways";
-import { type Moment, type Reasons, UNKNOWN } from "./moment";
+import { type Explanation, type Moment, UNKNOWN } from "./moment";
 import type { Source } from "./source";
 
-class Over implements Source {
+class FinishedRun implements Source {
   readonly isText = false;
 
   async act(): Promise<Studio> {
@@ -16,7 +16,7 @@ class Over implements Source {
     return UNKNOWN;
   }
 
-  async why(): Promise<Reasons[]> {
+  async why(): Promise<Explanation[]> {
     throw new Error("Explanations are not available for a finished run. Open its scenario to get them.");
   }
 }
@@ -25,5 +25,10 @@ class Over implements Source {
 export function over(reports: Reports): Studio {
   const failed = reports.runs.findIndex(({ held }) => !held);
   const name = reports.runs.length === 1 ? reports.runs[0]?.id : "scenario runs";
-  return begin({ source: new Over(), name }, { text: "", reports }, Math.max(0, failed), Number.MAX_SAFE_INTEGER);
+  return begin(
+    { source: new FinishedRun(), name },
+    { text: "", reports },
+    Math.max(0, failed),
+    Number.MAX_SAFE_INTEGER,
+  );
 }

@@ -4,7 +4,7 @@ const DONE = "klamm.course.done";
 const OPEN = "klamm.course.open";
 
 /** Returns `otherwise` if `task` throws. The course must work when the browser blocks storage. */
-function trying<T>(task: () => T, otherwise: T): T {
+function tryOr<T>(task: () => T, otherwise: T): T {
   try {
     return task();
   } catch {
@@ -13,25 +13,25 @@ function trying<T>(task: () => T, otherwise: T): T {
 }
 
 export function done(): ReadonlySet<string> {
-  return trying(() => new Set<string>(JSON.parse(localStorage.getItem(DONE) ?? "[]")), new Set<string>());
+  return tryOr(() => new Set<string>(JSON.parse(localStorage.getItem(DONE) ?? "[]")), new Set<string>());
 }
 
-export function keepDone(all: ReadonlySet<string>): void {
-  trying(() => localStorage.setItem(DONE, JSON.stringify([...all])), undefined);
+export function saveDone(all: ReadonlySet<string>): void {
+  tryOr(() => localStorage.setItem(DONE, JSON.stringify([...all])), undefined);
 }
 
 /** Returns the open chapter, "" for the table of contents, or null if the course is closed. */
 export function open(): string | null {
-  const closed = trying(() => document.getElementById("start")?.textContent?.trim() !== "null", true);
+  const closed = tryOr(() => document.getElementById("start")?.textContent?.trim() !== "null", true);
   // A link to a lesson shows only the lesson. A reload restores the previous state.
-  const here = trying(() => sessionStorage.getItem(OPEN), null);
-  const last = location.hash || closed ? null : trying(() => localStorage.getItem(OPEN), null);
+  const here = tryOr(() => sessionStorage.getItem(OPEN), null);
+  const last = location.hash || closed ? null : tryOr(() => localStorage.getItem(OPEN), null);
   const name = here ?? last ?? (location.hash || closed ? "-" : "");
   return name === "-" ? null : name;
 }
 
-export function keepOpen(name: string | null): void {
-  trying(() => {
+export function saveOpen(name: string | null): void {
+  tryOr(() => {
     sessionStorage.setItem(OPEN, name ?? "-");
     localStorage.setItem(OPEN, name ?? "-");
   }, undefined);

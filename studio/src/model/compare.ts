@@ -1,28 +1,28 @@
 /** Compares two branches at the same simulated time. */
 
-import { controllerWords, type Log, list, type Partition, type Run, type State } from "./report";
-import type { Studio } from "./ways";
+import type { Studio } from "./branches";
+import { controllerStatus, type Log, list, type Partition, type Run, type State } from "./report";
 
 /** The position of another branch at the selected time. */
-export interface Beside {
-  way: number;
+export interface Comparison {
+  branch: number;
   run: Run;
   at: number;
 }
 
 /** Returns the branch to compare with the current one, or null if they have not diverged yet. */
-export function beside(studio: Studio, chosen: number | null): Beside | null {
-  const { ways, way, run: index, at } = studio;
-  const others = ways.map((_, other) => other).filter((other) => other !== way);
-  const left = ways[way]?.from?.way ?? ways.findLastIndex(({ from }) => from?.way === way);
+export function beside(studio: Studio, chosen: number | null): Comparison | null {
+  const { branches, branch, run: index, at } = studio;
+  const others = branches.map((_, other) => other).filter((other) => other !== branch);
+  const left = branches[branch]?.from?.branch ?? branches.findLastIndex(({ from }) => from?.branch === branch);
   const other = [chosen, left, others.at(-1)].find((one) => one != null && others.includes(one));
-  const [here, there] = [ways[way]?.reports.runs[index], ways[other ?? -1]?.reports.runs[index]];
+  const [here, there] = [branches[branch]?.reports.runs[index], branches[other ?? -1]?.reports.runs[index]];
   if (other == null || !here || !there) return null;
   const parts = here.steps.findIndex(({ text }, step) => text !== there.steps[step]?.text);
   const now = here.steps[at]?.at_ms ?? 0;
   if (parts < 0 || at < parts) return null;
   const reached = there.steps.findLastIndex(({ at_ms }) => at_ms <= now);
-  return { way: other, run: there, at: Math.max(reached, parts - 1, 0) };
+  return { branch: other, run: there, at: Math.max(reached, parts - 1, 0) };
 }
 
 export interface Difference {
@@ -43,7 +43,7 @@ export function differences(here: State, there: State): Difference[] {
 function facts({ brokers, controllers, partitions }: State): Map<string, string> {
   return new Map([
     ...brokers.map(({ id, words }): [string, string] => [`Broker ${id}`, words]),
-    ...controllers.map((controller): [string, string] => [`Controller ${controller.id}`, controllerWords(controller)]),
+    ...controllers.map((controller): [string, string] => [`Controller ${controller.id}`, controllerStatus(controller)]),
     ...partitions.flatMap(ofPartition),
   ]);
 }

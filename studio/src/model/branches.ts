@@ -3,12 +3,12 @@
 import type { Source } from "../engine/source";
 import type { Reports, Run } from "./report";
 
-export interface Way {
+export interface Branch {
   /** The scenario that was run. For a recording, only the steps after the branch point. */
   text: string;
   reports: Reports;
   /** The parent branch and the last common step. */
-  from: { way: number; at: number } | null;
+  from: { branch: number; at: number } | null;
   /** The last step in common with the recording. */
   left?: number;
 }
@@ -27,51 +27,55 @@ export interface Subject {
 }
 
 export interface Studio extends Subject {
-  ways: Way[];
+  branches: Branch[];
   /** The selected branch, run and step. */
-  way: number;
+  branch: number;
   run: number;
   at: number;
 }
 
-type Played = Omit<Way, "from">;
+type Played = Omit<Branch, "from">;
 
-export function begin(subject: Subject, way: Played, run = 0, at = 0): Studio {
-  const shown = Math.min(run, way.reports.runs.length - 1);
-  return within({ ...subject, ways: [{ ...way, from: null }], way: 0, run: shown, at });
+export function begin(subject: Subject, branch: Played, run = 0, at = 0): Studio {
+  const shown = Math.min(run, branch.reports.runs.length - 1);
+  return clampSelection({ ...subject, branches: [{ ...branch, from: null }], branch: 0, run: shown, at });
 }
 
 /** Returns the selected branch and run. */
-export function shown({ ways, way, run }: Studio): { way: Way; run: Run } {
-  const found = { way: ways[way], run: ways[way]?.reports.runs[run] };
-  if (!found.way || !found.run) throw new Error("No run to display.");
-  return { way: found.way, run: found.run };
+export function shown({ branches, branch, run }: Studio): { branch: Branch; run: Run } {
+  const found = { branch: branches[branch], run: branches[branch]?.reports.runs[run] };
+  if (!found.branch || !found.run) throw new Error("No run to display.");
+  return { branch: found.branch, run: found.run };
 }
 
 /**
  * Returns the state after an action at the selected step, extending the branch or starting a new
  * one.
  */
-export function goOn(studio: Studio, played: Played): Studio {
-  const { ways, way, at } = studio;
+export function applyAction(studio: Studio, played: Played): Studio {
+  const { branches, branch, at } = studio;
   const steps = (played.reports.runs[studio.run] ?? played.reports.runs[0])?.steps.length ?? 1;
   const next = { ...studio, at: steps - 1 };
   // Lessons and recordings are never modified.
-  const isKept = way === 0 && (Boolean(studio.file) || !studio.source.isText);
+  const isKept = branch === 0 && (Boolean(studio.file) || !studio.source.isText);
   if (at === steps - 2 && isEnd(studio) && !isKept) {
-    const from = ways[way]?.from ?? null;
-    return within({ ...next, ways: ways.with(way, { ...played, from }) });
+    const from = branches[branch]?.from ?? null;
+    return clampSelection({ ...next, branches: branches.with(branch, { ...played, from }) });
   }
-  return within({ ...next, ways: [...ways, { ...played, from: { way, at } }], way: ways.length });
+  return clampSelection({
+    ...next,
+    branches: [...branches, { ...played, from: { branch, at } }],
+    branch: branches.length,
+  });
 }
 
-function isEnd({ ways, way, run, at }: Studio): boolean {
-  return at === (ways[way]?.reports.runs[run]?.steps.length ?? 0) - 1;
+function isEnd({ branches, branch, run, at }: Studio): boolean {
+  return at === (branches[branch]?.reports.runs[run]?.steps.length ?? 0) - 1;
 }
 
 /** Clamps the selected run and step to valid indices. */
-export function within(studio: Studio): Studio {
-  const runs = studio.ways[studio.way]?.reports.runs ?? [];
+export function clampSelection(studio: Studio): Studio {
+  const runs = studio.branches[studio.branch]?.reports.runs ?? [];
   const run = Math.max(0, Math.min(studio.run, runs.length - 1));
   const last = (runs[run]?.steps.length ?? 1) - 1;
   return { ...studio, run, at: Math.max(0, Math.min(studio.at, last)) };

@@ -1,11 +1,11 @@
 /** The timeline: one row of steps and markers per branch, and the playback controls. */
 
 import { useEffect } from "preact/hooks";
-import type { Beside } from "../model/beside";
+import type { Studio } from "../model/branches";
+import type { Comparison } from "../model/compare";
 import { MARKS, marks } from "../model/marks";
 import { beginning } from "../model/prose";
 import { time } from "../model/report";
-import type { Studio } from "../model/ways";
 
 interface Props {
   studio: Studio;
@@ -14,7 +14,7 @@ interface Props {
   pace: number | null;
   speed: number;
   /** The compared branch at the same time. */
-  other: Beside | null;
+  other: Comparison | null;
   /** Whether future steps are hidden. */
   hidden: boolean;
   onPlay: (plays: boolean) => void;
@@ -23,10 +23,10 @@ interface Props {
   onNext: () => void;
   /** Jumps to the next step with a marker. Null if there is none. */
   onDecision: (() => void) | null;
-  onShow: (to: Partial<Pick<Studio, "way" | "at">>) => void;
+  onShow: (to: Partial<Pick<Studio, "branch" | "at">>) => void;
 }
 
-export function Bar({
+export function Timeline({
   studio,
   plays,
   pace,
@@ -40,8 +40,8 @@ export function Bar({
   onDecision,
   onShow,
 }: Props) {
-  const { ways, way, run, at } = studio;
-  const steps = ways[way]?.reports.runs[run]?.steps ?? [];
+  const { branches, branch, run, at } = studio;
+  const steps = branches[branch]?.reports.runs[run]?.steps ?? [];
   const isLast = at >= steps.length - 1;
   useEffect(() => {
     if (!plays) return;
@@ -50,7 +50,7 @@ export function Bar({
     const timer = window.setTimeout(onNext, pace / speed);
     return () => window.clearTimeout(timer);
   }, [plays, isLast, pace, speed, onPlay, onNext]);
-  const longest = Math.max(...ways.map(({ reports }) => reports.runs[run]?.steps.length ?? 0));
+  const longest = Math.max(...branches.map(({ reports }) => reports.runs[run]?.steps.length ?? 0));
   return (
     <section class="time" aria-label="Timeline">
       <div class="moves">
@@ -105,7 +105,7 @@ export function Bar({
         </span>
       </div>
       <div class="ways" style={{ "--steps": longest }}>
-        {ways.map(({ reports, from }, index) => (
+        {branches.map(({ reports, from }, index) => (
           <section key={index} class="way" aria-label={`Branch ${index + 1}`}>
             {from && (
               <span class="leaves" aria-hidden="true" style={{ gridColumn: from.at + 1 }}>
@@ -119,23 +119,23 @@ export function Bar({
               const all = reports.runs[run];
               const text = hidden && all && row.kind === "note" ? beginning(all, step, at) : row.text;
               const words = [text, ...found.map((mark) => MARKS[mark].words)].join("; ");
-              const isShown = index === way && step === at;
-              const past = index === way && step < at ? "past" : "";
-              const isBeside = index === other?.way && step === other.at;
+              const isShown = index === branch && step === at;
+              const past = index === branch && step < at ? "past" : "";
+              const isCompared = index === other?.branch && step === other.at;
               // Each branch has one tab stop: the step at the selected time, or its first step.
               const first = from ? from.at + 1 : 0;
-              const isStop = isShown || isBeside || (index !== way && index !== other?.way && step === first);
+              const isStop = isShown || isCompared || (index !== branch && index !== other?.branch && step === first);
               return (
                 <button
                   key={step}
                   type="button"
-                  class={`${row.kind} ${found[0] ?? ""} ${past} ${isBeside ? "same" : ""}`}
+                  class={`${row.kind} ${found[0] ?? ""} ${past} ${isCompared ? "same" : ""}`}
                   style={{ gridColumn: step + 1 }}
                   tabIndex={isStop ? 0 : -1}
                   title={`${time(row.at_ms)} ${words}`}
-                  aria-label={`Step ${step + 1}: ${words}${isBeside ? "; at the selected time" : ""}`}
+                  aria-label={`Step ${step + 1}: ${words}${isCompared ? "; at the selected time" : ""}`}
                   aria-current={isShown ? "step" : undefined}
-                  onClick={() => onShow({ way: index, at: step })}
+                  onClick={() => onShow({ branch: index, at: step })}
                 >
                   {found[0] ? MARKS[found[0]].sign : ""}
                 </button>

@@ -5,7 +5,7 @@ import type { Log, Run, State } from "./report";
 /**
  * Returns the state after a step, with the last known log for each replica whose broker is down.
  */
-export function remembered(run: Run, at: number): State | undefined {
+export function withLastKnownLogs(run: Run, at: number): State | undefined {
   const state = run.steps[at]?.state;
   if (!state) return undefined;
   const seen = new Map<string, Log>();

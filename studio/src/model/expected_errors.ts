@@ -16,10 +16,10 @@ export async function played(
 ): Promise<{ text: string; reports: Reports }> {
   let reports = await play(text);
   // Each iteration adds an annotation, so the loop terminates.
-  for (let better = mended(text, reports.runs[index]); better && better !== text; ) {
-    text = better;
+  for (let annotated = withExpectedErrors(text, reports.runs[index]); annotated && annotated !== text; ) {
+    text = annotated;
     reports = await play(text);
-    better = mended(text, reports.runs[index]);
+    annotated = withExpectedErrors(text, reports.runs[index]);
   }
   const failure = reports.runs[index]?.steps.at(-1)?.failures[0];
   if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, got ${failure.actual}`);
@@ -27,23 +27,23 @@ export async function played(
 }
 
 /** Returns the annotated scenario, or null if the run passed or failed for another reason. */
-export function mended(text: string, run: Run | undefined): string | null {
+export function withExpectedErrors(text: string, run: Run | undefined): string | null {
   const last = run?.steps.at(-1);
   if (!last || last.held) return null;
   const lines = text.trimEnd().split("\n");
-  const say = (line: number, what: string, instead: RegExp) => {
+  const annotate = (line: number, what: string, instead: RegExp) => {
     const old = lines[line - 1];
     if (old === undefined) return false;
     lines[line - 1] = `${old.replace(instead, "")} ${what}`;
     return true;
   };
-  const isMended = last.failures.every((failure) => {
+  const isAnnotated = last.failures.every((failure) => {
     const inert = failure.what.match(/^fault .* of line (\d+)$/s)?.[1];
-    if (inert) return say(Number(inert), "may-not-fire=#true", / may-not-fire=\S+/);
+    if (inert) return annotate(Number(inert), "may-not-fire=#true", / may-not-fire=\S+/);
     const error = errorOf(failure);
-    return error !== undefined && last.line === lines.length && say(last.line, `error=${error}`, / error=\S+/);
+    return error !== undefined && last.line === lines.length && annotate(last.line, `error=${error}`, / error=\S+/);
   });
-  return isMended ? `${lines.join("\n")}\n` : null;
+  return isAnnotated ? `${lines.join("\n")}\n` : null;
 }
 
 function errorOf({ expected, actual }: Failure): string | undefined {

@@ -4,29 +4,29 @@ import assert from "node:assert/strict";
 import { chromium } from "playwright-core";
 
 // The test build of the engine is slow, and the machine may be busy.
-const PATIENCE = 90_000;
+const TIMEOUT_MS = 90_000;
 
 // Runs `use` with a browser. The last line of output starts with OK, or reports the failure. A
 // request to any URL that does not match `allowed_urls` fails the test.
-export async function browse(executablePath, may_ask, use) {
-  const troubles = [];
+export async function browse(executablePath, allowed_urls, use) {
+  const errors = [];
   // Chromium's sandbox needs privileges that containers rarely grant, and the page is trusted.
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
   const open = async address => {
     const page = await browser.newPage();
-    page.setDefaultTimeout(PATIENCE);
-    page.on("pageerror", error => troubles.push(`error: ${error}`));
-    page.on("console", message => message.type() === "error" && troubles.push(`console: ${message.text()}`));
-    page.on("request", request => may_ask.test(request.url()) || troubles.push(`unexpected request to ${request.url()}`));
+    page.setDefaultTimeout(TIMEOUT_MS);
+    page.on("pageerror", error => errors.push(`error: ${error}`));
+    page.on("console", message => message.type() === "error" && errors.push(`console: ${message.text()}`));
+    page.on("request", request => allowed_urls.test(request.url()) || errors.push(`unexpected request to ${request.url()}`));
     await page.goto(address);
     return page;
   };
   try {
-    await use(open, troubles);
-    assert.deepEqual(troubles, []);
+    await use(open, errors);
+    assert.deepEqual(errors, []);
     console.log("OK");
   } catch (error) {
-    console.log(`FAILED ${error.stack ?? error} ${troubles.join("\n")}`);
+    console.log(`FAILED ${error.stack ?? error} ${errors.join("\n")}`);
     process.exitCode = 1;
   } finally {
     await browser.close();
@@ -56,21 +56,21 @@ export async function failure(page) {
 
 // Plays a step's messages at phone, laptop and projector widths. Checks that no label overlaps a
 // box or another label.
-export async function reads_messages(page) {
+export async function labels_do_not_overlap(page) {
   const before = page.viewportSize();
-  const film = page.getByRole("slider", { name: "Time within the step" });
+  const slider = page.getByRole("slider", { name: "Time within the step" });
   let read = 0;
   for (const width of [390, 1280, 1920]) {
     await page.setViewportSize({ width, height: 900 });
-    await film.press("Home");
+    await slider.press("Home");
     for (let moment = 0; moment <= 10; moment += 1) {
       // Rendering lags slightly behind the input.
       const deadline = Date.now() + 5000;
-      let seen = await page.evaluate(words);
-      while (seen.covered.length && Date.now() < deadline) seen = await page.evaluate(words);
+      let seen = await page.evaluate(inspect_labels);
+      while (seen.covered.length && Date.now() < deadline) seen = await page.evaluate(inspect_labels);
       assert.deepEqual(seen.covered, [], `${width} pixels, moment ${moment}`);
       read += seen.count;
-      await film.press("PageUp");
+      await slider.press("PageUp");
     }
   }
   assert.ok(read > 0, "no message has a label");
@@ -78,7 +78,7 @@ export async function reads_messages(page) {
 }
 
 // Runs in the browser. Returns the number of labels, and those that are obscured.
-function words() {
+function inspect_labels() {
   const boxes = selector => [...document.querySelectorAll(selector)].map(one => ({ name: one.textContent, box: one.getBoundingClientRect() }));
   const meet = (one, other) =>
     one.left < other.right - 1 && other.left < one.right - 1 && one.top < other.bottom - 1 && other.top < one.bottom - 1;

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { list, type Partition, type Replica, type State } from "../model/report";
-import type { Desk } from "../studio";
+import type { Store } from "../studio";
 import { Lane, type Scale } from "./lane";
 import { Records } from "./records";
 import { about, Why } from "./why";
@@ -14,10 +14,10 @@ interface Props {
   state: State;
   slots: number;
   /** Explains the partition's state, if explanations are available. */
-  why?: Desk["why"];
+  why?: Store["why"];
 }
 
-export function Picture({ partition, before, state, slots, why }: Props) {
+export function PartitionView({ partition, before, state, slots, why }: Props) {
   const [pages, setPages] = useState(0);
   const changed = (is: boolean) => (before && is ? "changed" : "");
   const ends = [...partition.replicas, ...(before?.replicas ?? [])].map(({ log }) => log?.end ?? 0);
@@ -25,7 +25,7 @@ export function Picture({ partition, before, state, slots, why }: Props) {
   const start = starts.length ? Math.min(...starts) : 0;
   const from = Math.max(start, Math.max(...ends, 0) - slots * (pages + 1));
   // For a long log, the engine may report only the latest records.
-  const told = Math.min(...partition.replicas.flatMap(({ log }) => log?.records[0]?.offset ?? []));
+  const firstReported = Math.min(...partition.replicas.flatMap(({ log }) => log?.records[0]?.offset ?? []));
   const scale: Scale = { from, slots };
   return (
     <section class="partition">
@@ -40,7 +40,7 @@ export function Picture({ partition, before, state, slots, why }: Props) {
           <span class={changed(list(before?.elr ?? []) !== list(partition.elr))}>ELR {list(partition.elr)}</span>
         )}
         {from > start && (
-          <button type="button" disabled={from <= told} onClick={() => setPages(pages + 1)}>
+          <button type="button" disabled={from <= firstReported} onClick={() => setPages(pages + 1)}>
             ◂ {from - start} earlier
           </button>
         )}

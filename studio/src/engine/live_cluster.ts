@@ -1,45 +1,45 @@
 /** A live cluster, followed through its control API while real clients use it. */
 
-import { mended } from "../model/mend";
-import type { Mistake, Row, Run } from "../model/report";
-import { begin, type Studio, within } from "../model/ways";
+import { begin, clampSelection, type Studio } from "../model/branches";
+import { withExpectedErrors } from "../model/expected_errors";
+import type { Diagnostic, Row, Run } from "../model/report";
+import { RejectedError } from "./error";
 import { lines } from "./lines";
-import { type Group, type Message, type Metric, type Moment, type Question, type Reasons, UNKNOWN } from "./moment";
-import { Refused } from "./refused";
+import { type Explanation, type Group, type Message, type Metric, type Moment, type Question, UNKNOWN } from "./moment";
 import type { Source } from "./source";
 
 const NAME = "Running cluster";
 /** The maximum number of timeline entries. The oldest are dropped. */
-const MOST = 500;
+const MAX_ROWS = 500;
 /** The reconnect delay in milliseconds. */
-const PAUSE = 500;
+const RECONNECT_MS = 500;
 
 /** An update from the live cluster. */
-export interface Followed {
+export interface LiveUpdate {
   rows: Row[];
   /** The connection error, or null while connected. */
-  trouble: string | null;
+  error: string | null;
 }
 
-export class Served implements Source {
+export class LiveCluster implements Source {
   readonly isText = false;
   /** The ids of all clients seen so far. */
   readonly clients = new Set<string>();
   #rows: Row[] = [];
   /** The details of each entry, captured while it was the latest. */
   #moments = new WeakMap<Row, Promise<Moment>>();
-  #asked: Promise<Moment> | null = null;
-  #tell: (followed: Followed) => void = () => {};
+  #pendingMoment: Promise<Moment> | null = null;
+  #onUpdate: (followed: LiveUpdate) => void = () => {};
 
   /** Follows the cluster until the signal is aborted, reconnecting as needed. */
-  async follow(tell: (followed: Followed) => void, signal: AbortSignal): Promise<void> {
-    this.#tell = tell;
+  async follow(onUpdate: (followed: LiveUpdate) => void, signal: AbortSignal): Promise<void> {
+    this.#onUpdate = onUpdate;
     while (!signal.aborted) {
       let found = false;
       try {
-        const answer = await fetch("/v1/rows?follow=true&messages=true", { signal });
-        if (!answer.ok || !answer.body) throw await refusal(answer);
-        for await (const line of lines(answer.body)) {
+        const response = await fetch("/v1/rows?follow=true&messages=true", { signal });
+        if (!response.ok || !response.body) throw await responseError(response);
+        for await (const line of lines(response.body)) {
           const { messages, ...row }: Row & { messages: Message[] } = JSON.parse(line);
           // Time went backward, so a new cluster is running at this address.
           if (!found && row.at_ms < (this.#rows.at(-1)?.at_ms ?? 0)) {
@@ -51,10 +51,10 @@ export class Served implements Source {
         }
       } catch (error) {
         if (signal.aborted) return;
-        if (error instanceof Refused) tell({ rows: this.#rows, trouble: error.message });
+        if (error instanceof RejectedError) onUpdate({ rows: this.#rows, error: error.message });
       }
-      if (!found) tell({ rows: this.#rows, trouble: "The cluster is not responding. Reconnecting…" });
-      await new Promise((done) => setTimeout(done, PAUSE));
+      if (!found) onUpdate({ rows: this.#rows, error: "The cluster is not responding. Reconnecting…" });
+      await new Promise((done) => setTimeout(done, RECONNECT_MS));
     }
   }
 
@@ -62,46 +62,46 @@ export class Served implements Source {
     if (studio.at < this.#rows.length - 1) {
       throw new Error("A live cluster cannot be rewound. Go to the last step (End) to run an action.");
     }
-    const { steps } = await ask<{ steps: Row[] }>("/v1/steps", line);
+    const { steps } = await fetchJson<{ steps: Row[] }>("/v1/steps", line);
     const last = steps.at(-1);
     // A client error is a result here, not a failure, because the user stated no expectation.
-    const isNews = last && mended(line, { steps } as Run) !== null;
-    const failure = isNews ? undefined : last?.failures[0];
+    const isClientError = last && withExpectedErrors(line, { steps } as Run) !== null;
+    const failure = isClientError ? undefined : last?.failures[0];
     if (failure) throw new Error(`${failure.what}: expected ${failure.expected}, got ${failure.actual}`);
     // The entries returned for steps contain no records.
     const { state, at_ms }: Row = JSON.parse(await text("/v1/rows"));
     for (const row of steps) this.#add({ ...row, at_ms, state, held: true, failures: [], trace: [] });
-    return { ...(followed(studio, this, { rows: this.#rows, trouble: null }) ?? studio), at: this.#rows.length - 1 };
+    return { ...(followed(studio, this, { rows: this.#rows, error: null }) ?? studio), at: this.#rows.length - 1 };
   }
 
-  moment({ ways, way, run }: Studio, at: number): Promise<Moment> {
-    const row = ways[way]?.reports.runs[run]?.steps[at];
+  moment({ branches, branch, run }: Studio, at: number): Promise<Moment> {
+    const row = branches[branch]?.reports.runs[run]?.steps[at];
     return (row && this.#moments.get(row)) ?? Promise.resolve(UNKNOWN);
   }
 
-  async why(studio: Studio, questions: Question[]): Promise<Reasons[]> {
+  async why(studio: Studio, questions: Question[]): Promise<Explanation[]> {
     if (studio.at < this.#rows.length - 1) {
       throw new Error("A live cluster can only explain its current state. Go to the last step (End).");
     }
-    const answers = questions.map((question) =>
-      ask<{ sentences: { text: string }[] }>(`/v1/why?${new URLSearchParams(Object.entries(question))}`),
+    const responses = questions.map((question) =>
+      fetchJson<{ sentences: { text: string }[] }>(`/v1/why?${new URLSearchParams(Object.entries(question))}`),
     );
-    return (await Promise.all(answers)).map(({ sentences }) => sentences.map(({ text }) => text));
+    return (await Promise.all(responses)).map(({ sentences }) => sentences.map(({ text }) => text));
   }
 
   /** Adds a timeline entry. A step's messages arrive with the following entry. */
   #add(row: Row, messages: Message[] = []): void {
-    this.#rows = [...this.#rows, row].slice(-MOST);
+    this.#rows = [...this.#rows, row].slice(-MAX_ROWS);
     for (const { from, to, client } of messages) if (from === null || to === null) this.clients.add(client ?? "");
     // Entries that arrive while a request is in flight share its response.
-    this.#asked ??= moment().finally(() => {
-      this.#asked = null;
+    this.#pendingMoment ??= moment().finally(() => {
+      this.#pendingMoment = null;
     });
     this.#moments.set(
       row,
-      this.#asked.then((known) => ({ ...known, messages })),
+      this.#pendingMoment.then((known) => ({ ...known, messages })),
     );
-    this.#tell({ rows: this.#rows, trouble: null });
+    this.#onUpdate({ rows: this.#rows, error: null });
   }
 }
 
@@ -109,26 +109,26 @@ export class Served implements Source {
  * Applies an update to the studio. If the latest step was selected, the selection follows the new
  * latest step.
  */
-export function followed(studio: Studio | null, source: Served, { rows, trouble }: Followed): Studio | null {
-  const notes = trouble ? [trouble] : [];
+export function followed(studio: Studio | null, source: LiveCluster, { rows, error }: LiveUpdate): Studio | null {
+  const notes = error ? [error] : [];
   const clients = [...source.clients];
   const run: Run = { id: NAME, title: "Live", version: null, variant: null, held: true, steps: rows, clients };
-  const way = { text: "", reports: { held: true, runs: [run] } };
-  if (!studio) return rows.length ? begin({ source, name: NAME, notes }, way, 0, rows.length - 1) : null;
-  const before = studio.ways[0]?.reports.runs[0]?.steps ?? [];
+  const branch = { text: "", reports: { held: true, runs: [run] } };
+  if (!studio) return rows.length ? begin({ source, name: NAME, notes }, branch, 0, rows.length - 1) : null;
+  const before = studio.branches[0]?.reports.runs[0]?.steps ?? [];
   const here = before[studio.at];
   const isNewest = !here || studio.at === before.length - 1;
-  return within({
+  return clampSelection({
     ...studio,
     notes,
-    ways: [{ ...way, from: null }],
+    branches: [{ ...branch, from: null }],
     at: isNewest ? rows.length - 1 : rows.indexOf(here),
   });
 }
 
 async function moment(): Promise<Moment> {
   try {
-    const [metrics, groups] = await Promise.all([ask<Metric[]>("/v1/metrics"), ask<Group[]>("/v1/groups")]);
+    const [metrics, groups] = await Promise.all([fetchJson<Metric[]>("/v1/metrics"), fetchJson<Group[]>("/v1/groups")]);
     return { messages: [], metrics, groups };
   } catch {
     return UNKNOWN;
@@ -137,16 +137,16 @@ async function moment(): Promise<Moment> {
 
 async function text(path: string, body?: string): Promise<string> {
   const request = body === undefined ? {} : { method: "POST", body, headers: { "Content-Type": "text/plain" } };
-  const answer = await fetch(path, request);
-  if (!answer.ok) throw await refusal(answer);
-  return answer.text();
+  const response = await fetch(path, request);
+  if (!response.ok) throw await responseError(response);
+  return response.text();
 }
 
-async function ask<T>(path: string, body?: string): Promise<T> {
+async function fetchJson<T>(path: string, body?: string): Promise<T> {
   return JSON.parse(await text(path, body));
 }
 
-async function refusal(answer: Response): Promise<Refused> {
-  const { message, mistakes } = (await answer.json()) as { message: string; mistakes?: Mistake[] };
-  return mistakes ? new Refused("Invalid input:", mistakes) : new Refused(message);
+async function responseError(response: Response): Promise<RejectedError> {
+  const { message, mistakes } = (await response.json()) as { message: string; mistakes?: Diagnostic[] };
+  return mistakes ? new RejectedError("Invalid input:", mistakes) : new RejectedError(message);
 }

@@ -4,22 +4,22 @@ import { runName } from "../course/chapters";
 import { useCourse } from "../course/course";
 import { Pane } from "../course/pane";
 import { grouped } from "../model/lessons";
-import { called } from "../model/report";
-import { FRESH } from "../model/text";
-import type { Desk } from "../studio";
+import { runTitle } from "../model/report";
+import { NEW_CLUSTER } from "../model/text";
+import type { Store } from "../studio";
 import { Files } from "./files";
 
 interface Props {
-  desk: Desk;
+  store: Store;
   predicts: boolean;
   onPredict: (predicts: boolean) => void;
   onText: () => void;
 }
 
-export function Head({ desk, predicts, onPredict, onText }: Props) {
-  const { studio, run, way, lessons } = desk;
-  const course = useCourse(desk, onPredict);
-  const runs = way?.reports.runs ?? [];
+export function Header({ store, predicts, onPredict, onText }: Props) {
+  const { studio, run, branch, lessons } = store;
+  const course = useCourse(store, onPredict);
+  const runs = branch?.reports.runs ?? [];
   return (
     <>
       <header>
@@ -31,8 +31,8 @@ export function Head({ desk, predicts, onPredict, onText }: Props) {
         </button>
         <label class="lesson">
           <span class="unseen">Lesson</span>
-          <select value={studio?.file ?? ""} onChange={(event) => desk.openLesson(event.currentTarget.value)}>
-            {!studio?.file && <option value="">{run ? called(run) : "Choose a lesson"}</option>}
+          <select value={studio?.file ?? ""} onChange={(event) => store.openLesson(event.currentTarget.value)}>
+            {!studio?.file && <option value="">{run ? runTitle(run) : "Choose a lesson"}</option>}
             {grouped(lessons).map(({ about, lessons }) => (
               <optgroup key={about} label={about}>
                 {lessons.map(({ file, id, title }) => (
@@ -47,7 +47,7 @@ export function Head({ desk, predicts, onPredict, onText }: Props) {
         {runs.length > 1 && (
           <label>
             <span class="unseen">Run</span>
-            <select value={studio?.run} onChange={(event) => desk.show({ run: Number(event.currentTarget.value) })}>
+            <select value={studio?.run} onChange={(event) => store.show({ run: Number(event.currentTarget.value) })}>
               {runs.map((one, index) => (
                 <option key={index} value={index}>
                   {runName(one) || `run ${index + 1}`}
@@ -56,7 +56,7 @@ export function Head({ desk, predicts, onPredict, onText }: Props) {
             </select>
           </label>
         )}
-        <button type="button" onClick={() => desk.openText(FRESH)}>
+        <button type="button" onClick={() => store.openText(NEW_CLUSTER)}>
           New cluster
         </button>
         <button type="button" aria-pressed={predicts} onClick={() => onPredict(!predicts)}>
@@ -65,7 +65,7 @@ export function Head({ desk, predicts, onPredict, onText }: Props) {
         <button type="button" onClick={onText} disabled={!studio?.source.isText}>
           Export scenario
         </button>
-        <Files openFile={desk.openFile} />
+        <Files openFile={store.openFile} />
       </header>
       {course.isOpen && <Pane course={course} lessons={lessons} />}
     </>

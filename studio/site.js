@@ -5,7 +5,7 @@
 //
 // PAGE.html is the output of build.js. A broken link fails the build.
 
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build } from "esbuild";
 import { frame } from "./site/frame.js";
@@ -38,6 +38,8 @@ async function bundle(file) {
 
 rmSync(folder, { recursive: true, force: true });
 for (const page of pages.values()) write(url(page.path), frame(page, pages));
+const images = "docs/images";
+if (existsSync(join(root, images))) cpSync(join(root, images), join(folder, images), { recursive: true });
 write("site.css", await bundle("site.css"));
 write("search.js", await bundle("search.ts"));
 // The search index is a script, because a page opened from a file: URL cannot fetch other files.

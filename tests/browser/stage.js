@@ -41,7 +41,7 @@ await browse(executablePath, /^(file|blob):/, async (open, errors) => {
 
 // Runs a scenario and shows its last step.
 async function play(page, text) {
-  await page.getByRole("button", { name: "Export scenario" }).click();
+  await page.getByRole("button", { name: "Export", exact: true }).click();
   await page.getByRole("textbox", { name: "Scenario", exact: true }).fill(`scenario "MINE" title="mine"\n${text}`);
   await page.getByRole("button", { name: "Run scenario" }).click();
   await page.getByRole("dialog").waitFor({ state: "hidden" });

@@ -114,7 +114,7 @@ async function plays(page) {
   const steps = await page.locator(".steps code").allInnerTexts();
   assert.deepEqual(steps.slice(began), ["pause 3", "crash 1", 'produce p "<i>late</i>" error=DISCONNECTED']);
   assert.equal(await page.locator("i", { hasText: "late" }).count(), 0, "record values must be escaped");
-  await page.getByRole("button", { name: "Export scenario" }).click();
+  await page.getByRole("button", { name: "Export", exact: true }).click();
 }
 
 // The URL contains the full state, so another browser shows the same.

@@ -63,7 +63,7 @@ export function Header({ store, predicts, onPredict, onText }: Props) {
           Predict
         </button>
         <button type="button" onClick={onText} disabled={!studio?.source.isText}>
-          Export scenario
+          Export
         </button>
         <Files openFile={store.openFile} />
       </header>

@@ -4,7 +4,7 @@
 //! that is tens of millions of events that change nothing but the time. [`World::skip_idle`]
 //! applies all of them in one jump, up to the first other event. It finds the cycles of this
 //! traffic, checks that both ends of each cycle agree, and advances each by a whole number of
-//! periods. See `docs/internals/decisions/0011-idle-time-is-passed-over.md`.
+//! periods. See `docs/internals/decisions/0011-skip-idle-time.md`.
 
 use std::time::Duration;
 

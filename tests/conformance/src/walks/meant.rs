@@ -29,7 +29,7 @@ const FORGOTTEN: &str = "a member that nobody knows joined a consumer group with
 pub const MEANT: &[Meant] = &[
     Meant {
         name: "a member that was told its id joins with an instance id that it did not have",
-        told: "A member that was told its id and joins with it, but with an instance id that it did not give before",
+        told: "joins with its assigned member ID and an instance ID that it did not send before",
         is: |difference| {
             is_step(difference, "join")
                 && difference.kafka.contains("error_code: UNKNOWN_SERVER_ERROR")
@@ -38,7 +38,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "a group becomes a consumer group while a member joins that does not have its protocol",
-        told: "A classic group cannot become a consumer group while a member joins that does not have the protocol",
+        told: "A classic group cannot be upgraded to a consumer group while a joining member lacks",
         is: |difference| {
             is_step(difference, "consumer-heartbeat")
                 && difference.kafka.contains("error_code: UNKNOWN_SERVER_ERROR")
@@ -47,7 +47,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "a group whose first members are still joining is described",
-        told: "a group whose first members are still joining is shown; Kafka knows nothing of it",
+        told: "a group whose first members are still joining is visible in klamm",
         is: |difference| {
             is_step(difference, "describe-group")
                 && difference.kafka.contains("group_state: \"Dead\"")
@@ -56,7 +56,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "a group whose first members are still joining is described as a consumer group",
-        told: "a group whose first members are still joining is shown; Kafka knows nothing of it",
+        told: "a group whose first members are still joining is visible in klamm",
         is: |difference| {
             is_step(difference, "describe-consumers")
                 && difference.kafka.contains(" not found.")
@@ -65,7 +65,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "a group whose first members are still joining is listed",
-        told: "a group whose first members are still joining is shown; Kafka knows nothing of it",
+        told: "a group whose first members are still joining is visible in klamm",
         is: |difference| {
             is_step(difference, "list-groups")
                 && difference.kafka.contains("groups: []")
@@ -74,7 +74,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: FORGOTTEN,
-        told: "A member that nobody knows cannot join a consumer group without members, and the group stays",
+        told: "An unknown member cannot join an empty consumer group, and the group is kept",
         is: |difference| {
             is_step(difference, "delete-group")
                 && difference.kafka.contains("error_code: GROUP_ID_NOT_FOUND")
@@ -97,7 +97,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "a transaction is open where records were deleted",
-        told: "The last stable offset is never below the start of the log",
+        told: "The last stable offset is never below the log start offset",
         is: |difference| {
             let stable = "last_stable_offset: ";
             let others = |side: &str| {
@@ -121,7 +121,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: "the end of what is committed, where records of an open transaction were deleted",
-        told: "The last stable offset is never below the start of the log",
+        told: "The last stable offset is never below the log start offset",
         is: |difference| {
             let end = |side: &str| -> Option<i64> {
                 side.split_once(" offset: ")?.1.split(',').next()?.parse().ok()
@@ -134,7 +134,7 @@ pub const MEANT: &[Meant] = &[
     },
     Meant {
         name: SHARES,
-        told: "Server-side assignors go through members in the order of their ids",
+        told: "Server-side assignors iterate over members and topics in ID order",
         is: |difference| {
             let before = |side: &str| side.split_once("assignment: {").map(|(before, _)| before.to_owned());
             // A share group can assign a partition to several members. Only the member that gains

@@ -1,6 +1,6 @@
-# Alerts on a Kafka cluster, for Prometheus, by the series of docs/reference/metrics.md. They are tried on
-# klamm: each fires for its fault. A cluster whose brokers are watched by the JMX exporter with the
-# rules of Strimzi's examples, and whose groups are watched by kafka_exporter, has the same series.
+# Prometheus alert rules for a Kafka cluster, using the series in docs/reference/metrics.md. Each rule
+# is tested by injecting its fault into klamm. An Apache Kafka cluster exposes the same series if it
+# runs the JMX exporter with Strimzi's example rules, and kafka_exporter for consumer groups.
 groups:
   - name: kafka
     rules:
@@ -9,16 +9,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} partitions have no leader: nobody can read or write them"
+          summary: "{{ $value }} partitions have no leader and cannot be read or written"
 
       - alert: KafkaUnderMinIsr
         expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} partitions have fewer replicas in sync than min.insync.replicas: acks=all is refused"
+          summary: "{{ $value }} partitions have fewer in-sync replicas than min.insync.replicas: acks=all writes are rejected"
 
-      # Those that are under their min ISR have the alert above.
+      # Excludes partitions under their min ISR, which KafkaUnderMinIsr covers.
       - alert: KafkaUnderReplicated
         expr: >
           sum(kafka_server_replicamanager_underreplicatedpartitions)
@@ -26,16 +26,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions lack replicas in sync"
+          summary: "{{ $value }} partitions are under-replicated"
 
       - alert: KafkaNoController
         expr: absent(kafka_controller_kafkacontroller_activecontrollercount == 1)
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "no controller is active: no topic can change, and no leader be elected"
+          summary: "No active controller: topic changes and leader elections are blocked"
 
-      # Behind for ten minutes, and further behind than ten minutes ago.
+      # The lag has been above zero for ten minutes, and has grown in that time.
       - alert: KafkaLagGrows
         expr: >
           min_over_time(kafka_consumergroup_lag_sum[10m]) > 0
@@ -43,16 +43,16 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "group {{ $labels.consumergroup }} falls behind on {{ $labels.topic }}"
+          summary: "Lag of consumer group {{ $labels.consumergroup }} on {{ $labels.topic }} is growing"
 
       - alert: KafkaLogDirectoryFailed
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} log directories of {{ $labels.instance }} are offline: a disk is full or broken"
+          summary: "{{ $value }} log directories on {{ $labels.instance }} are offline: a disk is full or has failed"
 
       - alert: KafkaUncleanElection
         expr: max(increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "a replica that was not in sync became leader: records are lost"
+          summary: "An out-of-sync replica was elected leader: records may have been lost"

@@ -7,35 +7,35 @@ import (
 	"net/http"
 )
 
-// client goes through no proxy: a cluster is on this machine.
+// client bypasses HTTP proxies, because the cluster runs locally.
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 4}}
 
-// reporter is the part of testing.TB that ends a test.
+// reporter is the subset of testing.TB that is needed to fail a test.
 type reporter interface {
 	Helper()
 	Fatal(args ...any)
 }
 
-// api sends requests to the control API of one cluster, and fails the test where one is refused.
+// api is a client of one cluster's control API. It fails the test if a request returns an error.
 type api struct {
 	reporter
-	served *served
+	process *klammProcess
 }
 
-// outcome is what came of steps.
+// outcome is the result of running steps.
 type outcome struct {
 	Held    bool   `json:"held"`
 	Message string `json:"message"`
 }
 
-func (a api) get(path string, answer any) {
+func (a api) get(path string, result any) {
 	a.Helper()
-	a.must("GET", path, nil, answer)
+	a.must("GET", path, nil, result)
 }
 
-func (a api) post(path string, body, answer any) {
+func (a api) post(path string, body, result any) {
 	a.Helper()
-	a.must("POST", path, body, answer)
+	a.must("POST", path, body, result)
 }
 
 func (a api) delete(path string) {
@@ -43,7 +43,7 @@ func (a api) delete(path string) {
 	a.must("DELETE", path, nil, nil)
 }
 
-// steps carries out text, or lines.
+// steps runs steps, given as scenario source or as lines.
 func (a api) steps(steps any) {
 	a.Helper()
 	var outcome outcome
@@ -53,15 +53,15 @@ func (a api) steps(steps any) {
 	}
 }
 
-func (a api) must(method, path string, body, answer any) {
+func (a api) must(method, path string, body, result any) {
 	a.Helper()
-	if err := a.served.ask(method, path, body, answer); err != nil {
+	if err := a.process.send(method, path, body, result); err != nil {
 		a.Fatal(err)
 	}
 }
 
-// ask sends a request, and reads the answer unless that is nil.
-func (s *served) ask(method, path string, body, answer any) error {
+// send sends a request and decodes the response into result, unless result is nil.
+func (s *klammProcess) send(method, path string, body, result any) error {
 	var content io.Reader
 	if body != nil {
 		text, err := json.Marshal(body)
@@ -79,27 +79,27 @@ func (s *served) ask(method, path string, body, answer any) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return &Error{Name: "CLUSTER_DEAD", Message: s.trouble()}
+		return &Error{Name: "CLUSTER_DEAD", Message: s.diagnose()}
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
 	if err != nil {
-		return &Error{Name: "CLUSTER_DEAD", Message: s.trouble()}
+		return &Error{Name: "CLUSTER_DEAD", Message: s.diagnose()}
 	}
 	if response.StatusCode >= http.StatusBadRequest {
-		var refusal struct{ Error, Message string }
-		if err := json.Unmarshal(text, &refusal); err != nil {
+		var apiErr struct{ Error, Message string }
+		if err := json.Unmarshal(text, &apiErr); err != nil {
 			return err
 		}
-		return &Error{Name: ErrorName(refusal.Error), Message: refusal.Message}
+		return &Error{Name: ErrorName(apiErr.Error), Message: apiErr.Message}
 	}
-	switch answer := answer.(type) {
+	switch result := result.(type) {
 	case nil:
 		return nil
 	case *[]byte:
-		*answer = text
+		*result = text
 		return nil
 	default:
-		return json.Unmarshal(text, answer)
+		return json.Unmarshal(text, result)
 	}
 }

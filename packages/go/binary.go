@@ -7,42 +7,42 @@ import (
 	"sync"
 )
 
-// Version is the version of this module. The binary should have the same.
+// Version is the version of this module. The binary should have the same version.
 const Version = "0.1.0"
 
-const howToGetIt = "build it with `cargo build --release -p klamm-cli` in a checkout of klamm, " +
-	"and name the file in the environment variable KLAMM or put it on the PATH"
+const installHint = "build it with `cargo build --release -p klamm-cli` in a checkout of klamm, " +
+	"then set KLAMM to its path or add it to the PATH"
 
 var warned sync.Once
 
-// binary finds klamm: what KLAMM names, or the one on the PATH.
+// binary returns the path of the klamm binary, from the KLAMM environment variable or the PATH.
 func binary() (string, error) {
 	if named := os.Getenv("KLAMM"); named != "" {
 		path, err := exec.LookPath(named)
 		if err != nil {
-			message := fmt.Sprintf("the environment variable KLAMM names %s, which is no program; %s", named, howToGetIt)
+			message := fmt.Sprintf("KLAMM is set to %s, which is not an executable file; %s", named, installHint)
 			return "", &Error{Name: "BINARY_NOT_FOUND", Message: message}
 		}
 		return path, nil
 	}
 	path, err := exec.LookPath("klamm")
 	if err != nil {
-		return "", &Error{Name: "BINARY_NOT_FOUND", Message: "there is no klamm on the PATH; " + howToGetIt}
+		return "", &Error{Name: "BINARY_NOT_FOUND", Message: "klamm was not found on the PATH; " + installHint}
 	}
 	return path, nil
 }
 
-// warning is what there is to say of a binary's version: nothing where it is this module's.
+// warning returns the version mismatch warning, or "" if the binary has this module's version.
 func warning(binary string) string {
 	if binary == Version {
 		return ""
 	}
-	return fmt.Sprintf("the klamm binary has version %s, and the Go module klamm has %s: words that only one of them knows will fail. "+
-		"Take the module of version %s, or a binary of version %s (the environment variable KLAMM names it)", binary, Version, binary, Version)
+	return fmt.Sprintf("the klamm binary has version %s, and the Go module klamm has %s: steps that only one of them supports will fail. "+
+		"Use the module of version %s, or a binary of version %s (set KLAMM to its path)", binary, Version, binary, Version)
 }
 
-// compare warns, once a process, of a binary of another version.
-func compare(binary string) {
+// checkVersion warns, once per process, if the binary's version differs from this module's.
+func checkVersion(binary string) {
 	if text := warning(binary); text != "" {
 		warned.Do(func() { fmt.Fprintln(os.Stderr, "warning:", text) })
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// program makes a file that can be run.
+// program creates an executable file.
 func program(t *testing.T, path string) string {
 	t.Helper()
 	if err := os.WriteFile(path, []byte("#!/bin/sh\n"), 0o700); err != nil {
@@ -17,7 +17,7 @@ func program(t *testing.T, path string) string {
 	return path
 }
 
-func TestTheVariableComesBeforeThePath(t *testing.T) {
+func TestEnvironmentVariableTakesPrecedenceOverPath(t *testing.T) {
 	folder := t.TempDir()
 	onPath := program(t, filepath.Join(folder, "klamm"))
 	t.Setenv("PATH", folder)
@@ -32,9 +32,9 @@ func TestTheVariableComesBeforeThePath(t *testing.T) {
 	}
 }
 
-func TestWithoutABinaryItSaysHowToGetIt(t *testing.T) {
+func TestMissingBinaryErrorExplainsInstallation(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	for named, want := range map[string]string{"": "no klamm on the PATH", "/nowhere/klamm": "KLAMM names /nowhere/klamm"} {
+	for named, want := range map[string]string{"": "not found on the PATH", "/nowhere/klamm": "KLAMM is set to /nowhere/klamm"} {
 		t.Setenv("KLAMM", named)
 		_, err := binary()
 		if !errors.Is(err, ErrorName("BINARY_NOT_FOUND")) {
@@ -46,11 +46,11 @@ func TestWithoutABinaryItSaysHowToGetIt(t *testing.T) {
 	}
 }
 
-func TestAnotherVersionIsTold(t *testing.T) {
+func TestVersionMismatchWarns(t *testing.T) {
 	if text := warning(Version); text != "" {
 		t.Error(text)
 	}
-	if text := warning("9.8.7"); !strings.Contains(text, "Take the module of version 9.8.7, or a binary of version "+Version) {
+	if text := warning("9.8.7"); !strings.Contains(text, "Use the module of version 9.8.7, or a binary of version "+Version) {
 		t.Error(text)
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// Client is what a client sets to connect as a user, in the shapes that Go's clients take.
+// Client holds a user's connection settings, in the types that Go Kafka clients accept.
 type Client struct {
-	// Username and Password are for SASL's mechanism PLAIN. They are empty where clients do not log in.
+	// Username and Password are the SASL/PLAIN credentials. They are empty if SASL is disabled.
 	Username, Password string
-	// TLS trusts the cluster and has the user's certificate. It is nil where no TLS is spoken.
+	// TLS trusts the cluster's CA and has the user's client certificate. It is nil if TLS is disabled.
 	TLS *tls.Config
 }
 
-// Client says how a client connects as one of the users that [User] names, or as the first where the name is empty:
+// Client returns the connection settings of a user added with [User], or of the first user if user is empty:
 //
 //	alice := cluster.Client("alice")
 //	kgo.NewClient(
@@ -27,20 +27,20 @@ type Client struct {
 //	)
 func (c *Cluster) Client(user string) Client {
 	c.api.Helper()
-	client, err := c.api.served.client(user)
+	client, err := c.api.process.client(user)
 	if err != nil {
 		c.api.Fatal(err)
 	}
 	return client
 }
 
-func (s *served) client(user string) (Client, error) {
+func (s *klammProcess) client(user string) (Client, error) {
 	if user == "" && len(s.ready.Users) > 0 {
 		user = s.ready.Users[0]
 	}
 	files, isKnown := s.ready.ClientFiles[user]
 	if !isKnown {
-		message := fmt.Sprintf("there is no user %q; there are [%s]: klamm.User(name, password)", user, strings.Join(s.ready.Users, ", "))
+		message := fmt.Sprintf("unknown user %q; known users: [%s]; add one with klamm.User(name, password)", user, strings.Join(s.ready.Users, ", "))
 		return Client{}, &Error{Name: "UNKNOWN_USER", Message: message}
 	}
 	text, err := os.ReadFile(files + "-librdkafka.json")
@@ -52,7 +52,7 @@ func (s *served) client(user string) (Client, error) {
 		return Client{}, err
 	}
 	client := Client{Username: config["sasl.username"], Password: config["sasl.password"]}
-	authority, hasTLS := config["ssl.ca.pem"]
+	caPEM, hasTLS := config["ssl.ca.pem"]
 	if !hasTLS {
 		return client, nil
 	}
@@ -60,8 +60,8 @@ func (s *served) client(user string) (Client, error) {
 	if err != nil {
 		return Client{}, err
 	}
-	authorities := x509.NewCertPool()
-	authorities.AppendCertsFromPEM([]byte(authority))
-	client.TLS = &tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{certificate}}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(caPEM))
+	client.TLS = &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
 	return client, nil
 }

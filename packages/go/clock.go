@@ -6,7 +6,7 @@ import (
 	"klamm/internal/line"
 )
 
-// Clock is the cluster's time: it passes as real time does until it is told otherwise.
+// Clock is the cluster's clock. By default it follows real time.
 type Clock struct {
 	api api
 }
@@ -16,48 +16,49 @@ type clockState struct {
 	TimeMS    int64   `json:"time_ms"`
 }
 
-// Clock is the cluster's time.
+// Clock returns the cluster's clock.
 func (c *Cluster) Clock() *Clock {
 	return &Clock{c.api}
 }
 
-// Advance lets time pass at once. Everything that is due in it happens, each at its own time.
+// Advance moves the clock forward immediately. Timers that become due fire in order, each at its scheduled
+// time.
 func (c *Clock) Advance(by time.Duration) {
 	c.api.Helper()
 	c.api.post("/v1/clock/advance", map[string]string{"by": line.Time(by)}, nil)
 }
 
-// Pause stops the cluster's time. Requests are still served.
+// Pause stops the clock. Requests are still served.
 func (c *Clock) Pause() {
 	c.api.Helper()
 	c.api.post("/v1/clock/pause", nil, nil)
 }
 
-// Resume lets time pass again.
+// Resume restarts a paused clock.
 func (c *Clock) Resume() {
 	c.api.Helper()
 	c.api.post("/v1/clock/resume", nil, nil)
 }
 
-// Scale lets time pass so many times as fast as real time.
+// Scale sets the speed of the clock, as a multiple of real time.
 func (c *Clock) Scale(factor float64) {
 	c.api.Helper()
 	c.api.post("/v1/clock/scale", map[string]float64{"scale": factor}, nil)
 }
 
-// Elapsed is how much of its time has passed since the cluster began.
+// Elapsed returns the cluster time since the cluster started.
 func (c *Clock) Elapsed() time.Duration {
 	c.api.Helper()
-	return time.Duration(c.look().ElapsedMS * float64(time.Millisecond))
+	return time.Duration(c.state().ElapsedMS * float64(time.Millisecond))
 }
 
-// Now is what the wall clocks of the cluster show.
+// Now returns the cluster's wall-clock time.
 func (c *Clock) Now() time.Time {
 	c.api.Helper()
-	return time.UnixMilli(c.look().TimeMS)
+	return time.UnixMilli(c.state().TimeMS)
 }
 
-func (c *Clock) look() clockState {
+func (c *Clock) state() clockState {
 	c.api.Helper()
 	var state clockState
 	c.api.get("/v1/clock", &state)

@@ -2,11 +2,11 @@ package klamm
 
 import "fmt"
 
-// Error is why klamm refused something, or why a cluster could not be started.
+// Error reports a rejected request or a cluster that failed to start.
 type Error struct {
-	// Name is what is wrong: Kafka's name where Kafka has one.
+	// Name identifies the error. It is Kafka's error name if there is one.
 	Name ErrorName
-	// Message is what was asked, what is wrong and what would be right.
+	// Message describes the problem and how to fix it.
 	Message string
 }
 
@@ -29,7 +29,7 @@ func (n ErrorName) Error() string {
 
 // Failure is a step or an expectation that failed.
 type Failure struct {
-	// Message is what was expected, what there is, and what happened since the step before.
+	// Message has the expected value, the actual value, and the events since the previous step.
 	Message string
 }
 

@@ -8,7 +8,7 @@ import (
 	"klamm/steps"
 )
 
-// Fault is something that goes wrong, until it is healed.
+// Fault is an injected fault. It stays in effect until it is healed.
 type Fault struct {
 	id  int
 	api api
@@ -22,8 +22,8 @@ type faultState struct {
 	Held  int    `json:"held"`
 }
 
-// On begins to say what happens to requests of an API, as Kafka names it: On("Produce").Topic("orders").Nth(1).DropAnswer(). An empty
-// name is every API.
+// On starts building a fault for requests of the named Kafka API, for example
+// On("Produce").Topic("orders").Nth(1).Drop(). An empty name matches every API.
 func (c *Cluster) On(name string) *On {
 	var args []any
 	if name != "" {
@@ -32,50 +32,50 @@ func (c *Cluster) On(name string) *On {
 	return &On{c.api, line.New("fault", args...)}
 }
 
-// Inject makes something go wrong by a step such as [steps.Cut] or [steps.Disk], and gives back the faults that came of it.
+// Inject runs a fault step, such as [steps.Cut] or [steps.Disk], and returns the faults that it created.
 func (c *Cluster) Inject(step steps.Step) []*Fault {
 	c.api.Helper()
 	return c.api.inject(step.Step())
 }
 
-// Heal heals every fault: whatever they hold goes on.
+// Heal heals all faults and releases the messages that they hold.
 func (c *Cluster) Heal() {
 	c.api.Helper()
 	c.api.delete("/v1/faults")
 }
 
-// Fired is how often it has happened.
+// Fired returns the number of times the fault has fired.
 func (f *Fault) Fired() int {
 	f.api.Helper()
-	return f.look().Fired
+	return f.state().Fired
 }
 
-// Held is how many messages it holds right now. They go on when it is healed.
+// Held returns the number of messages that the fault currently holds. Healing releases them.
 func (f *Fault) Held() int {
 	f.api.Helper()
-	return f.look().Held
+	return f.state().Held
 }
 
-// Armed is whether it may still happen.
+// Armed reports whether the fault can still fire.
 func (f *Fault) Armed() bool {
 	f.api.Helper()
-	return f.look().Armed
+	return f.state().Armed
 }
 
-// Heal ends it: whatever it holds goes on.
+// Heal removes the fault and releases the messages that it holds.
 func (f *Fault) Heal() {
 	f.api.Helper()
 	f.api.delete(fmt.Sprintf("/v1/faults/%d", f.id))
 }
 
-// String is what it does, and how often it has.
+// String describes the fault and how often it has fired.
 func (f *Fault) String() string {
 	f.api.Helper()
-	state := f.look()
+	state := f.state()
 	return fmt.Sprintf("%s (fired: %d)", state.Text, state.Fired)
 }
 
-func (f *Fault) look() faultState {
+func (f *Fault) state() faultState {
 	f.api.Helper()
 	var state faultState
 	f.api.get(fmt.Sprintf("/v1/faults/%d", f.id), &state)
@@ -93,13 +93,13 @@ func (a api) inject(fault *line.Line) []*Fault {
 	return faults
 }
 
-// put says more of the requests that are meant.
+// put adds a request filter.
 func (o *On) put(name string, value any) *On {
 	o.line.Props[name] = value
 	return o
 }
 
-// happen injects the fault. What was said so far can be used for another.
+// happen injects the fault. The builder can be reused for another fault.
 func (o *On) happen(name string, value any) *Fault {
 	o.api.Helper()
 	fault := *o.line

@@ -1,4 +1,5 @@
-// Package klamm gives a test a Kafka cluster, whose brokers crash, whose answers get lost and whose clock jumps when the test says so.
+// Package klamm starts a Kafka-compatible cluster for a test. The test can crash brokers, drop responses and
+// advance the clock.
 //
 //	func TestOrders(t *testing.T) {
 //		cluster := klamm.Start(t, klamm.Topic("orders", 6, 3))
@@ -7,8 +8,8 @@
 //		cluster.Clock().Advance(10 * time.Second)
 //	}
 //
-// Whatever goes wrong ends the test, as t.Fatal does, at the line that asked for it; so call it from the test's own goroutine.
-// [Cluster.Try] gives back the error instead.
+// Any error fails the test at the calling line, like t.Fatal, so call this package from the test's own
+// goroutine. [Cluster.Try] returns the error instead.
 package klamm
 
 import (
@@ -24,16 +25,16 @@ import (
 	"klamm/steps"
 )
 
-// pause is how long WaitUntil waits between two looks.
-const pause = 5 * time.Millisecond
+// pollInterval is the time between two checks in WaitUntil.
+const pollInterval = 5 * time.Millisecond
 
-// Cluster is a Kafka cluster. It ends with its test, and with the process that started it.
+// Cluster is a running cluster. It stops when its test ends or the process that started it exits.
 type Cluster struct {
 	api api
 }
 
-// Start starts a cluster that serves clients until the test is over. A fault that never fired fails the test at its end, unless it was
-// said to be allowed that.
+// Start starts a cluster that runs until the test ends. A fault that never fired fails the test at the end,
+// unless it was marked with MayNotFire.
 func Start(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	arguments := make([]string, len(options))
@@ -48,9 +49,9 @@ func Start(t testing.TB, options ...Option) *Cluster {
 	t.Cleanup(func() {
 		t.Helper()
 		defer process.stop()
-		// What failed first is what the test tells.
+		// Report only the first failure.
 		if t.Failed() {
-			process.report(t, cmp.Or(test.said, untold))
+			process.report(t, cmp.Or(test.failure, unknownFailure))
 		} else if err := end(process); err != nil {
 			t.Error(err)
 			process.report(t, err.Error())
@@ -61,30 +62,30 @@ func Start(t testing.TB, options ...Option) *Cluster {
 		KlammVersion string `json:"klamm_version"`
 	}
 	cluster.api.get("/v1/cluster", &about)
-	compare(about.KlammVersion)
+	checkVersion(about.KlammVersion)
 	return cluster
 }
 
-// BootstrapServers is the brokers' addresses, for bootstrap.servers: host:port,…
+// BootstrapServers returns the comma-separated broker addresses, for bootstrap.servers.
 func (c *Cluster) BootstrapServers() string {
-	return c.api.served.ready.Bootstrap
+	return c.api.process.ready.Bootstrap
 }
 
-// Addresses are the brokers' addresses one by one, as Go's clients take them: kgo.SeedBrokers(cluster.Addresses()...).
+// Addresses returns the broker addresses as a slice, for example for kgo.SeedBrokers(cluster.Addresses()...).
 func (c *Cluster) Addresses() []string {
 	return strings.Split(c.BootstrapServers(), ",")
 }
 
-// ControlAddress is the address of the control API, for what this package has no method for: /v1/openapi.json under it describes
-// everything.
+// ControlAddress returns the base URL of the control API, for operations that this package does not wrap. The
+// API is described at /v1/openapi.json.
 func (c *Cluster) ControlAddress() string {
-	return c.api.served.ready.HTTP
+	return c.api.process.ready.HTTP
 }
 
-// tried ends a Try.
-type tried struct{ err error }
+// tryPanic is the panic value that aborts a Try.
+type tryPanic struct{ err error }
 
-// catcher has what would end a test end a Try.
+// catcher is a reporter that aborts a Try instead of failing the test.
 type catcher struct{}
 
 func (catcher) Helper() {}
@@ -94,56 +95,56 @@ func (catcher) Fatal(args ...any) {
 	if !isError {
 		err = errors.New(fmt.Sprint(args...))
 	}
-	panic(tried{err})
+	panic(tryPanic{err})
 }
 
-// Try calls a function with the same cluster, and gives back what would have ended the test: an [Error], whose name [errors.Is] knows,
-// or a [Failure]. It may be called from any goroutine.
+// Try calls a function with the cluster and returns the error that would have failed the test: an [Error],
+// whose name can be matched with [errors.Is], or a [Failure]. It may be called from any goroutine.
 func (c *Cluster) Try(what func(cluster *Cluster)) (err error) {
 	defer func() {
 		if caught := recover(); caught != nil {
-			end, isOurs := caught.(tried)
+			end, isOurs := caught.(tryPanic)
 			if !isOurs {
 				panic(caught)
 			}
 			err = end.err
 		}
 	}()
-	what(&Cluster{api{catcher{}, c.api.served}})
+	what(&Cluster{api{catcher{}, c.api.process}})
 	return nil
 }
 
-// WaitUntil waits until a condition holds. It is real time that passes, so that clients can do their part.
+// WaitUntil polls a condition until it is true. It waits in real time, so that clients can make progress.
 func (c *Cluster) WaitUntil(condition func() bool, timeout time.Duration) {
 	c.api.Helper()
 	deadline := time.Now().Add(timeout)
 	for !condition() {
 		if time.Now().After(deadline) {
-			c.api.Fatal(&Failure{Message: fmt.Sprintf("the condition did not hold within %v\n%v", timeout, c.Snapshot())})
+			c.api.Fatal(&Failure{Message: fmt.Sprintf("the condition was not met within %v\n%v", timeout, c.Snapshot())})
 		}
-		time.Sleep(pause)
+		time.Sleep(pollInterval)
 	}
 }
 
-// Expect says what must hold now, in the words of the scenario language, a line each: partition orders-0 leader=2.
+// Expect checks scenario expectations immediately, one per line, for example "partition orders-0 leader=2".
 func (c *Cluster) Expect(expectations string) {
 	c.api.Helper()
 	c.api.steps("expect {" + expectations + "\n}")
 }
 
-// ExpectWithin says what must come to hold, all of it at once, before so much time has passed on the cluster's clock.
+// ExpectWithin waits until all expectations pass at the same time. The timeout is in cluster time.
 func (c *Cluster) ExpectWithin(within time.Duration, expectations string) {
 	c.api.Helper()
 	c.api.steps("expect-eventually within=" + line.Time(within) + " {" + expectations + "\n}")
 }
 
-// Run carries out steps in the words of the scenario language, a line each, until one fails: crash 1.
+// Run runs scenario steps, one per line, for example "crash 1". It stops at the first failure.
 func (c *Cluster) Run(text string) {
 	c.api.Helper()
 	c.api.steps(text)
 }
 
-// Do carries out steps, until one fails. Nothing of them is carried out where one cannot be.
+// Do runs typed steps and stops at the first failure. If any step is invalid, none is run.
 func (c *Cluster) Do(all ...steps.Step) {
 	c.api.Helper()
 	lines := make([]*line.Line, len(all))
@@ -153,7 +154,7 @@ func (c *Cluster) Do(all ...steps.Step) {
 	c.api.steps(lines)
 }
 
-// Scenario carries out the steps of a scenario file that has only steps.
+// Scenario runs a scenario file. The file must contain only steps.
 func (c *Cluster) Scenario(file string) {
 	c.api.Helper()
 	text, err := os.ReadFile(file)
@@ -161,29 +162,30 @@ func (c *Cluster) Scenario(file string) {
 		c.api.Fatal(err)
 	}
 	err = c.Try(func(c *Cluster) { c.Run(string(text)) })
-	var refusal *Error
-	if errors.As(err, &refusal) && refusal.Name == "INVALID_STEPS" {
-		why := "%s cannot be carried out on this cluster, and nothing of it was. " +
-			"A file that says what its cluster is made of runs by itself: klamm scenario run %s\n%s"
-		refusal.Message = fmt.Sprintf(why, file, file, refusal.Message)
+	var apiErr *Error
+	if errors.As(err, &apiErr) && apiErr.Name == "INVALID_STEPS" {
+		why := "%s is not valid for this cluster, so no step was run. " +
+			"If the file configures its own cluster, run it with: klamm scenario run %s\n%s"
+		apiErr.Message = fmt.Sprintf(why, file, file, apiErr.Message)
 	}
 	if err != nil {
 		c.api.Fatal(err)
 	}
 }
 
-// End ends what was begun, so that another test can use this cluster: it heals faults, and frees the names that steps gave. A fault
-// that never fired, and was not said to be allowed that, fails the test. The end of the test does it too.
+// End heals all faults and frees the names defined by steps, so that another test can reuse the cluster. A
+// fault that never fired fails the test, unless it was marked with MayNotFire. The same happens automatically
+// when the test ends.
 func (c *Cluster) End() {
 	c.api.Helper()
-	if err := end(c.api.served); err != nil {
+	if err := end(c.api.process); err != nil {
 		c.api.Fatal(err)
 	}
 }
 
-func end(process *served) error {
+func end(process *klammProcess) error {
 	var outcome outcome
-	if err := process.ask("POST", "/v1/steps/end", nil, &outcome); err != nil {
+	if err := process.send("POST", "/v1/steps/end", nil, &outcome); err != nil {
 		return err
 	}
 	if !outcome.Held {

@@ -2,88 +2,88 @@ package klamm
 
 import "fmt"
 
-// Node is a broker or a controller, and what can be done to its process.
+// Node is a handle that controls a broker or controller process.
 type Node struct {
-	// ID is its node id.
+	// ID is the node ID.
 	ID  int
 	api api
 }
 
-// NodeState is how a node stood at one moment.
+// NodeState is a snapshot of a node.
 type NodeState struct {
 	ID int `json:"id"`
 	// Role is broker or controller.
 	Role string `json:"role"`
-	// Address is where clients reach a broker.
+	// Address is the client address of a broker.
 	Address string `json:"address"`
 	Rack    string `json:"rack"`
 	// State is up, down, paused, waiting or not-ready.
 	State string `json:"state"`
-	// Up is whether its process ran.
+	// Up is true if the process was running.
 	Up bool `json:"up"`
-	// Fenced is whether the controller had fenced a broker, or did not know it.
+	// Fenced is true if the broker was fenced or not registered with the controller.
 	Fenced bool `json:"fenced"`
 }
 
-// Broker is a broker, by its id: 1, 2, 3 …
+// Broker returns the broker with the given ID (1, 2, 3, ...).
 func (c *Cluster) Broker(id int) *Node {
 	return &Node{id, c.api}
 }
 
-// Controller is a controller, by its id: 100, 101 …
+// Controller returns the controller with the given ID (100, 101, ...).
 func (c *Cluster) Controller(id int) *Node {
 	return &Node{id, c.api}
 }
 
-// Crash kills its process. What it had written stays.
+// Crash kills the process. Written data survives, even if it was not flushed.
 func (n *Node) Crash() {
 	n.api.Helper()
 	n.act("crash")
 }
 
-// PowerLoss cuts its power. What it had flushed stays.
+// PowerLoss simulates a power loss. Flushed data survives.
 func (n *Node) PowerLoss() {
 	n.api.Helper()
 	n.act("power-loss")
 }
 
-// Stop stops it in order: a broker hands its leaderships over first.
+// Stop shuts the node down gracefully. A broker first transfers its partition leaderships.
 func (n *Node) Stop() {
 	n.api.Helper()
 	n.act("stop")
 }
 
-// Start starts it on its old disk and port, after it was down.
+// Start starts a stopped node with its previous disk and port.
 func (n *Node) Start() {
 	n.api.Helper()
 	n.act("start")
 }
 
-// Restart starts it again, and stops it in order first where it runs.
+// Restart restarts the node, with a graceful shutdown first if it is running.
 func (n *Node) Restart() {
 	n.api.Helper()
 	n.act("restart")
 }
 
-// Pause stops its process as SIGSTOP does: its connections stay open, and nothing moves.
+// Pause freezes the process, like SIGSTOP. Its connections stay open.
 func (n *Node) Pause() {
 	n.api.Helper()
 	n.act("pause")
 }
 
-// Resume lets it go on after Pause. Everything that waited for it arrives.
+// Resume resumes a paused node and delivers its pending input.
 func (n *Node) Resume() {
 	n.api.Helper()
 	n.act("resume")
 }
 
-// IsUp is whether its process runs, which it does while it is paused too.
+// IsUp reports whether the process is running. A paused node counts as running.
 func (n *Node) IsUp() bool {
 	n.api.Helper()
 	return n.State().Up
 }
 
-// State is how it stands.
+// State returns the node's current state.
 func (n *Node) State() NodeState {
 	n.api.Helper()
 	var state NodeState

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Option says what a cluster is made of. What is not said is as `klamm serve` has it.
+// Option configures a cluster. The defaults are those of `klamm serve`.
 type Option struct {
 	argument string
 }
@@ -14,88 +14,90 @@ func option(name string, value any) Option {
 	return Option{fmt.Sprintf("--%s=%v", name, value)}
 }
 
-// Brokers is how many brokers there are, with the ids 1, 2, 3 … (3).
+// Brokers sets the number of brokers, which get IDs 1, 2, 3, ... The default is 3.
 func Brokers(count int) Option {
 	return option("brokers", count)
 }
 
-// Controllers is how many controllers there are, with the ids 100, 101 … (1).
+// Controllers sets the number of controllers, which get IDs 100, 101, ... The default is 1.
 func Controllers(count int) Option {
 	return option("controllers", count)
 }
 
-// Topic is a topic that is there from the beginning.
+// Topic creates a topic at startup.
 func Topic(name string, partitions, replicationFactor int) Option {
 	return option("topic", fmt.Sprintf("%s:%d:%d", name, partitions, replicationFactor))
 }
 
-// Config is a server property of every node, by Kafka's name.
+// Config sets a Kafka server property on every node.
 func Config(key, value string) Option {
 	return option("config", key+"="+value)
 }
 
-// User is a user who can log in. Clients have to then: [Cluster.Client] says how.
+// User adds a user and makes authentication mandatory. [Cluster.Client] returns the client settings.
 func User(name, password string) Option {
 	return option("user", name+":"+password)
 }
 
-// Secure is what clients speak: ssl, sasl_plaintext or sasl_ssl. klamm makes the certificates.
+// Secure sets the security protocol: ssl, sasl_plaintext or sasl_ssl. klamm generates the certificates.
 func Secure(protocol string) Option {
 	return option("secure", protocol)
 }
 
-// Racks are the racks of the brokers, in order.
+// Racks sets the rack of each broker, in order.
 func Racks(racks ...string) Option {
 	return option("racks", strings.Join(racks, ","))
 }
 
-// KafkaVersion is the release of Kafka to be, such as 3.6 (the newest).
+// KafkaVersion sets the Kafka version to emulate, such as 3.6. The default is the latest.
 func KafkaVersion(release string) Option {
 	return option("kafka-version", release)
 }
 
-// Era is a single rule of older releases: NAME, NAME=on or NAME=off.
+// Era toggles one legacy behavior of older Kafka versions: NAME, NAME=on or NAME=off.
 func Era(rule string) Option {
 	return option("era", rule)
 }
 
-// Properties is a Kafka server.properties to start with.
+// Properties loads a Kafka server.properties file.
 func Properties(file string) Option {
 	return option("properties", file)
 }
 
-// Port is the first broker's port, which the others follow (any free ones).
+// Port sets the first broker's port. The other brokers use the following ports. By default, free ports are
+// chosen.
 func Port(first int) Option {
 	return option("port", first)
 }
 
-// Host is the address to listen on (127.0.0.1).
+// Host sets the address to listen on. The default is 127.0.0.1.
 func Host(address string) Option {
 	return option("host", address)
 }
 
-// Advertise is the host that clients are told to connect to (the address listened on): for a service in a container, say.
+// Advertise sets the host advertised to clients, for example for a service in a container. The default is the
+// listen address.
 func Advertise(host string) Option {
 	return option("advertise", host)
 }
 
-// DataDir is where to keep the logs, as Kafka lays them out (in memory).
+// DataDir stores the logs in a directory, in Kafka's layout. By default they are kept in memory.
 func DataDir(folder string) Option {
 	return option("data-dir", folder)
 }
 
-// RecordFile is a file for klamm replay.
+// RecordFile writes a recording for `klamm replay`.
 func RecordFile(file string) Option {
 	return option("record", file)
 }
 
-// TraceFile is a file for klamm trace.
+// TraceFile writes a trace for `klamm trace`.
 func TraceFile(file string) Option {
 	return option("trace-file", file)
 }
 
-// Upstream is the bootstrap.servers of a Kafka cluster that is there. A proxy stands before it, and makes go wrong
-// what can go wrong on the way. Only [Port], [Host] and [Advertise] go with it.
+// Upstream runs a fault-injection proxy in front of the existing Kafka cluster with these bootstrap servers.
+// It can be combined only with [Port], [Host] and [Advertise].
 func Upstream(bootstrapServers string) Option {
 	return option("upstream", bootstrapServers)
 }

@@ -15,75 +15,76 @@ import (
 )
 
 const (
-	// keepReport has klamm keep what a report shows.
-	keepReport = "--report"
-	// longestName is that of a file without its ending, in bytes: file systems take 255.
-	longestName = 200
-	// longestText is how much of a failure is passed on: some print whole data sets.
-	longestText = 20_000
-	// untold is what a report says of a failure that klamm did not hear of.
-	untold = "What it failed with is in the output of the test."
+	// reportFlag makes klamm record the data for a failure report.
+	reportFlag = "--report"
+	// maxNameBytes limits a file name without its extension. File systems allow 255 bytes.
+	maxNameBytes = 200
+	// maxFailureBytes limits the failure message, because some contain whole data sets.
+	maxFailureBytes = 20_000
+	// unknownFailure is the report's message for a failure that did not come from klamm.
+	unknownFailure = "The failure message is in the output of the test."
 )
 
 var (
-	// home is where the tests were started. A test may go elsewhere.
-	home, _ = os.Getwd()
-	// reported counts the reports of each name: a test can have several clusters.
+	// initialDir is the working directory at startup. A test may change it.
+	initialDir, _ = os.Getwd()
+	// reported counts the reports per name, because a test can have several clusters.
 	reported = map[string]int{}
 	naming   sync.Mutex
 )
 
-// reportsAreWanted is what KLAMM_REPORT says, or else whether CI is set.
-func reportsAreWanted() bool {
-	said := cmp.Or(os.Getenv("KLAMM_REPORT"), os.Getenv("CI"), "0")
-	return said != "0" && said != "false"
+// reportsEnabled follows KLAMM_REPORT, or CI if that is unset.
+func reportsEnabled() bool {
+	value := cmp.Or(os.Getenv("KLAMM_REPORT"), os.Getenv("CI"), "0")
+	return value != "0" && value != "false"
 }
 
-// failing is a test that remembers what its cluster has ended it with. What else has, the package testing keeps to itself.
+// failing wraps a test to capture failures raised by its cluster. The testing package does not expose other
+// failure messages.
 type failing struct {
 	testing.TB
-	said string
+	failure string
 }
 
 func (f *failing) Fatal(args ...any) {
 	f.Helper()
-	f.said = fmt.Sprint(args...)
+	f.failure = fmt.Sprint(args...)
 	f.TB.Fatal(args...)
 }
 
-// report leaves a page with all that happened to the cluster until now, and says where it is.
-func (s *served) report(t testing.TB, said string) {
+// report writes an HTML report of the cluster's history and logs its path.
+func (s *klammProcess) report(t testing.TB, failure string) {
 	t.Helper()
 	if !s.reports {
 		return
 	}
-	line, err := s.leave(fullName(t), said)
+	line, err := s.saveReport(fullName(t), failure)
 	if err != nil {
-		// The test has failed for its own reason.
-		line = fmt.Sprint("there is no report of this cluster: ", err)
+		// The test has already failed, so only log the error.
+		line = fmt.Sprint("failed to write the cluster report: ", err)
 	}
 	t.Log("klamm:", line)
 }
 
-func (s *served) leave(test, said string) (string, error) {
-	about := map[string]string{"name": test, "said": said[:min(len(said), longestText)]}
+func (s *klammProcess) saveReport(test, failure string) (string, error) {
+	about := map[string]string{"name": test, "said": failure[:min(len(failure), maxFailureBytes)]}
 	var content []byte
-	err := s.ask("POST", "/v1/report", about, &content)
+	err := s.send("POST", "/v1/report", about, &content)
 	if err == nil {
 		file, err := write(test, ".html", content)
-		return "what happened to the cluster is in " + file + ", for any browser", err
+		return "the cluster report was written to " + file, err
 	}
 	if !errors.Is(err, ErrorName("PAGE_MISSING")) {
 		return "", err
 	}
-	if err := s.ask("GET", "/v1/report/recording", nil, &content); err != nil {
+	if err := s.send("GET", "/v1/report/recording", nil, &content); err != nil {
 		return "", err
 	}
 	file, err := write(test, ".klamm", content)
-	return "to see what happened to the cluster: klamm view " + file, err
+	return "to view the cluster's history, run: klamm view " + file, err
 }
 
-// fullName is the name of a test with that of its package.
+// fullName returns the test's name, qualified with its package.
 func fullName(t testing.TB) string {
 	build, isKnown := debug.ReadBuildInfo()
 	if !isKnown || build.Path == "" {
@@ -93,11 +94,11 @@ func fullName(t testing.TB) string {
 	return strings.TrimSuffix(tested, ".test") + "." + t.Name()
 }
 
-// write puts a report where it belongs: whole, or not at all.
-func write(test, ending string, content []byte) (string, error) {
+// write writes a report atomically to the report directory.
+func write(test, extension string, content []byte) (string, error) {
 	folder := cmp.Or(os.Getenv("KLAMM_REPORT_DIR"), "klamm-report")
 	if !filepath.IsAbs(folder) {
-		folder = filepath.Join(home, folder)
+		folder = filepath.Join(initialDir, folder)
 	}
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return "", err
@@ -106,22 +107,22 @@ func write(test, ending string, content []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Once it has its name, there is nothing to remove.
+	// This does nothing after a successful rename.
 	defer func() { _ = os.Remove(part.Name()) }()
 	_, err = part.Write(content)
 	if err := errors.Join(err, part.Chmod(0o644), part.Close()); err != nil {
 		return "", err
 	}
-	file := filepath.Join(folder, freeName(test)+ending)
+	file := filepath.Join(folder, uniqueName(test)+extension)
 	return file, os.Rename(part.Name(), file)
 }
 
-// freeName is the name of a test as that of a file, which no report of this process has.
-func freeName(test string) string {
+// uniqueName converts a test name to a file name that is unique within this process.
+func uniqueName(test string) string {
 	isBetween := func(letter rune) bool { return letter != '_' && !unicode.IsLetter(letter) && !unicode.IsNumber(letter) }
 	name := cmp.Or(strings.Join(strings.FieldsFunc(test, isBetween), "-"), "cluster")
-	// The end says which test it is.
-	name = strings.ToValidUTF8(name[max(0, len(name)-longestName):], "")
+	// Keep the end of the name, which identifies the test.
+	name = strings.ToValidUTF8(name[max(0, len(name)-maxNameBytes):], "")
 	naming.Lock()
 	defer naming.Unlock()
 	reported[name]++

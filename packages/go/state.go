@@ -7,29 +7,29 @@ import (
 	"strings"
 )
 
-// Partition is a partition at one moment, as the controller had it; its logs as each replica had them.
+// Partition is a snapshot of a partition: the controller's metadata and each replica's log.
 type Partition struct {
 	Topic     string `json:"topic"`
 	Partition int    `json:"partition"`
-	// Leader is the leader's node id; -1 while there was none.
+	// Leader is the leader's node ID, or -1 if there is no leader.
 	Leader         int `json:"leader"`
 	LeaderEpoch    int `json:"leader_epoch"`
 	PartitionEpoch int `json:"partition_epoch"`
-	// Replicas are the replicas, the preferred leader first.
+	// Replicas lists the replicas, with the preferred leader first.
 	Replicas []int `json:"replicas"`
-	// ISR are the in-sync replicas.
+	// ISR lists the in-sync replicas.
 	ISR []int `json:"isr"`
-	// ELR are the eligible leader replicas.
+	// ELR lists the eligible leader replicas.
 	ELR []int `json:"elr"`
-	// HighWatermark is the leader's; -1 while there was no leader.
+	// HighWatermark is the leader's high watermark, or -1 if there is no leader.
 	HighWatermark int64 `json:"high_watermark"`
-	// LogEnd is the next offset of the leader's log; -1 while there was no leader.
+	// LogEnd is the leader's log end offset, or -1 if there is no leader.
 	LogEnd int64 `json:"log_end"`
-	// Logs are those of the replicas whose brokers ran.
+	// Logs has the log of each replica whose broker is running.
 	Logs []Log `json:"logs"`
 }
 
-// Log is the log of a replica. Ends are exclusive.
+// Log describes a replica's log. End offsets are exclusive.
 type Log struct {
 	Broker           int   `json:"broker"`
 	LeaderEpoch      int   `json:"leader_epoch"`
@@ -39,7 +39,7 @@ type Log struct {
 	LastStableOffset int64 `json:"last_stable_offset"`
 }
 
-// UnmarshalJSON reads what the control API says, where what is not there is null.
+// UnmarshalJSON decodes the control API's format and maps null to -1.
 func (p *Partition) UnmarshalJSON(text []byte) error {
 	type plain Partition
 	read := plain{Leader: -1, HighWatermark: -1, LogEnd: -1}
@@ -48,28 +48,28 @@ func (p *Partition) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// TopicState is a topic at one moment.
+// TopicState is a snapshot of a topic.
 type TopicState struct {
 	Name string `json:"name"`
-	// Internal is whether it is one of Kafka's own.
+	// Internal is true for Kafka's internal topics.
 	Internal   bool        `json:"internal"`
 	Partitions []Partition `json:"partitions"`
 }
 
-// Record is a record as it lies in a replica's log.
+// Record is a record stored in a replica's log.
 type Record struct {
 	Offset int64 `json:"offset"`
-	// LeaderEpoch is that of its batch.
+	// LeaderEpoch is the leader epoch of the record's batch.
 	LeaderEpoch int `json:"leader_epoch"`
-	// Key is nil where it has none.
+	// Key is nil if the record has no key.
 	Key []byte
 	// Value is nil for a tombstone.
 	Value []byte
-	// Control is whether it marks the end of a transaction.
+	// Control is true for a transaction marker.
 	Control bool `json:"control"`
 }
 
-// UnmarshalJSON reads what the control API says, where bytes are text if they can be.
+// UnmarshalJSON decodes the control API's format, in which keys and values are strings or base64.
 func (r *Record) UnmarshalJSON(text []byte) error {
 	type plain Record
 	read := struct {
@@ -93,21 +93,21 @@ func content(text *string, bytes []byte) []byte {
 	return []byte(*text)
 }
 
-// Group is a group at one moment, as its coordinator had it.
+// Group is a snapshot of a group, as seen by its coordinator.
 type Group struct {
 	ID string `json:"id"`
 	// Kind is classic, consumer or share.
 	Kind string `json:"kind"`
-	// State is Kafka's name of it, such as Stable.
+	// State is Kafka's name for the group state, such as Stable.
 	State string `json:"state"`
-	// Generation is its generation, or its epoch.
+	// Generation is the generation ID or group epoch.
 	Generation int `json:"generation"`
-	// Protocol is the assignor that was chosen.
+	// Protocol is the selected assignor.
 	Protocol string `json:"protocol"`
-	// Coordinator is the broker that coordinated it.
+	// Coordinator is the ID of the coordinating broker.
 	Coordinator int      `json:"coordinator"`
 	Members     []Member `json:"members"`
-	// Offsets are what it had committed.
+	// Offsets lists the committed offsets.
 	Offsets []Offset `json:"offsets"`
 }
 
@@ -115,11 +115,11 @@ type Group struct {
 type Member struct {
 	ID       string `json:"id"`
 	ClientID string `json:"client_id"`
-	// Assigned are the partitions that it had.
+	// Assigned lists the member's assigned partitions.
 	Assigned []TopicPartition `json:"assigned"`
 }
 
-// TopicPartition says which partition of which topic.
+// TopicPartition identifies a partition.
 type TopicPartition struct {
 	Topic     string `json:"topic"`
 	Partition int    `json:"partition"`
@@ -132,25 +132,25 @@ type Offset struct {
 	Offset    int64  `json:"offset"`
 }
 
-// Snapshot is a cluster at one moment. As a text it is for people.
+// Snapshot is the state of the whole cluster at one point in time.
 type Snapshot struct {
 	Cluster struct {
 		KafkaVersion string `json:"kafka_version"`
 		KlammVersion string `json:"klamm_version"`
-		// ActiveController decided for the cluster; 0 while there was none.
+		// ActiveController is the ID of the active controller, or 0 if there is none.
 		ActiveController int `json:"active_controller"`
-		// Ready is whether every node ran and did its work.
+		// Ready is true if every node is running and ready.
 		Ready bool        `json:"ready"`
 		Nodes []NodeState `json:"nodes"`
 	} `json:"cluster"`
-	// Topics are all topics, Kafka's own among them.
+	// Topics lists all topics, including internal ones.
 	Topics []TopicState `json:"topics"`
 	Groups []Group      `json:"groups"`
-	// Connections is how many connections of clients were open.
+	// Connections is the number of open client connections.
 	Connections int `json:"connections"`
 }
 
-// String has a line for each node, for each partition but those of Kafka's own topics, and for each group.
+// String formats one line per node, non-internal partition and group.
 func (s Snapshot) String() string {
 	var out strings.Builder
 	for _, node := range s.Cluster.Nodes {
@@ -170,7 +170,7 @@ func (s Snapshot) String() string {
 	return strings.TrimSpace(out.String())
 }
 
-// Partition is a partition of a topic as it is now.
+// Partition returns the current state of a partition.
 func (c *Cluster) Partition(topic string, partition int) Partition {
 	c.api.Helper()
 	var state Partition
@@ -178,7 +178,7 @@ func (c *Cluster) Partition(topic string, partition int) Partition {
 	return state
 }
 
-// Topic is a topic as it is now.
+// Topic returns the current state of a topic.
 func (c *Cluster) Topic(name string) TopicState {
 	c.api.Helper()
 	var state TopicState
@@ -186,7 +186,7 @@ func (c *Cluster) Topic(name string) TopicState {
 	return state
 }
 
-// Topics are all topics as they are now, Kafka's own among them.
+// Topics returns all topics, including internal ones.
 func (c *Cluster) Topics() []TopicState {
 	c.api.Helper()
 	var topics []TopicState
@@ -194,7 +194,8 @@ func (c *Cluster) Topics() []TopicState {
 	return topics
 }
 
-// CreateTopic creates a topic, with configuration by Kafka's names or nil, and waits until each of its partitions has a leader.
+// CreateTopic creates a topic and waits until every partition has a leader. configs holds Kafka topic configs
+// and may be nil.
 func (c *Cluster) CreateTopic(name string, partitions, replicationFactor int, configs map[string]string) TopicState {
 	c.api.Helper()
 	topic := map[string]any{"name": name, "partitions": partitions, "replication_factor": replicationFactor}
@@ -212,19 +213,19 @@ func (c *Cluster) DeleteTopic(name string) {
 	c.api.delete("/v1/topics/" + url.PathEscape(name))
 }
 
-// Records are the records in the log of a partition's leader, those above the high watermark among them.
+// Records returns the records in the leader's log, including those above the high watermark.
 func (c *Cluster) Records(topic string, partition int) []Record {
 	c.api.Helper()
 	return c.records(partitionPath(topic, partition) + "/records?")
 }
 
-// RecordsOf are the records in one broker's log of a partition.
+// RecordsOf returns the records in one broker's replica of a partition.
 func (c *Cluster) RecordsOf(broker int, topic string, partition int) []Record {
 	c.api.Helper()
 	return c.records(fmt.Sprintf("%s/records?broker=%d&", partitionPath(topic, partition), broker))
 }
 
-// Group is a group as its coordinator has it.
+// Group returns the current state of a group.
 func (c *Cluster) Group(id string) Group {
 	c.api.Helper()
 	var group Group
@@ -232,7 +233,7 @@ func (c *Cluster) Group(id string) Group {
 	return group
 }
 
-// Groups are all groups as their coordinators have them.
+// Groups returns all groups.
 func (c *Cluster) Groups() []Group {
 	c.api.Helper()
 	var groups []Group
@@ -240,8 +241,8 @@ func (c *Cluster) Groups() []Group {
 	return groups
 }
 
-// Metric is a metric by Kafka's name: "UnderReplicatedPartitions", or with tags "MessagesInPerSec,topic=orders". Counts are
-// added up over the nodes; of shares and times it is the average.
+// Metric returns a metric by its Kafka name, such as "UnderReplicatedPartitions", or with tags,
+// "MessagesInPerSec,topic=orders". Counts are summed over all nodes. Ratios and times are averaged.
 func (c *Cluster) Metric(name string) float64 {
 	c.api.Helper()
 	var metric struct{ Value float64 }
@@ -249,7 +250,7 @@ func (c *Cluster) Metric(name string) float64 {
 	return metric.Value
 }
 
-// MetricOf is a metric as one node has it.
+// MetricOf returns a metric of one node.
 func (c *Cluster) MetricOf(node int, name string) float64 {
 	c.api.Helper()
 	var metric struct{ Value float64 }
@@ -257,7 +258,7 @@ func (c *Cluster) MetricOf(node int, name string) float64 {
 	return metric.Value
 }
 
-// Snapshot is everything there is at one moment.
+// Snapshot returns the current state of the whole cluster.
 func (c *Cluster) Snapshot() Snapshot {
 	c.api.Helper()
 	var snapshot Snapshot
@@ -271,7 +272,7 @@ func partitionPath(topic string, partition int) string {
 
 func (c *Cluster) records(path string) []Record {
 	c.api.Helper()
-	// As many as the API gives at once.
+	// The API's maximum page size.
 	const limit = 1000
 	var all []Record
 	for from := int64(0); ; from = all[len(all)-1].Offset + 1 {

@@ -8,39 +8,39 @@ import (
 	"time"
 )
 
-// Event is a decision of a node.
+// Event is a trace event: a decision made by a node.
 type Event struct {
-	// ID is its number: later events have larger ones.
+	// ID increases with each event.
 	ID uint64 `json:"id"`
-	// Cause is the event that led to it; 0 where there is none.
+	// Cause is the ID of the event that caused this one, or 0 if there is none.
 	Cause uint64 `json:"cause"`
-	// At is when, on the cluster's clock.
+	// At is the cluster time of the event.
 	At time.Duration `json:"at"`
-	// Node decided it.
+	// Node is the ID of the node that emitted the event.
 	Node int `json:"node"`
-	// Kind is such as LeaderElected.
+	// Kind is the event kind, such as LeaderElected.
 	Kind string `json:"kind"`
-	// Topic is the topic that it is about, if it is about one.
+	// Topic is the affected topic, if any.
 	Topic string `json:"topic"`
-	// Partition is the partition that it is about, if it is about one.
+	// Partition is the affected partition, if any.
 	Partition int `json:"partition"`
-	// Text is the event for people.
+	// Text is a human-readable description.
 	Text string `json:"text"`
 }
 
-// Filter says which events are meant: those that fit all that is said.
+// Filter selects the events that match all of its non-zero fields.
 type Filter struct {
-	// Kind is such as LeaderElected or IsrChanged.
+	// Kind is an event kind, such as LeaderElected or IsrChanged.
 	Kind string
-	// Node decided it.
+	// Node is the ID of the node that emitted the event.
 	Node int
-	// Topic is the topic that they are about.
+	// Topic is the affected topic.
 	Topic string
-	// After is the ID of the last event that is not meant.
+	// After selects events with a greater ID.
 	After uint64
 }
 
-// Trace is what the cluster decided, the newest that it keeps, in the order in which it happened.
+// Trace returns the matching events in chronological order. The cluster retains only the most recent events.
 func (c *Cluster) Trace(filter Filter) []Event {
 	c.api.Helper()
 	query := url.Values{}

@@ -3,8 +3,8 @@
   klamm-junit5: the Java client of klamm's control API, and its JUnit extension.
 
   `mvn verify` compiles with Error Prone and every lint of javac as errors, and runs the tests against the binary that
-  KLAMM names. `mvn package -P release -Dklamm.binaries=DIR` makes the jars of a release: DIR has one binary for each
-  platform, as linux-x86_64/klamm.
+  KLAMM points to. `mvn package -P release -Dklamm.binaries=DIR` builds the release jars: DIR has one binary for each
+  platform, such as linux-x86_64/klamm.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -15,7 +15,7 @@
   <version>0.1.0</version>
   <packaging>jar</packaging>
   <name>klamm-junit5</name>
-  <description>A Kafka cluster inside a JUnit test, whose brokers crash when the test says so.</description>
+  <description>A Kafka-compatible cluster for JUnit tests, with fault injection and a controllable clock.</description>
   <licenses>
     <license>
       <name>MIT OR Apache-2.0</name>
@@ -50,7 +50,7 @@
   </dependencyManagement>
 
   <dependencies>
-    <!-- Whoever uses this has JUnit 5 or 6, and may have Spring: neither is brought along. -->
+    <!-- Users provide JUnit 5 or 6, and optionally Spring. Neither is a transitive dependency. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
@@ -121,7 +121,7 @@
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <!-- The annotation that it asks for would be a dependency of everybody's. -->
+            <!-- The annotation that this check requires would add a dependency for every user. -->
             <arg>-Xplugin:ErrorProne -Xep:CanIgnoreReturnValueSuggester:OFF</arg>
           </compilerArgs>
           <annotationProcessorPaths>
@@ -175,7 +175,7 @@
               </execution>
             </executions>
             <configuration>
-              <!-- The binaries are no sources. -->
+              <!-- Keep the binaries out of the sources jar. -->
               <excludeResources>true</excludeResources>
             </configuration>
           </plugin>

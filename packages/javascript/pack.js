@@ -1,4 +1,4 @@
-// Packs klamm, and a package with the binary for each machine that one is named for.
+// Builds the klamm package, and one binary package for each given platform.
 //
 //   node pack.js OUT linux-x64=path/to/klamm …
 
@@ -17,7 +17,7 @@ const { devDependencies, scripts, ...about } = JSON.parse(readFileSync(join(here
 const { version, license } = about;
 const staged = mkdtempSync(join(tmpdir(), "klamm-pack-"));
 
-/** Packs a folder that has what `fill` puts there. */
+/** Packs a staging directory populated by `fill`. */
 function pack(name, description, fill) {
   const folder = join(staged, name);
   mkdirSync(folder);

@@ -1,7 +1,7 @@
-"""Puts the klamm binary into the wheel.
+"""Adds the klamm binary to the wheel.
 
-It is the one that the environment variable `KLAMM` names, or the one that lies in
-`src/klamm/_bin`, or is built with cargo from the repository around this folder.
+The binary comes from the `KLAMM` environment variable or `src/klamm/_bin`, or is built with
+cargo from the enclosing repository.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class Binary(BuildHookInterface[Any]):
     PLUGIN_NAME = "custom"
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        """Adds the binary, and says which machines the wheel is for."""
+        """Adds the binary and sets the wheel's platform tag."""
         if version == "editable":
             return
         binary = find(Path(self.root))
@@ -38,7 +38,7 @@ def find(root: Path) -> Path:
     """Finds the binary, or builds it."""
     if given := os.environ.get("KLAMM"):
         if not os.access(given, os.X_OK):
-            raise SystemExit(f"KLAMM names {given}, which is no program")
+            raise SystemExit(f"KLAMM is set to {given}, which is not an executable file")
         return Path(given).resolve()
     inside = root / "src" / INSIDE
     return inside if inside.exists() else build(root.parent.parent)
@@ -48,13 +48,13 @@ def build(repository: Path) -> Path:
     """Builds the binary with cargo."""
     if not (repository / "crates" / "klamm-cli").is_dir():
         raise SystemExit(
-            "klamm's Rust sources are not here to build its binary from: install a wheel, install "
-            "from klamm's git repository, or name a klamm binary in the environment variable KLAMM"
+            "cannot build the klamm binary without its Rust sources: install a wheel, install "
+            "from klamm's git repository, or set KLAMM to the path of a klamm binary"
         )
     if shutil.which("cargo") is None:
         raise SystemExit(
-            "klamm is built from its Rust sources here, and there is no cargo: install Rust "
-            "(https://rustup.rs), or name a klamm binary in the environment variable KLAMM"
+            "cannot build the klamm binary because cargo was not found: install Rust "
+            "(https://rustup.rs), or set KLAMM to the path of a klamm binary"
         )
     command = ["cargo", "build", "--release", "--locked", "--package", "klamm-cli"]
     command.append("--message-format=json-render-diagnostics")
@@ -66,11 +66,11 @@ def build(repository: Path) -> Path:
 
 
 def machine(binary: Path) -> str:
-    """The platform tag of a wheel that holds the binary."""
+    """Returns the platform tag for a wheel that contains the binary."""
     system, processor = platform.system(), platform.machine()
     if system != "Linux":
         return f"macosx_{platform.mac_ver()[0].split('.')[0]}_0_{processor}"
-    # A static binary names no loader, and runs everywhere.
+    # A static binary has no dynamic loader and runs on any distribution.
     with binary.open("rb") as file:
         is_static = b"/ld-" not in file.read(4096)
     if is_static:

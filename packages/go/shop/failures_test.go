@@ -16,23 +16,24 @@ import (
 	"klamm/steps"
 )
 
-// failing names the test that this process is to fail in.
+// failing is the environment variable that selects the failure case to run in a child process.
 const failing = "KLAMM_TEST_FAILING"
 
-// failures are tests that must fail, and what they must say. The line that a failure is about ends in "// fails".
+// failures are tests that must fail, with their expected output. The line that the failure must point to ends
+// in "// fails".
 var failures = map[string]struct {
 	test func(t *testing.T)
-	says string
+	want string
 }{
 	"an expectation": {func(t *testing.T) {
 		start(t).Expect("partition orders-0 leader-epoch=7") // fails
 	}, "actual    leader epoch 0"},
 	"an error of its own": {func(t *testing.T) {
 		start(t)
-		// The page can only say where this is.
+		// The report can only refer to the test output for this message.
 		t.Error("it is in the output of the test") // fails
 	}, "is in the output of the test"},
-	// tests/it/packages/reports.rs opens the page that this one leaves.
+	// tests/it/packages/reports.rs opens the report that this case writes.
 	"a lost order": {func(t *testing.T) {
 		cluster := start(t)
 		order(t, connect(t, cluster), "tea")
@@ -41,16 +42,16 @@ var failures = map[string]struct {
 	"a condition": {func(t *testing.T) {
 		start(t).WaitUntil(func() bool { return false }, 20*time.Millisecond) // fails
 	}, "orders-0  leader "},
-	"a refusal": {func(t *testing.T) {
+	"a rejected request": {func(t *testing.T) {
 		start(t).Broker(9).Crash() // fails
-	}, "there are 1, 2, 3, 100 (BROKER_ID_NOT_REGISTERED)"},
-	"a fault of no use": {func(t *testing.T) {
+	}, "the nodes are 1, 2, 3, 100 (BROKER_ID_NOT_REGISTERED)"},
+	"an unfired fault": {func(t *testing.T) {
 		start(t).On("Produce").Nth(7).Delay(time.Second).Armed()
 	}, "it never fired"},
-	"a cluster that cannot be": {func(t *testing.T) {
+	"a cluster that cannot start": {func(t *testing.T) {
 		klamm.Start(t, klamm.Brokers(0)) // fails
 	}, "brokers"},
-	"a cluster that cannot have its port": {func(t *testing.T) {
+	"a cluster that cannot bind its port": {func(t *testing.T) {
 		var port int
 		if _, err := fmt.Sscanf(start(t).Addresses()[0], "127.0.0.1:%d", &port); err != nil {
 			t.Fatal(err)
@@ -59,8 +60,8 @@ var failures = map[string]struct {
 	}, "in use"},
 }
 
-// itself runs one test of this program.
-func itself(test string, environment ...string) *exec.Cmd {
+// selfTest returns a command that runs one test of this test binary.
+func selfTest(test string, environment ...string) *exec.Cmd {
 	command := exec.Command(os.Args[0], "-test.run=^"+test+"$", "-test.v")
 	command.Env = append(os.Environ(), environment...)
 	return command
@@ -80,29 +81,29 @@ func TestFailures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			reports := reporting(t)
-			output, err := itself("TestFailures", append(reports.environment, failing+"="+name)...).CombinedOutput()
-			if err == nil || !strings.Contains(string(output), failure.says) {
-				t.Fatalf("%v, and it does not say %q:\n%s", err, failure.says, output)
+			output, err := selfTest("TestFailures", append(reports.environment, failing+"="+name)...).CombinedOutput()
+			if err == nil || !strings.Contains(string(output), failure.want) {
+				t.Fatalf("%v, and the output lacks %q:\n%s", err, failure.want, output)
 			}
 			if !strings.HasPrefix(name, "a cluster that cannot") {
-				reports.expect(t, string(output), "shop-TestFailures.html", failure.says)
+				reports.expect(t, string(output), "shop-TestFailures.html", failure.want)
 			}
 			var at int
 			place := regexp.MustCompile(`failures_test\.go:(\d+)`).FindStringSubmatch(string(output))
-			if name == "a fault of no use" {
+			if name == "an unfired fault" {
 				return
 			}
 			if place == nil {
-				t.Fatalf("it names no line:\n%s", output)
+				t.Fatalf("the output has no line number:\n%s", output)
 			}
 			if _, err := fmt.Sscan(place[1], &at); err != nil || !strings.HasSuffix(lines[at-1], "// fails") {
-				t.Errorf("it names line %d:\n%s", at, output)
+				t.Errorf("the failure points to line %d:\n%s", at, output)
 			}
 		})
 	}
 }
 
-func TestKilledTestsLeaveNothingBehind(t *testing.T) {
+func TestClusterExitsWithKilledTest(t *testing.T) {
 	const killed = "KLAMM_TEST_KILLED"
 	if file := os.Getenv(killed); file != "" {
 		if err := os.WriteFile(file+".part", []byte(start(t).ControlAddress()), 0o600); err != nil {
@@ -114,7 +115,7 @@ func TestKilledTestsLeaveNothingBehind(t *testing.T) {
 		select {}
 	}
 	file := filepath.Join(t.TempDir(), "address")
-	test := itself("TestKilledTestsLeaveNothingBehind", killed+"="+file)
+	test := selfTest("TestClusterExitsWithKilledTest", killed+"="+file)
 	if err := test.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -124,42 +125,42 @@ func TestKilledTestsLeaveNothingBehind(t *testing.T) {
 		address = string(text)
 		return err == nil
 	})
-	answers := func() bool {
+	responds := func() bool {
 		response, err := http.Get(address + "/v1/clock")
 		if err == nil {
 			_ = response.Body.Close()
 		}
 		return err == nil
 	}
-	if !answers() {
-		t.Error("the cluster does not answer at", address)
+	if !responds() {
+		t.Error("the cluster does not respond at", address)
 	}
 	if err := test.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = test.Wait()
-	until(t, "the cluster is gone", func() bool { return !answers() })
+	until(t, "the cluster is gone", func() bool { return !responds() })
 }
 
-func until(t *testing.T, what string, holds func() bool) {
+func until(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(timeout); !condition(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", patience, what)
+			t.Fatalf("not within %v: %s", timeout, what)
 		}
 	}
 }
 
-func TestRefusalsAreErrorsByKafkasNames(t *testing.T) {
+func TestErrorsUseKafkaNames(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
 	whole := filepath.Join(t.TempDir(), "whole.kdl")
 	if err := os.WriteFile(whole, []byte("scenario \"X\" title=\"a whole one\"\ntopic t\ncrash 1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, refused := range []struct {
+	for _, rejected := range []struct {
 		name klamm.ErrorName
-		says string
+		want string
 		what func(cluster *klamm.Cluster)
 	}{
 		{"UNKNOWN_TOPIC_OR_PARTITION", `did you mean "orders"?`, func(c *klamm.Cluster) { c.Partition("order", 0) }},
@@ -171,14 +172,14 @@ func TestRefusalsAreErrorsByKafkasNames(t *testing.T) {
 		{"INVALID_STEPS", "chance", func(c *klamm.Cluster) { c.On("Produce").Chance(7).Drop() }},
 		{"INVALID_STEPS", "klamm scenario run " + whole, func(c *klamm.Cluster) { c.Scenario(whole) }},
 	} {
-		err := cluster.Try(refused.what)
-		var refusal *klamm.Error
-		if !errors.Is(err, refused.name) || !errors.As(err, &refusal) || !strings.Contains(refusal.Message, refused.says) {
-			t.Errorf("%v; want %s: %s", err, refused.name, refused.says)
+		err := cluster.Try(rejected.what)
+		var rejection *klamm.Error
+		if !errors.Is(err, rejected.name) || !errors.As(err, &rejection) || !strings.Contains(rejection.Message, rejected.want) {
+			t.Errorf("%v; want %s: %s", err, rejected.name, rejected.want)
 		}
 	}
 	if !cluster.Broker(1).IsUp() {
-		t.Error("steps were carried out although one could not be")
+		t.Error("steps ran although one was invalid")
 	}
 	var failure *klamm.Failure
 	if err := cluster.Try(func(c *klamm.Cluster) { c.Expect("broker 1 up=#false") }); !errors.As(err, &failure) {

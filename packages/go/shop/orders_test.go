@@ -1,4 +1,4 @@
-// Package shop tests the module klamm as others use it: from another module, with a real client.
+// Package shop tests the klamm module as users do: from another module, with a real client.
 package shop
 
 import (
@@ -17,7 +17,7 @@ import (
 	"klamm/steps"
 )
 
-const patience = 20 * time.Second
+const timeout = 20 * time.Second
 
 // start starts a cluster with the topic that the service needs.
 func start(t *testing.T) *klamm.Cluster {
@@ -25,7 +25,7 @@ func start(t *testing.T) *klamm.Cluster {
 	return klamm.Start(t, klamm.Topic("orders", 1, 3), klamm.Config("group.initial.rebalance.delay.ms", "0"))
 }
 
-// connect is the service's client. It gives up an answer soon: it is real time that a client waits.
+// connect creates the service's client. Its timeouts are short, because clients wait in real time.
 func connect(t *testing.T, cluster *klamm.Cluster, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	options = append(options, kgo.SeedBrokers(cluster.Addresses()...), kgo.DefaultProduceTopic("orders"),
@@ -38,14 +38,14 @@ func connect(t *testing.T, cluster *klamm.Cluster, options ...kgo.Opt) *kgo.Clie
 	return client
 }
 
-// order takes an order, and gives back its offset.
+// order produces an order and returns its offset.
 func order(t *testing.T, client *kgo.Client, what string) int64 {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	record, err := client.ProduceSync(ctx, kgo.StringRecord(what)).First()
 	if err != nil {
-		t.Fatal("the order was not taken:", err)
+		t.Fatal("failed to produce the order:", err)
 	}
 	return record.Offset
 }
@@ -62,7 +62,7 @@ func TestOrdersArrive(t *testing.T) {
 		defer cancel()
 		client.PollFetches(ctx).EachRecord(func(record *kgo.Record) { billed = append(billed, string(record.Value)) })
 		return len(billed) == 2
-	}, patience)
+	}, timeout)
 	if !slices.Equal(billed, []string{"tea", "cake"}) {
 		t.Error(billed)
 	}
@@ -71,7 +71,7 @@ func TestOrdersArrive(t *testing.T) {
 	}
 }
 
-func TestLostAcknowledgementsMakeNoSecondOrder(t *testing.T) {
+func TestLostAcknowledgementDoesNotDuplicateOrder(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
 	lost := cluster.On("Produce").Topic("orders").Nth(1).DropAnswer()
@@ -93,7 +93,7 @@ func TestOrdersSurviveTheLossOfALeader(t *testing.T) {
 	leader := cluster.Partition("orders", 0).Leader
 	cluster.Broker(leader).Crash()
 	cluster.Clock().Advance(10 * time.Second)
-	cluster.WaitUntil(func() bool { return cluster.Partition("orders", 0).Leader != leader }, patience)
+	cluster.WaitUntil(func() bool { return cluster.Partition("orders", 0).Leader != leader }, timeout)
 	if offset := order(t, client, "cake"); offset != 1 {
 		t.Error(offset)
 	}
@@ -101,7 +101,7 @@ func TestOrdersSurviveTheLossOfALeader(t *testing.T) {
 	cluster.ExpectWithin(30*time.Second, `partition orders-0 isr="1,2,3"`)
 }
 
-func TestMembersThatAreNotHeardLeaveTheirGroup(t *testing.T) {
+func TestMemberIsRemovedAfterSessionTimeout(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
 	connect(t, cluster, kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"))
@@ -109,7 +109,7 @@ func TestMembersThatAreNotHeardLeaveTheirGroup(t *testing.T) {
 		groups := cluster.Groups()
 		return len(groups) == 1 && groups[0].State == "Stable"
 	}
-	cluster.WaitUntil(isStable, patience)
+	cluster.WaitUntil(isStable, timeout)
 	billing := cluster.Group("billing").Members[0]
 	if want := []klamm.TopicPartition{{Topic: "orders"}}; !slices.Equal(billing.Assigned, want) {
 		t.Error(billing.Assigned)
@@ -119,10 +119,10 @@ func TestMembersThatAreNotHeardLeaveTheirGroup(t *testing.T) {
 	if members := cluster.Group("billing").Members; slices.ContainsFunc(members, isMember) {
 		t.Error(members)
 	}
-	cluster.WaitUntil(isStable, patience)
+	cluster.WaitUntil(isStable, timeout)
 }
 
-func TestWordsOfTheScenarioLanguageAreFunctions(t *testing.T) {
+func TestTypedStepsRun(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
 	cluster.Do(
@@ -141,7 +141,7 @@ func TestWordsOfTheScenarioLanguageAreFunctions(t *testing.T) {
 	}
 }
 
-func TestAClusterIsWhatItsOptionsSay(t *testing.T) {
+func TestOptionsConfigureCluster(t *testing.T) {
 	t.Parallel()
 	record, data := filepath.Join(t.TempDir(), "run.klamm"), t.TempDir()
 	t.Run("cluster", func(t *testing.T) {
@@ -158,7 +158,7 @@ func TestAClusterIsWhatItsOptionsSay(t *testing.T) {
 	}
 }
 
-func TestEverythingCanBeLookedAt(t *testing.T) {
+func TestClusterStateCanBeInspected(t *testing.T) {
 	t.Parallel()
 	cluster := start(t)
 	if bills := cluster.CreateTopic("bills", 2, 1, map[string]string{"cleanup.policy": "compact"}); len(bills.Partitions) != 2 {
@@ -181,9 +181,9 @@ func TestEverythingCanBeLookedAt(t *testing.T) {
 	}
 	clock := cluster.Clock()
 	clock.Pause()
-	stands := clock.Elapsed()
+	pausedAt := clock.Elapsed()
 	cluster.Run("advance 1h")
-	if passed := clock.Elapsed() - stands; passed.Round(time.Millisecond) != time.Hour {
+	if passed := clock.Elapsed() - pausedAt; passed.Round(time.Millisecond) != time.Hour {
 		t.Error(passed)
 	}
 	clock.Resume()

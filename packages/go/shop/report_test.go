@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// reports is where the reports of a test go that must fail.
+// reports is the report directory of a test that must fail.
 type reports struct {
 	folder, page string
 	environment  []string
 }
 
-// reporting has reports in a folder of their own, with a page that shows nothing.
+// reporting sets up a temporary report directory and an empty HTML template.
 func reporting(t *testing.T) reports {
 	t.Helper()
 	home := t.TempDir()
@@ -30,15 +30,15 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-// expect looks at the one report that there must be.
-func (r reports) expect(t *testing.T, output, name, says string) {
+// expect checks that exactly one report was written, and checks its content.
+func (r reports) expect(t *testing.T, output, name, want string) {
 	t.Helper()
 	file := filepath.Join(r.folder, name)
 	if files, err := os.ReadDir(r.folder); err != nil || len(files) != 1 {
 		t.Fatalf("%v, and there are %v:\n%s", err, files, output)
 	}
-	if !strings.Contains(output, "klamm: what happened to the cluster is in "+file+", for any browser") {
-		t.Errorf("it does not name %s:\n%s", file, output)
+	if !strings.Contains(output, "klamm: the cluster report was written to "+file) {
+		t.Errorf("the output does not mention %s:\n%s", file, output)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -49,44 +49,44 @@ func (r reports) expect(t *testing.T, output, name, says string) {
 	if err := json.Unmarshal([]byte(strings.TrimSuffix(content, "</script>")), &start); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
-	if start.Name != "shop.TestFailures" || !strings.Contains(start.Said, says) || start.Recording == "" {
-		t.Errorf("it does not say %q: %+v", says, start)
+	if start.Name != "shop.TestFailures" || !strings.Contains(start.Said, want) || start.Recording == "" {
+		t.Errorf("the report lacks %q: %+v", want, start)
 	}
 }
 
-func TestReportsAreLeftWhereTheyAreWanted(t *testing.T) {
-	const none, page = "", "what happened to the cluster is in "
+func TestReportsFollowEnvironment(t *testing.T) {
+	const none, page = "", "the cluster report was written to "
 	for name, given := range map[string]struct {
 		environment []string
-		says        string
+		want        string
 	}{
 		"in CI":           {[]string{"KLAMM_REPORT=", "CI=true"}, page},
 		"not in CI":       {[]string{"KLAMM_REPORT=0", "CI=true"}, none},
 		"not elsewhere":   {[]string{"KLAMM_REPORT=", "CI="}, none},
-		"without a page":  {[]string{"KLAMM_PAGE=go.mod"}, "to see what happened to the cluster: klamm view "},
-		"in no folder":    {[]string{"KLAMM_REPORT_DIR=report_test.go"}, "there is no report of this cluster: "},
+		"without a page":  {[]string{"KLAMM_PAGE=go.mod"}, "to view the cluster's history, run: klamm view "},
+		"in no folder":    {[]string{"KLAMM_REPORT_DIR=report_test.go"}, "failed to write the cluster report: "},
 		"of older klamms": {[]string{"KLAMM=" + older(t)}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			environment := append(reporting(t).environment, failing+"=a refusal")
-			output, err := itself("TestFailures", append(environment, given.environment...)...).CombinedOutput()
-			_, says, isSaid := strings.Cut(string(output), "klamm: ")
-			if err == nil || isSaid != (given.says != none) || !strings.HasPrefix(says, given.says) {
-				t.Errorf("%v, and it does not say %q:\n%s", err, given.says, output)
+			environment := append(reporting(t).environment, failing+"=a rejected request")
+			output, err := selfTest("TestFailures", append(environment, given.environment...)...).CombinedOutput()
+			_, want, found := strings.Cut(string(output), "klamm: ")
+			if err == nil || found != (given.want != none) || !strings.HasPrefix(want, given.want) {
+				t.Errorf("%v, and the output lacks %q:\n%s", err, given.want, output)
 			}
-			if !strings.Contains(string(output), failures["a refusal"].says) {
+			if !strings.Contains(string(output), failures["a rejected request"].want) {
 				t.Errorf("its own failure is hidden:\n%s", output)
 			}
 		})
 	}
 }
 
-// older is a klamm that knows no reports.
+// older returns a klamm binary that does not support --report.
 func older(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "klamm")
-	refusal := `echo "error: unexpected argument '--report' found" >&2; exit 2`
-	writeFile(t, path, "#!/bin/sh\ncase \"$*\" in *--report*) "+refusal+";; esac\nexec \""+os.Getenv("KLAMM")+"\" \"$@\"\n")
+	rejection := `echo "error: unexpected argument '--report' found" >&2; exit 2`
+	writeFile(t, path, "#!/bin/sh\ncase \"$*\" in *--report*) "+rejection+";; esac\nexec \""+os.Getenv("KLAMM")+"\" \"$@\"\n")
 	return path
 }

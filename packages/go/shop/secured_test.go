@@ -10,13 +10,13 @@ import (
 	"klamm"
 )
 
-func TestClientsSpeakTLSAndLogIn(t *testing.T) {
+func TestClientConnectsWithTLSAndSASL(t *testing.T) {
 	t.Parallel()
 	cluster := klamm.Start(t, klamm.Topic("orders", 1, 3), klamm.Secure("sasl_ssl"), klamm.User("alice", "a secret"))
 	alice := cluster.Client("alice")
-	login := plain.Auth{User: alice.Username, Pass: alice.Password}.AsMechanism()
+	mechanism := plain.Auth{User: alice.Username, Pass: alice.Password}.AsMechanism()
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addresses()...), kgo.DefaultProduceTopic("orders"),
-		kgo.DialTLSConfig(alice.TLS), kgo.SASL(login))
+		kgo.DialTLSConfig(alice.TLS), kgo.SASL(mechanism))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,6 +26,6 @@ func TestClientsSpeakTLSAndLogIn(t *testing.T) {
 	}
 	err = cluster.Try(func(cluster *klamm.Cluster) { cluster.Client("bob") })
 	if !errors.Is(err, klamm.ErrorName("UNKNOWN_USER")) {
-		t.Errorf("bob is somebody: %v", err)
+		t.Errorf("want UNKNOWN_USER for bob, got %v", err)
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"klamm"
 )
 
-func TestAProxyStandsBeforeAnotherCluster(t *testing.T) {
-	behind := klamm.Start(t, klamm.Brokers(2), klamm.Topic("t", 1, 2))
-	cluster := klamm.Start(t, klamm.Upstream(behind.BootstrapServers()))
-	refused := cluster.On("Produce").Topic("t").Nth(1).Error("NOT_LEADER_OR_FOLLOWER")
+func TestProxyInjectsFaultsInFrontOfUpstream(t *testing.T) {
+	upstream := klamm.Start(t, klamm.Brokers(2), klamm.Topic("t", 1, 2))
+	cluster := klamm.Start(t, klamm.Upstream(upstream.BootstrapServers()))
+	rejected := cluster.On("Produce").Topic("t").Nth(1).Error("NOT_LEADER_OR_FOLLOWER")
 	cluster.Run("producer p retries=3\nproduce p a")
-	if fired, records := refused.Fired(), behind.Records("t", 0); fired != 1 || len(records) != 1 {
+	if fired, records := rejected.Fired(), upstream.Records("t", 0); fired != 1 || len(records) != 1 {
 		t.Errorf("it fired %d times, and there are %d records", fired, len(records))
 	}
 }

@@ -2,10 +2,10 @@ package steps
 
 import "klamm/internal/line"
 
-// Peer is who talks to whom: a node's id, [Clients] or [Anyone].
+// Peer is one end of a connection: a node ID, [Clients] or [Anyone].
 type Peer = line.Peer
 
-// Clients are all clients; Anyone is every node and client.
+// Clients matches all clients. Anyone matches every node and client.
 const (
 	Clients = line.Clients
 	Anyone  = line.Anyone

@@ -1,4 +1,4 @@
-// Requests to the control API.
+// The control API client.
 
 import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
@@ -10,77 +10,77 @@ type Query = Record<string, string | number | boolean | undefined>;
 export class Api {
   constructor(
     readonly address: string,
-    private readonly how: () => Promise<string>,
+    private readonly status: () => Promise<string>,
   ) {}
 
-  /** What is at a path. */
+  /** Sends a GET request. */
   get<T>(path: (string | number)[], query: Query = {}): Promise<T> {
     return this.#json("GET", path, query);
   }
 
-  /** What comes of a request. */
+  /** Sends a POST request. */
   post<T>(path: (string | number)[], body?: object): Promise<T> {
     return this.#json("POST", path, {}, body);
   }
 
-  /** What is left of something. */
+  /** Sends a DELETE request. */
   delete<T>(path: (string | number)[]): Promise<T> {
     return this.#json("DELETE", path, {});
   }
 
-  /** An answer that is no JSON. */
+  /** Sends a request and returns the raw response body. */
   async read(method: string, path: string[], body?: object): Promise<Buffer> {
-    return this.#read(await this.#ask(method, path, {}, body));
+    return this.#read(await this.#send(method, path, {}, body));
   }
 
-  /** One value after another, as they come. */
+  /** Streams the values of a JSON Lines response. */
   async *lines<T>(path: (string | number)[], query: Query): AsyncGenerator<T, void, undefined> {
-    const answer = await this.#ask("GET", path, query);
+    const response = await this.#send("GET", path, query);
     try {
-      for await (const line of createInterface({ input: answer })) yield camel(JSON.parse(line)) as T;
+      for await (const line of createInterface({ input: response })) yield camel(JSON.parse(line)) as T;
     } finally {
-      answer.destroy();
+      response.destroy();
     }
   }
 
   async #json<T>(method: string, path: (string | number)[], query: Query, body?: object): Promise<T> {
-    const answer = await this.#read(await this.#ask(method, path, query, body));
-    return camel(JSON.parse(answer.toString())) as T;
+    const response = await this.#read(await this.#send(method, path, query, body));
+    return camel(JSON.parse(response.toString())) as T;
   }
 
-  async #read(answer: IncomingMessage): Promise<Buffer> {
+  async #read(response: IncomingMessage): Promise<Buffer> {
     const parts: Buffer[] = [];
     try {
-      for await (const part of answer) parts.push(part as Buffer);
+      for await (const part of response) parts.push(part as Buffer);
     } catch (error) {
-      throw await this.#gone(error);
+      throw await this.#deadError(error);
     }
     return Buffer.concat(parts);
   }
 
-  async #ask(method: string, path: (string | number)[], query: Query, body?: object): Promise<IncomingMessage> {
+  async #send(method: string, path: (string | number)[], query: Query, body?: object): Promise<IncomingMessage> {
     const url = new URL(`/v1/${path.map(encodeURIComponent).join("/")}`, this.address);
     for (const [name, value] of Object.entries(query)) {
       if (value !== undefined) url.searchParams.set(name, String(value));
     }
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      // Each request has a connection of its own, which nothing keeps open.
-      const asked = request(url, { method, agent: false, headers: { "Content-Type": "application/json" } });
-      asked.once("response", resolve).once("error", (error) => this.#gone(error).then(reject));
-      asked.end(body && JSON.stringify(body));
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      // Each request uses its own connection, without keep-alive.
+      const outgoing = request(url, { method, agent: false, headers: { "Content-Type": "application/json" } });
+      outgoing.once("response", resolve).once("error", (error) => this.#deadError(error).then(reject));
+      outgoing.end(body && JSON.stringify(body));
     });
-    if ((answer.statusCode ?? 500) < 400) return answer;
-    const refusal = JSON.parse((await this.#read(answer)).toString()) as Refusal;
-    if (refusal.error === "CLUSTER_DEAD") throw new ClusterDeadError(`${refusal.message}; ${await this.how()}`);
-    throw RefusedError.of(refusal);
+    if ((response.statusCode ?? 500) < 400) return response;
+    const failure = JSON.parse((await this.#read(response)).toString()) as Refusal;
+    if (failure.error === "CLUSTER_DEAD") throw new ClusterDeadError(`${failure.message}; ${await this.status()}`);
+    throw RefusedError.of(failure);
   }
 
-  async #gone(cause: unknown): Promise<ClusterDeadError> {
-    return new ClusterDeadError(`the cluster does not answer: ${await this.how()}; start another`, { cause });
+  async #deadError(cause: unknown): Promise<ClusterDeadError> {
+    return new ClusterDeadError(`the cluster does not respond: ${await this.status()}; start a new cluster`, { cause });
   }
 }
 
-/** The same value, its names as JavaScript writes them. */
+/** Converts object keys to camelCase, recursively. */
 function camel(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(camel);
   if (typeof value !== "object" || value === null) return value;

@@ -4,24 +4,24 @@ import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { BinaryNotFoundError } from "./errors.js";
 
-/** The package that has the binary for this machine. */
+/** The package that contains the binary for this platform. */
 const PLATFORM = `@klamm/${process.platform}-${process.arch}`;
 
-/** The binary that `KLAMM` names, else the one in the package for this machine, else the one on the PATH. */
+/** Returns the binary from `KLAMM`, the platform package or the PATH, in that order. */
 export function findBinary(): string {
   const given = process.env.KLAMM;
   if (given) {
     const found = isProgram(given) ? given : onPath(given);
     if (found) return found;
-    const message = `the environment variable KLAMM names ${JSON.stringify(given)}, which is no program`;
-    throw new BinaryNotFoundError(`${message}: name a klamm binary, or unset it`);
+    const message = `KLAMM is set to ${JSON.stringify(given)}, which is not an executable file`;
+    throw new BinaryNotFoundError(`${message}: set it to a klamm binary, or unset it`);
   }
   const found = inPackage() ?? onPath("klamm");
   if (found) return found;
   throw new BinaryNotFoundError(
-    `there is no klamm binary: the package ${PLATFORM} is not installed, and none is on the PATH. ` +
+    `klamm binary not found: the package ${PLATFORM} is not installed, and none is on the PATH. ` +
       "Install klamm without --omit=optional, or build a binary with `cargo build --release -p klamm-cli` in klamm's " +
-      "repository and name it in the environment variable KLAMM",
+      "repository and set KLAMM to its path",
   );
 }
 

@@ -9,41 +9,44 @@ interface Now {
   paused: boolean;
 }
 
-/** The cluster's clock. It passes as real time does, unless it is told otherwise. */
+/** The cluster's clock. By default it follows real time. */
 export class Clock {
   constructor(private readonly api: Api) {}
 
-  /** Lets time pass at once. Everything that is due in it happens, each at its own time. */
+  /**
+   * Advances the clock immediately. Timers that become due fire in order, each at its scheduled
+   * time.
+   */
   async advance(by: Time): Promise<void> {
     await this.api.post(["clock", "advance"], { by });
   }
 
-  /** Stops the cluster's time. Requests are still served. */
+  /** Pauses the clock. Requests are still served. */
   async pause(): Promise<void> {
     await this.api.post(["clock", "pause"]);
   }
 
-  /** Lets the cluster's time pass again. */
+  /** Resumes a paused clock. */
   async resume(): Promise<void> {
     await this.api.post(["clock", "resume"]);
   }
 
-  /** Lets the cluster's time pass so many times as fast as real time. */
+  /** Sets the speed of the clock, as a multiple of real time. */
   async scale(scale: number): Promise<void> {
     await this.api.post(["clock", "scale"], { scale });
   }
 
-  /** How much of the cluster's time has passed since it began, in milliseconds. */
+  /** The cluster time since the cluster started, in milliseconds. */
   get elapsed(): Promise<number> {
     return this.#now().then((now) => now.elapsedMs);
   }
 
-  /** What the cluster's wall clocks show. */
+  /** The cluster's wall-clock time. */
   get now(): Promise<Date> {
     return this.#now().then((now) => new Date(now.timeMs));
   }
 
-  /** Whether the cluster's time stands still. */
+  /** Whether the clock is paused. */
   get paused(): Promise<boolean> {
     return this.#now().then((now) => now.paused);
   }

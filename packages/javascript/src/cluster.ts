@@ -1,4 +1,4 @@
-// A cluster: its start and end, and all that a test does to it and sees of it.
+// The cluster handle: lifecycle, fault injection and inspection.
 
 import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -11,8 +11,8 @@ import { ClusterDeadError, ExpectationError, InvalidStepsError, KlammError, type
 import { Faults, Requests } from "./faults.js";
 import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js";
 import { Node } from "./node.js";
-import { Serve } from "./process.js";
-import { leave } from "./report.js";
+import { KlammProcess } from "./process.js";
+import { saveReport } from "./report.js";
 import { type TestContext, testOf } from "./runner.js";
 import { type Settings, settingsOf } from "./settings.js";
 import {
@@ -25,15 +25,15 @@ import {
   type Topic,
   type TraceEvent,
 } from "./state.js";
-import { Carried } from "./steps.js";
+import { StepRunner } from "./steps.js";
 
-/** How long `waitUntil` sleeps between two looks. */
-const PAUSE_MS = 10;
-/** Errors of a condition that time does not mend. */
-const FINAL = ["ClusterDeadError", "ReferenceError", "SyntaxError", "TypeError"];
+/** The time between two checks in `waitUntil`. */
+const POLL_INTERVAL_MS = 10;
+/** Errors that `waitUntil` does not retry. */
+const FATAL_ERRORS = ["ClusterDeadError", "ReferenceError", "SyntaxError", "TypeError"];
 
-/** What a condition gives when it holds. */
-type Holding<T> = Exclude<T, null | undefined | false | 0 | "">;
+/** The truthy result of a condition. */
+type Truthy<T> = Exclude<T, null | undefined | false | 0 | "">;
 
 interface Outcome {
   held: boolean;
@@ -41,26 +41,27 @@ interface Outcome {
   message: string;
 }
 
-/** A Kafka cluster of its own for a test. It ends with this process at the latest. */
+/** A Kafka-compatible cluster for a test. It stops at the latest when this process exits. */
 export class Cluster implements AsyncDisposable {
   #api: Api | undefined;
 
-  private constructor(private readonly serve: Serve) {
-    this.#api = new Api(serve.ready.http, () => serve.how());
+  private constructor(private readonly serve: KlammProcess) {
+    this.#api = new Api(serve.ready.http, () => serve.status());
   }
 
   /**
-   * Starts a cluster; it is up when this is done.
+   * Starts a cluster and resolves when it is ready.
    *
-   * @param settings what it is made of
-   * @param test the test that it ends with; else end it by `await using` or `close()`. node:test ends things in the
-   *   order in which they began: clients that stay open until then should have their `after` before this
+   * @param settings the cluster's configuration
+   * @param test the test whose end closes the cluster; without it, use `await using` or `close()`.
+   *     node:test runs `after` hooks in registration order, so register the hooks that close clients
+   *     first
    */
   static async start(settings: Settings = {}, test?: TestContext): Promise<Cluster> {
     const { dataDir, record, traceFile, users, secure } = settings;
-    // What clients need is in a folder, which ends with the cluster.
+    // Client configuration files are in a directory that is removed on graceful shutdown.
     const writes = [dataDir, record, traceFile, users, secure].some((file) => file !== undefined);
-    const serve = await Serve.start(findBinary(), settingsOf(settings), writes);
+    const serve = await KlammProcess.start(findBinary(), settingsOf(settings), writes);
     const cluster = new Cluster(serve);
     try {
       checkVersion((await cluster.api.get<ClusterState>(["cluster"])).klammVersion);
@@ -75,24 +76,24 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Ends what the test has begun in it: heals faults and frees names. The cluster goes on. If the test has failed, it
-   * leaves a report before.
+   * Heals all faults and frees the names defined by steps. The cluster keeps running. If the test
+   * has failed, writes a report first.
    *
-   * @param test what `afterEach` is handed; jest tells of its tests without it
-   * @throws ExpectationError when a fault never fired and was not allowed to
+   * @param test the context passed to `afterEach`; not needed with Jest
+   * @throws ExpectationError if a fault never fired and was not marked with `mayNotFire()`
    */
   async end(test?: TestContext): Promise<void> {
     const { name, failure } = testOf(test);
     if (failure !== undefined) await this.report(name, failure);
     const ended = await this.api.post<Outcome>(["steps", "end"]);
-    // What failed first is what the test tells.
+    // Report only the first failure.
     if (ended.held || failure !== undefined) return;
     const unfired = new ExpectationError(ended.message);
     await this.report(name, unfired);
     throw unfired;
   }
 
-  /** Ends the cluster. Throws as `end` does, and leaves what it leaves; the cluster is gone then, too. */
+  /** Calls `end`, then stops the cluster, even if `end` throws. */
   async close(test?: TestContext): Promise<void> {
     if (this.#api === undefined) return;
     try {
@@ -104,14 +105,14 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Leaves `klamm-report/TEST.html`, where there are reports: all that happened until now. A test that ends its cluster
-   * by `end`, `close` or its context leaves it by itself when it fails.
+   * Writes the cluster's history to `klamm-report/TEST.html` if reports are enabled. This happens
+   * automatically when a failed test ends its cluster through `end`, `close` or its context.
    *
-   * @param failure what the test failed with
+   * @param failure the test's error
    */
   async report(test: string, failure?: unknown): Promise<void> {
     if (this.#api === undefined || !this.serve.reports) return;
-    process.stderr.write(`klamm: ${await leave(this.#api, test, failure)}\n`);
+    process.stderr.write(`klamm: ${await saveReport(this.#api, test, failure)}\n`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -119,24 +120,24 @@ export class Cluster implements AsyncDisposable {
   }
 
   private get api(): Api {
-    if (this.#api === undefined) throw new ClusterDeadError("the cluster was closed: start another");
+    if (this.#api === undefined) throw new ClusterDeadError("the cluster was closed: start a new cluster");
     return this.#api;
   }
 
-  /** The brokers, as clients take them for `bootstrap.servers`. */
+  /** The comma-separated broker addresses, for `bootstrap.servers`. */
   get bootstrapServers(): string {
     return this.serve.ready.bootstrap;
   }
 
-  /** The same as a list, as KafkaJS takes them. */
+  /** The broker addresses as an array, for KafkaJS. */
   get brokers(): string[] {
     return this.bootstrapServers.split(",");
   }
 
   /**
-   * What a client sets to connect as a user: `new Kafka(cluster.clientConfig("alice"))`.
+   * Returns a user's client configuration: `new Kafka(cluster.clientConfig("alice"))`.
    *
-   * @param user one of `users`, or the first
+   * @param user one of `users`; defaults to the first
    * @param client `"librdkafka"` for clients that are built on it
    */
   clientConfig(user?: string, client: "kafkajs" | "librdkafka" = "kafkajs"): Record<string, unknown> {
@@ -144,22 +145,22 @@ export class Cluster implements AsyncDisposable {
     const name = user ?? users[0];
     if (name === undefined || !Object.hasOwn(files, name)) {
       const there = users.join(", ") || "none";
-      throw new KlammError(`there is no user ${name}; there are ${there}: Cluster.start({ users: { … } })`);
+      throw new KlammError(`unknown user ${name}; known users: ${there}; see Cluster.start({ users: { … } })`);
     }
     return JSON.parse(readFileSync(`${files[name]}-${client}.json`, "utf8"));
   }
 
-  /** The address of its control API, which `/v1/openapi.json` there describes. */
+  /** The base URL of the control API, which is described at `/v1/openapi.json`. */
   get http(): string {
     return this.serve.ready.http;
   }
 
-  /** A broker, by its id. */
+  /** Returns the broker with the given ID. */
   broker(broker: number): Node {
     return new Node(this.api, broker, "broker");
   }
 
-  /** A controller, by its id: 100, 101 … */
+  /** Returns the controller with the given ID (100, 101, ...). */
   controller(controller: number): Node {
     return new Node(this.api, controller, "controller");
   }
@@ -169,41 +170,41 @@ export class Cluster implements AsyncDisposable {
     return new Clock(this.api);
   }
 
-  /** Every fault. */
+  /** The cluster's faults. */
   get faults(): Faults {
     return new Faults(this.api);
   }
 
   /**
-   * Requests to which something is going to happen: `on("Produce").topic("orders").nth(1).dropAnswer()` loses an
-   * acknowledgement.
+   * Starts building a request fault: `on("Produce").topic("orders").nth(1).drop()`.
    *
-   * @param api as Kafka names it; without one, it is about every request
+   * @param api the Kafka API name; omit it to match every request
    */
   on(api?: string): Requests {
     return new Requests(this.faults, api);
   }
 
-  /** A topic with its partitions, as they are now. */
+  /** Returns the current state of a topic and its partitions. */
   topic(topic: string): Promise<Topic> {
     return this.api.get(["topics", topic]);
   }
 
-  /** A partition, as it is now. */
+  /** Returns the current state of a partition. */
   partition(topic: string, partition: number): Promise<Partition> {
     return this.api.get(["topics", topic, "partitions", partition]);
   }
 
   /**
-   * A metric by Kafka's name, of the cluster or of one node: `metric("UnderReplicatedPartitions")`, or with tags
-   * `metric("MessagesInPerSec,topic=orders")`. Counts are added up over the nodes; of shares and times it is the average.
+   * Returns a metric of the cluster or one node by its Kafka name:
+   * `metric("UnderReplicatedPartitions")`, or with tags, `metric("MessagesInPerSec,topic=orders")`.
+   * Counts are summed over all nodes. Ratios and times are averaged.
    */
   async metric(name: string, options: { node?: number } = {}): Promise<number> {
     const { value } = await this.api.get<{ value: number }>(["metrics", name], options);
     return value;
   }
 
-  /** Creates a topic; each of its partitions has a leader when this is done. */
+  /** Creates a topic and waits until every partition has a leader. */
   createTopic(
     name: string,
     options: { partitions?: number; replicationFactor?: number; config?: Record<string, Scalar> } = {},
@@ -218,7 +219,7 @@ export class Cluster implements AsyncDisposable {
     await this.api.delete(["topics", name]);
   }
 
-  /** What is in a replica's log: the leader's, or that of a broker. */
+  /** Returns the records in the leader's log, or in the given broker's replica. */
   records(
     topic: string,
     partition: number,
@@ -227,19 +228,19 @@ export class Cluster implements AsyncDisposable {
     return this.api.get(["topics", topic, "partitions", partition, "records"], options);
   }
 
-  /** A group, as it is now. */
+  /** Returns the current state of a group. */
   group(group: string): Promise<Group> {
     return this.api.get(["groups", group]);
   }
 
-  /** Everything there is. */
+  /** Returns the current state of the whole cluster. */
   snapshot(): Promise<Snapshot> {
     return this.api.get(["snapshot"]);
   }
 
   /**
-   * What the cluster decided, event by event: `LeaderElected`, `IsrChanged` … With `follow`, it goes on with what
-   * happens from now on.
+   * Yields trace events, such as `LeaderElected` and `IsrChanged`. With `follow`, also streams new
+   * events.
    */
   trace(
     options: {
@@ -255,34 +256,34 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Waits in real time until a condition holds, and gives what it gave. What the condition throws, because something
-   * is not there yet or is not as it asserts, may still come to be so.
+   * Polls a condition in real time until it returns a truthy value, and returns that value.
+   * Assertion errors and rejected requests are retried.
    */
-  async waitUntil<T>(condition: () => T | Promise<T>, options: { timeout?: Time } = {}): Promise<Holding<T>> {
+  async waitUntil<T>(condition: () => T | Promise<T>, options: { timeout?: Time } = {}): Promise<Truthy<T>> {
     const timeout = options.timeout ?? "30s";
     const end = performance.now() + milliseconds(timeout);
     for (;;) {
       let cause: unknown;
       try {
         const given = await condition();
-        if (given) return given as Holding<T>;
+        if (given) return given as Truthy<T>;
       } catch (error) {
-        if (!(error instanceof Error) || FINAL.includes(error.name)) throw error;
+        if (!(error instanceof Error) || FATAL_ERRORS.includes(error.name)) throw error;
         cause = error;
       }
       if (performance.now() >= end) {
         const why = cause instanceof Error ? `: ${cause.message}` : "";
-        const message = `the condition did not hold within ${timeout}${why}\n${describe(await this.snapshot())}`;
+        const message = `the condition was not met within ${timeout}${why}\n${describe(await this.snapshot())}`;
         throw new ExpectationError(message, [], { cause });
       }
-      await sleep(PAUSE_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 
   /**
-   * Fails the test unless something holds, said in the words of the scenario language.
-   * `expect("partition orders-0 leader=2")` is the same as `expect(expected.partition("orders-0", { leader: 2 }))`.
-   * It must hold now or, with `within`, before so much of the cluster's time has passed.
+   * Checks scenario expectations and fails the test if one is not met.
+   * `expect("partition orders-0 leader=2")` is equivalent to `expect(expected.partition("orders-0",
+   * { leader: 2 }))`. With `within`, waits up to that much cluster time.
    */
   async expect(what: string | Many<Line>, options: { within?: Time } = {}): Promise<void> {
     const { within } = options;
@@ -295,14 +296,14 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  /** Every step of the scenario language as a method: `step.cut(1, 100)`. */
-  get step(): Carried {
-    return new Carried((steps) => this.run(steps));
+  /** The scenario steps as methods: `step.cut(1, 100)`. */
+  get step(): StepRunner {
+    return new StepRunner((steps) => this.run(steps));
   }
 
   /**
-   * Carries out steps in the words of the scenario language, such as `"crash 1\nsettle"`. Gives a row for each, as
-   * `klamm scenario run --json` has them.
+   * Runs scenario steps, such as `"crash 1\nsettle"`. Returns one result per step, in the format of
+   * `klamm scenario run --json`.
    */
   async run(steps: string | Line[]): Promise<Row[]> {
     const outcome = await this.api.post<Outcome>(["steps"], { steps });
@@ -310,7 +311,7 @@ export class Cluster implements AsyncDisposable {
     return outcome.steps;
   }
 
-  /** Carries out the steps of a file. It may say nothing of what a cluster is made of. */
+  /** Runs a scenario file. The file must contain only steps, and no cluster configuration. */
   async scenario(file: string | URL): Promise<Row[]> {
     try {
       return await this.run(await readFile(file, "utf8"));
@@ -319,8 +320,8 @@ export class Cluster implements AsyncDisposable {
       let message = `${file}:\n${error.message}`;
       if (error.mistakes.some((mistake) => mistake.message.includes("before the first step"))) {
         message +=
-          "\nthe cluster is there already: such lines belong to a file that " +
-          `\`klamm scenario run ${file}\` runs on a cluster of its own`;
+          "\nthe cluster is already running, so the file cannot configure it; use " +
+          `\`klamm scenario run ${file}\` to run it on its own cluster`;
       }
       throw new InvalidStepsError({ error: error.error, message, mistakes: error.mistakes });
     }
@@ -332,14 +333,14 @@ function checkVersion(ofBinary: string): void {
   const { version } = JSON.parse(file) as { version: string };
   if (ofBinary !== version) {
     process.emitWarning(
-      `the klamm binary ${findBinary()} is version ${ofBinary}, and this package is ${version}: what one of them does ` +
-        "not know fails. Install both in one version, or unset KLAMM to use the package's own binary",
+      `the klamm binary ${findBinary()} is version ${ofBinary}, and this package is ${version}: features that only one ` +
+        "of them supports will fail. Install matching versions, or unset KLAMM to use the package's own binary",
       { code: "KLAMM_VERSION" },
     );
   }
 }
 
-/** Text without the indentation that all of its lines have. */
+/** Removes the common indentation from all lines. */
 function dedent(text: string): string {
   const lines = text.split("\n");
   const indents = lines.filter((line) => line.trim()).map((line) => line.length - line.trimStart().length);

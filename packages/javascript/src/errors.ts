@@ -1,6 +1,9 @@
-// What goes wrong, as errors.
+// Error classes.
 
-/** Where this package lies: an error shows the test's own line, not those in here. */
+/**
+ * This package's directory. Its frames are removed from stack traces, so that errors point at the
+ * test.
+ */
 const HERE = __dirname;
 
 function withoutOwnLines(stack: string | undefined): string {
@@ -10,12 +13,14 @@ function withoutOwnLines(stack: string | undefined): string {
     .join("\n");
 }
 
-/** Sets what is for programs: runners print all else that an error has, below its message. */
+/**
+ * Defines a non-enumerable property, because test runners print an error's enumerable properties.
+ */
 function set<T extends Error>(error: T, name: keyof T, value: unknown): void {
   Object.defineProperty(error, name, { value });
 }
 
-/** Something that the package could not do. */
+/** The base class of this package's operational errors. */
 export class KlammError extends Error {
   override name = this.constructor.name;
 
@@ -28,19 +33,19 @@ export class KlammError extends Error {
 /** The cluster did not start. */
 export class StartError extends KlammError {}
 
-/** There is no klamm binary. */
+/** The klamm binary was not found. */
 export class BinaryNotFoundError extends StartError {}
 
-/** The cluster is gone: it was closed, killed, or has failed. */
+/** The cluster is not running: it was closed, was killed, or crashed. */
 export class ClusterDeadError extends KlammError {}
 
-/** What came of a step, as `klamm scenario run --json` has it. */
+/** The result of a step, in the format of `klamm scenario run --json`. */
 export type Row = Record<string, unknown>;
 
-/** Something is not as the test expects it: a step, a condition, or a fault that never fired. */
+/** A step or condition failed, or a fault never fired. */
 export class ExpectationError extends Error {
   override name = "ExpectationError";
-  /** A row for each step that was carried out, the failed one last. */
+  /** The result of each step that ran, with the failed step last. */
   declare readonly steps: Row[];
 
   constructor(message: string, steps: Row[] = [], options?: ErrorOptions) {
@@ -50,7 +55,7 @@ export class ExpectationError extends Error {
   }
 }
 
-/** A mistake in steps. */
+/** A diagnostic for an invalid step. */
 export interface Mistake {
   line: number;
   column: number;
@@ -59,18 +64,18 @@ export interface Mistake {
   help: string | null;
 }
 
-/** The API's answer when it says no. */
+/** An error response of the control API. */
 export interface Refusal {
   error: string;
   message: string;
   mistakes?: Mistake[];
 }
 
-/** The cluster refused what it was asked. */
+/** The cluster rejected a request. */
 export class RefusedError extends KlammError {
-  /** What is wrong, as a name: Kafka's where Kafka has one. */
+  /** The error name, which is Kafka's if there is one. */
   readonly error: string;
-  /** Each mistake in steps. */
+  /** The diagnostics for invalid steps. */
   declare readonly mistakes: Mistake[];
 
   constructor(refusal: Refusal) {
@@ -79,39 +84,39 @@ export class RefusedError extends KlammError {
     set(this, "mistakes", refusal.mistakes ?? []);
   }
 
-  /** The error for an answer, of its own class where it has one. */
+  /** Creates the most specific error class for an error response. */
   static of(refusal: Refusal): RefusedError {
     return new (KINDS[refusal.error] ?? RefusedError)(refusal);
   }
 }
 
-/** There is no such topic, or it has no such partition. */
+/** The topic or partition does not exist. */
 export class UnknownTopicOrPartitionError extends RefusedError {}
-/** There is a topic of that name. */
+/** The topic already exists. */
 export class TopicAlreadyExistsError extends RefusedError {}
-/** No topic can have that name. */
+/** The topic name is invalid. */
 export class InvalidTopicError extends RefusedError {}
-/** No topic can have so many partitions. */
+/** The partition count is invalid. */
 export class InvalidPartitionsError extends RefusedError {}
-/** There are not so many brokers. */
+/** The replication factor exceeds the number of brokers. */
 export class InvalidReplicationFactorError extends RefusedError {}
-/** A configuration key does not exist, or its value makes no sense. */
+/** A configuration key is unknown, or its value is invalid. */
 export class InvalidConfigError extends RefusedError {}
-/** There is no such broker or controller. */
+/** The broker or controller does not exist. */
 export class BrokerIdNotRegisteredError extends RefusedError {}
-/** There is no such group. */
+/** The group does not exist. */
 export class GroupIdNotFoundError extends RefusedError {}
-/** There is no metric of that name. */
+/** The metric does not exist. */
 export class MetricNotFoundError extends RefusedError {}
 /** The broker is down, or has no replica of the partition. */
 export class ReplicaNotAvailableError extends RefusedError {}
-/** What was asked makes no sense. */
+/** The request is invalid. */
 export class InvalidRequestError extends RefusedError {}
-/** Steps are wrong, and none was carried out. */
+/** The steps are invalid, and none was run. */
 export class InvalidStepsError extends RefusedError {}
-/** The cluster as it is now cannot do it. */
+/** The operation is not possible in the cluster's current state. */
 export class ImpossibleError extends RefusedError {}
-/** A node did not do what it was told. */
+/** A node failed to perform the operation. */
 export class NodeFailedError extends RefusedError {}
 
 const KINDS: Record<string, typeof RefusedError> = {

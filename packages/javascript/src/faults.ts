@@ -1,4 +1,4 @@
-// Faults: what goes wrong, and whether it has.
+// Fault injection and fault handles.
 
 import type { Api } from "./api.js";
 import { Line, type Scalar } from "./line.js";
@@ -20,22 +20,22 @@ export class Fault {
     readonly text: string,
   ) {}
 
-  /** How often it has fired. */
+  /** The number of times the fault has fired. */
   get fired(): Promise<number> {
     return this.#now().then((now) => now.fired);
   }
 
-  /** How many messages it holds right now. */
+  /** The number of messages that the fault currently holds. */
   get held(): Promise<number> {
     return this.#now().then((now) => now.held);
   }
 
-  /** Whether it may still fire. */
+  /** Whether the fault can still fire. */
   get armed(): Promise<boolean> {
     return this.#now().then((now) => now.armed);
   }
 
-  /** Ends it. Whatever it holds goes on. */
+  /** Removes the fault and releases the messages that it holds. */
   async heal(): Promise<void> {
     await this.api.delete(["faults", this.id]);
   }
@@ -45,39 +45,39 @@ export class Fault {
   }
 }
 
-/** Every fault of a cluster. */
+/** The faults of a cluster. */
 export class Faults {
   constructor(private readonly api: Api) {}
 
-  /** Makes something go wrong by a step, such as `"cut 1 100"` or `step.cut(1, 100)`. */
+  /** Injects faults with a step, such as `"cut 1 100"` or `step.cut(1, 100)`. */
   async inject(step: string | Line): Promise<Fault[]> {
-    const said = typeof step === "string" ? step : [step];
-    const faults = await this.api.post<FaultState[]>(["faults"], { step: said });
+    const source = typeof step === "string" ? step : [step];
+    const faults = await this.api.post<FaultState[]>(["faults"], { step: source });
     return faults.map(({ id, text }) => new Fault(this.api, id, text));
   }
 
-  /** Ends all of them. Whatever they hold goes on. */
+  /** Heals all faults and releases the messages that they hold. */
   async heal(): Promise<void> {
     await this.api.delete(["faults"]);
   }
 }
 
-/** Requests that fit all that is said of them, to which something is going to happen. */
+/** A request fault builder: add filters, then call an action. */
 export class Requests extends RequestWords<Requests, Promise<Fault>> {
   constructor(
     private readonly faults: Faults,
     private readonly api: string | undefined,
-    private readonly said: Record<string, Scalar> = {},
+    private readonly filters: Record<string, Scalar> = {},
   ) {
     super();
   }
 
   protected that(name: string, value: Scalar): Requests {
-    return new Requests(this.faults, this.api, { ...this.said, [name]: value });
+    return new Requests(this.faults, this.api, { ...this.filters, [name]: value });
   }
 
   protected async act(name: string, value: Scalar): Promise<Fault> {
-    const [fault] = await this.faults.inject(Line.of("fault", [this.api, { ...this.said, [name]: value }]));
+    const [fault] = await this.faults.inject(Line.of("fault", [this.api, { ...this.filters, [name]: value }]));
     return fault as Fault;
   }
 }

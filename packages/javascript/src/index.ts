@@ -1,4 +1,4 @@
-// A Kafka cluster for tests, whose brokers crash and whose clock jumps when the test says so.
+// A Kafka-compatible cluster for tests, which can crash brokers and advance the clock.
 
 import { StepLines } from "./steps.js";
 
@@ -14,5 +14,5 @@ export type * from "./state.js";
 export type * from "./words.js";
 export { Expected as expected, Kept as kept, Placed as placed } from "./words.js";
 
-/** Steps as lines, for the block of a step that holds others: `at("10s", step.crash(1))`. */
+/** Builds steps without running them, for nested blocks: `at("10s", step.crash(1))`. */
 export const step = new StepLines();

@@ -1,27 +1,27 @@
-// A line of the scenario language as values, so that no text needs quotes.
+// A scenario line as structured values, so that strings need no quoting.
 
 export type Scalar = boolean | number | string;
-/** A time with its unit, such as `"10s"` or `"250ms"`. */
+/** A duration with a unit, such as `"10s"` or `"250ms"`. */
 export type Time = `${number}${"ns" | "us" | "ms" | "s" | "m" | "h" | "d"}`;
 /** Node ids: one, several, or `"none"`. */
 export type Nodes = number | string | readonly number[];
-/** A node's id, or a word such as `"clients"`. */
+/** A node ID, or a keyword such as `"clients"`. */
 export type Peer = number | string;
 /** One or several. */
 export type Many<T> = T | readonly T[];
 
 const UNITS = { ns: 1e-6, us: 1e-3, ms: 1, s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
 
-/** A time in milliseconds. */
+/** Converts a duration to milliseconds. */
 export function milliseconds(time: string): number {
   const [, count, unit] = /^\s*(\d+(?:\.\d+)?)(ns|us|ms|s|m|h|d)\s*$/.exec(time) ?? [];
   if (unit === undefined) {
-    throw new TypeError(`a time has a unit, such as 10s or 250ms; this is ${JSON.stringify(time)}`);
+    throw new TypeError(`expected a duration with a unit, such as 10s or 250ms, but got ${JSON.stringify(time)}`);
   }
   return Number(count) * UNITS[unit as keyof typeof UNITS];
 }
 
-/** A line: its word, arguments and properties, and the lines in its block. */
+/** A scenario line: its keyword, arguments, properties and nested block. */
 export class Line {
   private constructor(
     readonly word: string,
@@ -30,7 +30,9 @@ export class Line {
     readonly block: readonly Line[],
   ) {}
 
-  /** A line of what a method was given: arguments, properties in an object, and the lines of its block. */
+  /**
+   * Builds a line from a method's arguments: scalars, an object of properties, and nested lines.
+   */
   static of(word: string, given: readonly unknown[]): Line {
     const args: Scalar[] = [];
     const props: Record<string, Scalar> = {};
@@ -60,7 +62,7 @@ function properties(options: object): Record<string, Scalar> {
   return props;
 }
 
-/** A value as the language has it; node ids are one text. */
+/** Converts a value to scenario syntax. A list of node IDs becomes one string. */
 function scalar(value: unknown): Scalar {
   return Array.isArray(value) ? value.join(",") || "none" : (value as Scalar);
 }

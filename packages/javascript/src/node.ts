@@ -1,4 +1,4 @@
-// A broker or a controller, and what its owner does to its process.
+// Lifecycle control of brokers and controllers.
 
 import type { Api } from "./api.js";
 import { BrokerIdNotRegisteredError } from "./errors.js";
@@ -12,47 +12,47 @@ export class Node {
     private readonly role: NodeState["role"],
   ) {}
 
-  /** How it stands now. */
+  /** The node's current state. */
   get state(): Promise<NodeState> {
     return this.#state();
   }
 
-  /** Whether its process runs. */
+  /** Whether the process is running. */
   get up(): Promise<boolean> {
     return this.#state().then((state) => state.up);
   }
 
-  /** Kills its process. What it had written stays. */
+  /** Kills the process. Written data survives, even if it was not flushed. */
   crash(): Promise<void> {
     return this.#do("crash");
   }
 
-  /** Cuts its power. What it had flushed stays. */
+  /** Simulates a power loss. Flushed data survives. */
   powerLoss(): Promise<void> {
     return this.#do("power-loss");
   }
 
-  /** Stops it in order: a broker hands its leaderships over first. */
+  /** Shuts the node down gracefully. A broker first transfers its partition leaderships. */
   stop(): Promise<void> {
     return this.#do("stop");
   }
 
-  /** Starts it again, on its old disk and port. */
+  /** Starts a stopped node with its previous disk and port. */
   start(): Promise<void> {
     return this.#do("start");
   }
 
-  /** Starts it again; stops it in order first if it runs. */
+  /** Restarts the node, with a graceful shutdown first if it is running. */
   restart(): Promise<void> {
     return this.#do("restart");
   }
 
-  /** Stops its process as SIGSTOP does: its connections stay open, and nothing moves. */
+  /** Freezes the process, like SIGSTOP. Its connections stay open. */
   pause(): Promise<void> {
     return this.#do("pause");
   }
 
-  /** Lets it go on. Everything that waited for it arrives. */
+  /** Resumes a paused node and delivers its pending input. */
   resume(): Promise<void> {
     return this.#do("resume");
   }
@@ -61,7 +61,7 @@ export class Node {
     const nodes = (await this.api.get<NodeState[]>(["nodes"])).filter((node) => node.role === this.role);
     const found = nodes.find((node) => node.id === this.id);
     if (found) return found;
-    const message = `there is no ${this.role} ${this.id}; there are ${nodes.map((node) => node.id).join(", ")}`;
+    const message = `unknown ${this.role} ${this.id}; known IDs: ${nodes.map((node) => node.id).join(", ")}`;
     throw new BrokerIdNotRegisteredError({ error: "BROKER_ID_NOT_REGISTERED", message });
   }
 

@@ -1,4 +1,4 @@
-// The process that is the cluster.
+// The child process that runs the cluster.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,62 +6,62 @@ import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { StartError } from "./errors.js";
-import { areReportsWanted } from "./report.js";
+import { areReportsEnabled } from "./report.js";
 
-/** A start takes milliseconds; a machine that is busy with much else takes longer. */
+/** Startup takes milliseconds, but can be much slower on a loaded machine. */
 const START_MS = 60_000;
 const END_MS = 30_000;
-/** How much is kept of what it says on stderr. */
-const SAID = 8_000;
-/** Has it keep what a report shows. */
+/** The amount of stderr output that is retained. */
+const MAX_STDERR_CHARS = 8_000;
+/** The flag that makes klamm record the data for a failure report. */
 const REPORT = "--report";
 
-/** What the binary says when the cluster is up. */
+/** The startup message that the binary prints when the cluster is ready. */
 export interface Ready {
   bootstrap: string;
   http: string;
   pid: number;
-  /** Who can connect, where not everybody can. */
+  /** The users that can connect to a secured cluster. */
   users?: string[];
-  /** For each of them, what the names of the files begin with that its clients load. */
+  /** The path prefix of each user's client configuration files. */
   client_files?: Record<string, string>;
 }
 
-/** `klamm serve` or `klamm proxy`, which ends with this process at the latest. */
-export class Serve {
-  #said = "";
+/** A `klamm serve` or `klamm proxy` process. It exits at the latest when this process does. */
+export class KlammProcess {
+  #stderr = "";
 
   private constructor(
     readonly ready: Ready,
     private readonly child: ChildProcessByStdio<null, Readable, Readable>,
     private readonly writes: boolean,
-    /** Whether it keeps what a report shows. */
+    /** Whether the process records the data for a failure report. */
     readonly reports: boolean,
   ) {}
 
-  /** Starts it. `writes` says that it writes files, which are to be whole at its end. */
-  static async start(binary: string, settings: string[], writes: boolean): Promise<Serve> {
+  /** Starts the process. `writes` means that it writes files, and so needs a graceful shutdown. */
+  static async start(binary: string, settings: string[], writes: boolean): Promise<KlammProcess> {
     const isProxy = settings.some((setting) => setting.startsWith("--upstream="));
-    if (isProxy) return Serve.#start(binary, ["proxy", ...settings], writes);
-    if (areReportsWanted()) {
+    if (isProxy) return KlammProcess.#start(binary, ["proxy", ...settings], writes);
+    if (areReportsEnabled()) {
       try {
-        return await Serve.#start(binary, ["serve", REPORT, ...settings], writes);
+        return await KlammProcess.#start(binary, ["serve", REPORT, ...settings], writes);
       } catch (error) {
-        // An older klamm does not know it.
+        // Older klamm binaries do not support the flag.
         if (!(error instanceof StartError && error.message.includes(`'${REPORT}'`))) throw error;
       }
     }
-    return Serve.#start(binary, ["serve", ...settings], writes);
+    return KlammProcess.#start(binary, ["serve", ...settings], writes);
   }
 
-  static async #start(binary: string, settings: string[], writes: boolean): Promise<Serve> {
+  static async #start(binary: string, settings: string[], writes: boolean): Promise<KlammProcess> {
     const args = [...settings, "--json", "--http", "0", "--exit-with-parent"];
     const child = spawn(binary, args, { stdio: ["ignore", "pipe", "pipe"] });
-    // A test that forgets to close it can end, and it ends then, too.
+    // Do not keep the test process alive if the cluster is never closed. The child exits with it.
     child.unref();
-    const serve = new Serve({ bootstrap: "", http: "", pid: 0 }, child, writes, args.includes(REPORT));
+    const serve = new KlammProcess({ bootstrap: "", http: "", pid: 0 }, child, writes, args.includes(REPORT));
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      serve.#said = (serve.#said + text).slice(-SAID);
+      serve.#stderr = (serve.#stderr + text).slice(-MAX_STDERR_CHARS);
     });
     try {
       Object.assign(serve.ready, await serve.#line(binary));
@@ -74,7 +74,7 @@ export class Serve {
     return serve;
   }
 
-  /** The one line that says where the cluster is. */
+  /** Reads the startup message, which contains the cluster's addresses. */
   async #line(binary: string): Promise<Ready> {
     let line = "";
     const timer = setTimeout(() => this.child.kill("SIGKILL"), START_MS);
@@ -90,32 +90,32 @@ export class Serve {
     } finally {
       clearTimeout(timer);
     }
-    if (line === "") throw new StartError(this.#said.trim() || `klamm ended without a word, ${this.#state()}`);
+    if (line === "") throw new StartError(this.#stderr.trim() || `klamm printed no output and ${this.#state()}`);
     try {
       return JSON.parse(line) as Ready;
     } catch (error) {
-      throw new StartError(`${binary} is no klamm binary: it said ${JSON.stringify(line)}`, { cause: error });
+      throw new StartError(`${binary} is not a klamm binary: it printed ${JSON.stringify(line)}`, { cause: error });
     }
   }
 
-  /** Ends it: in order where it writes files, else at once. */
+  /** Stops the process: gracefully if it writes files, otherwise with SIGKILL. */
   async end(): Promise<void> {
     if (this.child.pid === undefined || this.#hasEnded()) return;
     const gone = once(this.child, "exit");
     this.child.ref();
-    // In order, a broker waits for others that have crashed until their sessions are over.
+    // In a graceful shutdown, a broker waits for the sessions of crashed brokers to expire.
     this.child.kill(this.writes ? "SIGTERM" : "SIGKILL");
     const timer = setTimeout(() => this.child.kill("SIGKILL"), END_MS);
     await gone;
     clearTimeout(timer);
   }
 
-  /** What has become of it, for a person. */
-  async how(): Promise<string> {
-    // Its connections end a moment before it does.
+  /** Describes the process's status, for error messages. */
+  async status(): Promise<string> {
+    // Its connections close shortly before it exits.
     for (let left = 100; left > 0 && !this.#hasEnded(); left -= 1) await sleep(10);
-    const said = this.#said.trim();
-    return `its process ${this.#state()}${said ? ` and said:\n${said}` : ""}`;
+    const stderr = this.#stderr.trim();
+    return `its process ${this.#state()}${stderr ? ` and printed:\n${stderr}` : ""}`;
   }
 
   #hasEnded(): boolean {
@@ -123,6 +123,6 @@ export class Serve {
   }
 
   #state(): string {
-    return this.#hasEnded() ? `has ended with ${this.child.signalCode ?? this.child.exitCode}` : "still runs";
+    return this.#hasEnded() ? `exited with ${this.child.signalCode ?? this.child.exitCode}` : "is still running";
   }
 }

@@ -1,4 +1,4 @@
-// What a failing test leaves: a page with all that happened to its cluster.
+// Writes the HTML report of a failed test.
 
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -6,45 +6,48 @@ import { stripVTControlCharacters } from "node:util";
 import type { Api } from "./api.js";
 import { RefusedError } from "./errors.js";
 
-/** The longest name of a file without its ending, in bytes: file systems take 255. */
-const LONGEST_NAME = 200;
-/** How much of a failure's text is passed on: some print whole data sets. */
-const LONGEST_TEXT = 20_000;
+/** The maximum length of a file name without its extension, in bytes. File systems allow 255. */
+const MAX_NAME_BYTES = 200;
+/** The maximum length of the failure message, because some contain whole data sets. */
+const MAX_FAILURE_CHARS = 20_000;
 
-/** How many reports of each name there are: a test can have several clusters. */
+/** The number of reports per name, because a test can have several clusters. */
 const names = new Map<string, number>();
 
-/** Whether there are reports: as `KLAMM_REPORT` says, or else wherever `CI` is set. */
-export function areReportsWanted(): boolean {
+/** Returns whether reports are enabled: by `KLAMM_REPORT`, or by `CI` if that is unset. */
+export function areReportsEnabled(): boolean {
   return !["0", "false"].includes(process.env.KLAMM_REPORT || process.env.CI || "0");
 }
 
-/** Writes a report, and gives the line that tells of it. Never fails: the test has already. */
-export async function leave(api: Api, test: string, failure: unknown): Promise<string> {
+/**
+ * Writes a report and returns the message to print. Errors go into the message, because the test
+ * has already failed.
+ */
+export async function saveReport(api: Api, test: string, failure: unknown): Promise<string> {
   try {
-    const said = failure === undefined ? undefined : plain(String(failure));
+    const said = failure === undefined ? undefined : sanitize(String(failure));
     const page = await api.read("POST", ["report"], { name: test, said }).catch((error) => {
       if (error instanceof RefusedError && error.error === "PAGE_MISSING") return undefined;
       throw error;
     });
-    if (page) return `what happened to the cluster is in ${await write(test, "html", page)}, for any browser`;
+    if (page) return `the cluster report was written to ${await write(test, "html", page)}`;
     const file = await write(test, "klamm", await api.read("GET", ["report", "recording"]));
-    return `to see what happened to the cluster: klamm view ${file}`;
+    return `to view the cluster's history, run: klamm view ${file}`;
   } catch (error) {
-    return `there is no report of this cluster: ${error instanceof Error ? error.message : error}`;
+    return `failed to write the cluster report: ${error instanceof Error ? error.message : error}`;
   }
 }
 
-/** Text without colours, and without the half characters that JavaScript's can have and JSON cannot. */
-function plain(text: string): string {
-  return Buffer.from(stripVTControlCharacters(text).slice(0, LONGEST_TEXT)).toString();
+/** Strips colors, truncates, and replaces unpaired surrogates, which JSON cannot carry. */
+function sanitize(text: string): string {
+  return Buffer.from(stripVTControlCharacters(text).slice(0, MAX_FAILURE_CHARS)).toString();
 }
 
-async function write(test: string, ending: string, content: Buffer): Promise<string> {
+async function write(test: string, extension: string, content: Buffer): Promise<string> {
   const folder = resolve(process.env.KLAMM_REPORT_DIR || "klamm-report");
   await mkdir(folder, { recursive: true });
-  const file = join(folder, `${free(test)}.${ending}`);
-  // Whoever finds it finds all of it.
+  const file = join(folder, `${uniqueName(test)}.${extension}`);
+  // Write and rename, so that the file appears atomically.
   const part = `${file}.${process.pid}.part`;
   try {
     await writeFile(part, content);
@@ -55,12 +58,12 @@ async function write(test: string, ending: string, content: Buffer): Promise<str
   return file;
 }
 
-/** The name of a test as that of a file, which no report has yet. */
-function free(test: string): string {
+/** Converts a test name to a file name that is unique within this process. */
+function uniqueName(test: string): string {
   const words = test.match(/[\p{L}\p{N}_]+/gu)?.join("-") ?? "cluster";
-  // The end says which test it is. A letter that is cut is left out.
+  // Keep the end of the name, which identifies the test. Drop a partial first character.
   const name = Buffer.from(words)
-    .subarray(-LONGEST_NAME)
+    .subarray(-MAX_NAME_BYTES)
     .toString()
     .replace(/^\ufffd+/, "");
   const count = (names.get(name) ?? 0) + 1;

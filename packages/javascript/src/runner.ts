@@ -1,23 +1,23 @@
-// What test runners tell of a test.
+// Gets the current test's name and failure from the test runner.
 
 import { relative } from "node:path";
 
-/** What a test runner hands to a test: node:test's context has `after`, vitest's has `onTestFinished`. */
+/** A test runner's context: node:test provides `after`, and Vitest provides `onTestFinished`. */
 export interface TestContext {
   after?: (end: () => Promise<void>) => unknown;
   onTestFinished?: (end: () => Promise<void>) => unknown;
-  /** Its name, where node:test says it. */
+  /** The test's name, in node:test. */
   name?: string;
 }
 
-/** A test that runs, or is over. */
+/** A running or finished test. */
 export interface Test {
   name: string;
-  /** What it has failed with, unless it has not. */
+  /** The test's error, if it failed. */
   failure?: unknown;
 }
 
-/** What else is known of a test in node:test, each since some release. */
+/** Further fields of node:test's context. Older Node.js versions lack some of them. */
 interface OfNode extends TestContext {
   fullName?: string;
   filePath?: string;
@@ -32,12 +32,12 @@ interface OfVitest {
   };
 }
 
-/** What jest keeps for itself, and has had for as long as its runner is called circus. */
+/** Jest's internal state, which has been stable since jest-circus was introduced. */
 interface OfJest {
   currentlyRunningTest?: { errors: unknown[] } | null;
 }
 
-/** The test whose context this is. jest has none: there it is the test that runs. */
+/** Returns the test that a context belongs to. Jest has no context, so its current test is used. */
 export function testOf(context?: TestContext): Test {
   if (context && "task" in context) {
     const { fullName, name, result } = (context as OfVitest).task;
@@ -47,7 +47,7 @@ export function testOf(context?: TestContext): Test {
   const { state } = global("$$jest-matchers-object") as { state?: { currentTestName?: string; testPath?: string } };
   if (state?.testPath) {
     const [failure] = (global("JEST_STATE_SYMBOL") as OfJest).currentlyRunningTest?.errors ?? [];
-    // An error comes with the place where its test was declared.
+    // Jest pairs each error with the location of the test's declaration.
     const error = Array.isArray(failure) ? (failure[0] ?? failure[1]) : failure;
     return { name: named(state.testPath, state.currentTestName), failure: error };
   }
@@ -55,7 +55,7 @@ export function testOf(context?: TestContext): Test {
   return { name: named(filePath, fullName ?? name), failure: error?.cause ?? error ?? undefined };
 }
 
-/** What a runner has put where everybody can see it, under a symbol of this name. */
+/** Returns the global that a runner stores under the symbol with this description. */
 function global(name: string): unknown {
   const symbol = Object.getOwnPropertySymbols(globalThis).find((symbol) => symbol.description === name);
   return (symbol && Reflect.get(globalThis, symbol)) ?? {};

@@ -1,51 +1,54 @@
-// What a cluster is made of.
+// Cluster configuration.
 
 import type { Scalar } from "./line.js";
 
-/** What a cluster is made of. */
+/** Cluster configuration. */
 export interface Settings {
-  /** How many brokers, with the node ids 1, 2, 3 … (3). */
+  /** The number of brokers, which get IDs 1, 2, 3, ... Default: 3. */
   brokers?: number;
-  /** How many controllers, with the node ids 100, 101 … (1): 1, or 3 for a quorum. */
+  /** The number of controllers, which get IDs 100, 101, ... Use 3 for a quorum. Default: 1. */
   controllers?: number;
   /** Topics to create: `"orders"`, `"orders:6"` (partitions) or `"orders:6:3"` (replicas). */
   topics?: string[];
-  /** Server properties of every node, by Kafka's names. */
+  /** Kafka server properties, set on every node. */
   config?: Record<string, Scalar>;
-  /** The release of Kafka to behave as, such as `"3.6"`. */
+  /** The Kafka version to emulate, such as `"3.6"`. */
   kafkaVersion?: string;
-  /** Single rules of older releases: `"NAME"`, `"NAME=on"` or `"NAME=off"`. */
+  /** Legacy behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`. */
   era?: string[];
   /** The brokers' racks, in order. */
   racks?: string[];
-  /** A Kafka `server.properties` to start with. */
+  /** A Kafka `server.properties` file to load. */
   properties?: string;
-  /** The first broker's id (1); the others count on from there. */
+  /** The first broker's ID. The others are numbered consecutively. Default: 1. */
   firstBrokerId?: number;
-  /** The first broker's port, which the others follow; any free ones when it is 0 (0). */
+  /**
+   * The first broker's port. The others use the following ports. Default: 0, which picks free
+   * ports.
+   */
   port?: number;
-  /** The address to listen on (127.0.0.1). */
+  /** The address to listen on. Default: 127.0.0.1. */
   host?: string;
-  /** The host that clients are told to connect to (the address listened on). */
+  /** The host advertised to clients. Default: the listen address. */
   advertise?: string;
-  /** Who can log in, as `{ alice: "secret" }`; clients have to then. `clientConfig` says how. */
+  /** Users, such as `{ alice: "secret" }`. Makes authentication mandatory; see `clientConfig`. */
   users?: Record<string, string>;
-  /** What clients speak; klamm makes the certificates. */
+  /** The security protocol. klamm generates the certificates. */
   secure?: "ssl" | "sasl_plaintext" | "sasl_ssl";
-  /** Where to keep the logs, as Kafka lays them out; in memory when absent. */
+  /** The directory for the logs, in Kafka's layout. Default: in memory. */
   dataDir?: string;
-  /** A file for `klamm replay`. */
+  /** The file to write a recording to, for `klamm replay`. */
   record?: string;
-  /** A file for `klamm trace`. */
+  /** The file to write a trace to, for `klamm trace`. */
   traceFile?: string;
   /**
-   * The `bootstrap.servers` of a Kafka cluster that is there. A proxy stands before it, and makes go wrong what can go
-   * wrong on the way; only `port`, `host` and `advertise` go with it.
+   * The `bootstrap.servers` of an existing Kafka cluster to run a fault-injection proxy in front
+   * of. Can be combined only with `port`, `host` and `advertise`.
    */
   upstream?: string;
 }
 
-/** The arguments that the binary takes. */
+/** Converts settings to command-line arguments. */
 export function settingsOf(settings: Settings): string[] {
   const { topics = [], config = {}, era = [], users = {}, racks, port = 0, ...others } = settings;
   const kebab = (name: string) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);

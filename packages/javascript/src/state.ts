@@ -1,6 +1,6 @@
-// What the cluster is like, as it was when it was asked.
+// Snapshots of cluster state.
 
-/** A replica's log. Its ends are exclusive: the next offset. */
+/** A replica's log. End offsets are exclusive. */
 export interface Log {
   broker: number;
   leaderEpoch: number;
@@ -10,11 +10,11 @@ export interface Log {
   lastStableOffset: number;
 }
 
-/** A partition, as the controller has it; its logs as each replica has them. */
+/** A partition: the controller's metadata and each replica's log. */
 export interface Partition {
   topic: string;
   partition: number;
-  /** The leader's node id; null while there is none. */
+  /** The leader's node ID, or null if there is no leader. */
   leader: number | null;
   leaderEpoch: number;
   partitionEpoch: number;
@@ -39,21 +39,21 @@ export interface Topic {
 export interface Member {
   id: string;
   clientId: string;
-  /** The partitions that it has. */
+  /** The member's assigned partitions. */
   assigned: { topic: string; partition: number }[];
 }
 
-/** A group, as its coordinator has it. */
+/** A group, as seen by its coordinator. */
 export interface Group {
   id: string;
   kind: string;
-  /** Kafka's name of its state: `Stable`, `Empty` … */
+  /** Kafka's name for the group state, such as `Stable` or `Empty`. */
   state: string;
   generation: number;
   protocol: string | null;
   coordinator: number;
   members: Member[];
-  /** What it has committed. */
+  /** The committed offsets. */
   offsets: { topic: string; partition: number; offset: number }[];
 }
 
@@ -68,26 +68,26 @@ export interface NodeState {
   fenced: boolean | null;
 }
 
-/** A record as it lies in a log. */
+/** A record stored in a log. */
 export interface StoredRecord {
   offset: number;
   leaderEpoch: number;
-  /** The key and the value as text. */
+  /** The key and value as strings. */
   key: string | null;
   value: string | null;
-  /** The same in base64, where they are no text. */
+  /** The key and value in base64, if they are binary. */
   keyBase64: string | null;
   valueBase64: string | null;
-  /** Whether it marks the end of a transaction. */
+  /** Whether the record is a transaction marker. */
   control: boolean;
 }
 
-/** Something that a node decided. */
+/** A trace event: a decision made by a node. */
 export interface TraceEvent {
   id: number;
-  /** The event that led to it. */
+  /** The ID of the event that caused this one. */
   cause?: number;
-  /** When, on the cluster's clock, in nanoseconds. */
+  /** The cluster time of the event, in nanoseconds. */
   at: number;
   node?: number;
   kind: string;
@@ -103,7 +103,7 @@ export interface ClusterState {
   kafkaVersion: string;
   klammVersion: string;
   activeController: number | null;
-  /** Whether every node runs and does its work. */
+  /** Whether every node is running and ready. */
   ready: boolean;
   nodes: NodeState[];
 }
@@ -116,7 +116,7 @@ export interface Snapshot {
   connections: number;
 }
 
-/** A snapshot for a person. */
+/** Formats a snapshot for error messages. */
 export function describe({ cluster, topics, groups }: Snapshot): string {
   const nodes = cluster.nodes.map((node) => `${node.id} ${node.state}${node.fenced ? " (fenced)" : ""}`);
   const partitions = topics.filter((topic) => !topic.internal).flatMap((topic) => topic.partitions);

@@ -1,18 +1,18 @@
-// Steps, carried out one by one or as lines of others.
+// Step methods that either run a step or build a line for a nested block.
 
 import type { Row } from "./errors.js";
 import { Line } from "./line.js";
 import { Steps } from "./words.js";
 
-/** Every step as a line. */
+/** Step methods that return a line without running it. */
 export class StepLines extends Steps<Line> {
   protected line(word: string, given: unknown[]): Line {
     return Line.of(word, given);
   }
 }
 
-/** Every step of the scenario language, carried out at once. Each gives what came of it. */
-export class Carried extends Steps<Promise<Row>> {
+/** Step methods that run the step immediately and return its result. */
+export class StepRunner extends Steps<Promise<Row>> {
   constructor(private readonly run: (steps: Line[]) => Promise<Row[]>) {
     super();
   }

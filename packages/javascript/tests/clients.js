@@ -4,18 +4,21 @@ import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { Cluster } from "klamm";
 
 function kafka(cluster, clientId = "test") {
-  // An answer that is lost costs as long as the client waits for it.
+  // Use short timeouts, because a dropped response costs the client's whole request timeout.
   const retry = { initialRetryTime: 50, maxRetryTime: 200, retries: 50 };
   return new Kafka({ brokers: cluster.brokers, clientId, requestTimeout: 500, logLevel: logLevel.NOTHING, retry });
 }
 
-/** A cluster with clients that leave before it ends: node:test ends things in the order in which they began. */
+/**
+ * Starts a cluster whose clients disconnect before it stops. node:test runs `after` hooks in
+ * registration order.
+ */
 export async function start(t, settings) {
   const open = [];
   t.after(() => Promise.all(open.map((client) => client.disconnect())));
   const cluster = await Cluster.start(settings, t);
 
-  /** An idempotent producer, as a function that sends values. */
+  /** Connects an idempotent producer and returns a function that sends values. */
   async function producer() {
     const options = { idempotent: true, createPartitioner: Partitioners.DefaultPartitioner };
     const client = kafka(cluster).producer(options);
@@ -24,7 +27,7 @@ export async function start(t, settings) {
     return (topic, ...values) => client.send({ topic, messages: values.map((value) => ({ value, partition: 0 })) });
   }
 
-  /** A member of a group, as a list of the values that it reads. */
+  /** Starts a group consumer and returns the array that collects its values. */
   async function consumer(topic, groupId, clientId) {
     const client = kafka(cluster, clientId).consumer({ groupId, maxWaitTimeInMs: 50, heartbeatInterval: 50 });
     open.push(client);

@@ -1,4 +1,4 @@
-// What a test does with a cluster while real clients talk to it.
+// Tests with real Kafka clients.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,7 +7,7 @@ import { start } from "./clients.js";
 const SETTINGS = { topics: ["orders:1:3"] };
 const values = async (cluster, options) => (await cluster.records("orders", 0, options)).map((record) => record.value);
 
-test("records come back", async (t) => {
+test("produced records are consumed", async (t) => {
   const { cluster, producer, consumer } = await start(t, SETTINGS);
   const send = await producer();
   await send("orders", "a", "b");
@@ -17,9 +17,9 @@ test("records come back", async (t) => {
   assert.deepEqual(await values(cluster, { broker: 2 }), ["a", "b"]);
 });
 
-test("a lost acknowledgement makes no second record", async (t) => {
+test("a lost acknowledgement does not duplicate the record", async (t) => {
   const { cluster, producer } = await start(t, SETTINGS);
-  // KafkaJS would go on asking a connection that has gone silent, as `dropAnswer` makes it.
+  // KafkaJS keeps using a connection after a dropped response, so close the connection instead.
   const lost = await cluster.on("Produce").topic("orders").nth(1).closeAfter();
   assert.deepEqual([await lost.fired, await lost.armed], [0, true]);
   const send = await producer();
@@ -35,7 +35,7 @@ test("a record survives its leader", async (t) => {
   const { leader } = await cluster.partition("orders", 0);
   await cluster.broker(leader).crash();
   assert.equal(await cluster.broker(leader).up, false);
-  // The controller finds out when the broker's session times out.
+  // The controller detects the crash when the broker's session times out.
   await cluster.clock.advance("12s");
   const next = await cluster.waitUntil(async () => {
     const now = await cluster.partition("orders", 0);
@@ -46,7 +46,7 @@ test("a record survives its leader", async (t) => {
   assert.deepEqual(await values(cluster), ["a", "b"]);
 });
 
-test("a member whose session expires comes back", async (t) => {
+test("a member rejoins after its session expires", async (t) => {
   const { cluster, consumer } = await start(t, SETTINGS);
   await consumer("orders", "g", "reader");
   const before = await cluster.waitUntil(async () => {

@@ -1,4 +1,4 @@
-// What a cluster can be told and asked, without clients of other people.
+// Tests of the cluster API without third-party clients.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -15,7 +15,7 @@ import { Cluster, expected, kept, placed, step } from "klamm";
 const folder = mkdtempSync(join(tmpdir(), "klamm-"));
 after(() => rmSync(folder, { recursive: true }));
 
-test("it is as it was asked for", async (t) => {
+test("settings configure the cluster", async (t) => {
   const settings = { brokers: 2, controllers: 3, topics: ["a", "b:2:1"], racks: ["x", "y"], kafkaVersion: "3.6" };
   const cluster = await Cluster.start({ ...settings, config: { "min.insync.replicas": 2 } }, t);
   assert.equal(cluster.brokers.length, 2);
@@ -29,7 +29,7 @@ test("it is as it was asked for", async (t) => {
   assert.equal((await cluster.snapshot()).cluster.kafkaVersion, "3.6");
 });
 
-test("the clock obeys", async (t) => {
+test("the clock can be paused, advanced and scaled", async (t) => {
   const cluster = await Cluster.start({ brokers: 1 }, t);
   await cluster.clock.pause();
   const before = await cluster.clock.elapsed;
@@ -43,7 +43,7 @@ test("the clock obeys", async (t) => {
   await cluster.waitUntil(async () => (await cluster.clock.elapsed) > before + passed + 2000);
 });
 
-test("nodes obey", async (t) => {
+test("nodes can be paused, stopped, crashed and restarted", async (t) => {
   const cluster = await Cluster.start({ topics: ["t:1:3"] }, t);
   const broker = cluster.broker(2);
   await broker.pause();
@@ -54,7 +54,7 @@ test("nodes obey", async (t) => {
   for (const [act, up] of [...Object.entries(acts), ["start", true], ["crash", false]]) {
     await broker[act]();
     assert.equal(await broker.up, up, act);
-    // A broker that died may come back when the session of its former life is over.
+    // A crashed broker can register again once its previous session has expired.
     await cluster.clock.advance("10s");
   }
 });
@@ -90,7 +90,7 @@ test("faults of steps have handles", async (t) => {
   assert.deepEqual([await cut.held, await cut.armed], [0, false]);
 });
 
-test("the trace tells what happens", async (t) => {
+test("the trace returns past events and follows new ones", async (t) => {
   const cluster = await Cluster.start({ topics: ["t:1:3"] }, t);
   const { value: elected } = await cluster.trace({ kind: "LeaderElected", topic: "t" }).next();
   assert.equal(elected.node, 100);
@@ -101,7 +101,7 @@ test("the trace tells what happens", async (t) => {
   }
 });
 
-test("what does not hold fails with what is", async (t) => {
+test("a failed expectation reports the actual state", async (t) => {
   const cluster = await Cluster.start({ topics: ["orders:1:3"] }, t);
   const { leader } = await cluster.partition("orders", 0);
   const wrong = (leader % 3) + 1;
@@ -118,14 +118,14 @@ test("what does not hold fails with what is", async (t) => {
   const never = cluster.waitUntil(() => false, { timeout: "50ms" });
   await assert.rejects(never, /within 50ms\nnodes {2}1 up.*\norders-0/);
   const unknown = cluster.waitUntil(() => cluster.topic("no"), { timeout: "10ms" });
-  await assert.rejects(unknown, /within 10ms: there is no topic "no"/);
+  await assert.rejects(unknown, /within 10ms: topic "no" does not exist/);
   await assert.rejects(
     cluster.waitUntil(() => leader.no.thing),
     TypeError,
   );
 });
 
-test("a fault must fire unless it may not", async () => {
+test("an unfired fault fails unless it is optional", async () => {
   const cluster = await Cluster.start({ topics: ["orders"] });
   await cluster.on("Produce").mayNotFire().drop();
   await cluster.end();
@@ -148,25 +148,25 @@ test("a scenario's steps run", async (t) => {
   });
 });
 
-test("bad input is told, and the cluster goes on", async (t) => {
+test("invalid input is rejected and the cluster keeps running", async (t) => {
   const cluster = await Cluster.start({ topics: ["orders"] }, t);
-  const refused = async (asked, kind, message) => {
-    await assert.rejects(asked, (error) => error instanceof kind && message.test(error.message));
+  const rejected = async (pending, kind, message) => {
+    await assert.rejects(pending, (error) => error instanceof kind && message.test(error.message));
   };
-  await refused(cluster.partition("order", 0), klamm.UnknownTopicOrPartitionError, /did you mean "orders"/);
-  await refused(cluster.createTopic("orders"), klamm.TopicAlreadyExistsError, /already exists/);
-  await refused(cluster.createTopic("a b"), klamm.InvalidTopicError, /a b/);
-  await refused(cluster.run("crsh 1"), klamm.InvalidStepsError, /did you mean `crash`/);
-  await refused(cluster.on("Prodce").drop(), klamm.InvalidStepsError, /did you mean `Produce`/);
-  await refused(cluster.clock.advance("soon"), klamm.InvalidRequestError, /a time has a unit/);
-  await refused(cluster.broker(100).crash(), klamm.BrokerIdNotRegisteredError, /there are 1, 2, 3/);
-  await refused(cluster.group("nobody"), klamm.GroupIdNotFoundError, /nobody/);
-  await refused(cluster.metric("LeadersCount"), klamm.MetricNotFoundError, /did you mean "LeaderCount"/);
+  await rejected(cluster.partition("order", 0), klamm.UnknownTopicOrPartitionError, /did you mean "orders"/);
+  await rejected(cluster.createTopic("orders"), klamm.TopicAlreadyExistsError, /already exists/);
+  await rejected(cluster.createTopic("a b"), klamm.InvalidTopicError, /a b/);
+  await rejected(cluster.run("crsh 1"), klamm.InvalidStepsError, /did you mean `crash`/);
+  await rejected(cluster.on("Prodce").drop(), klamm.InvalidStepsError, /did you mean `Produce`/);
+  await rejected(cluster.clock.advance("soon"), klamm.InvalidRequestError, /a number with a unit/);
+  await rejected(cluster.broker(100).crash(), klamm.BrokerIdNotRegisteredError, /known IDs: 1, 2, 3/);
+  await rejected(cluster.group("nobody"), klamm.GroupIdNotFoundError, /nobody/);
+  await rejected(cluster.metric("LeadersCount"), klamm.MetricNotFoundError, /did you mean "LeaderCount"/);
   assert.equal(await cluster.metric("LeaderCount"), 1);
   assert.equal(await cluster.broker(1).up, true);
 });
 
-test("a start that fails says why", async (t) => {
+test("a failed start reports the cause", async (t) => {
   const first = await Cluster.start({ brokers: 1 }, t);
   const port = Number(first.bootstrapServers.split(":")[1]);
   await assert.rejects(Cluster.start({ brokers: 1, port }), /in use/);
@@ -176,38 +176,38 @@ test("a start that fails says why", async (t) => {
   process.env.KLAMM = process.execPath;
   await assert.rejects(Cluster.start(), klamm.StartError);
   process.env.KLAMM = join(folder, "nothing");
-  await assert.rejects(Cluster.start(), /KLAMM names .* no program/);
+  await assert.rejects(Cluster.start(), /KLAMM is set to .* not an executable file/);
   delete process.env.KLAMM;
   process.env.PATH = folder;
   await assert.rejects(Cluster.start(), klamm.BinaryNotFoundError);
 });
 
-test("a binary of another version is told", async (t) => {
-  const asked = createServer((_, answer) => answer.end('{"klamm_version": "99.0.0", "held": true}')).listen(
+test("a version mismatch emits a warning", async (t) => {
+  const server = createServer((_, response) => response.end('{"klamm_version": "99.0.0", "held": true}')).listen(
     0,
     "127.0.0.1",
   );
-  await once(asked, "listening");
+  await once(server, "listening");
   const other = join(folder, "other");
-  const ready = JSON.stringify({ bootstrap: "", http: `http://127.0.0.1:${asked.address().port}`, pid: 0 });
+  const ready = JSON.stringify({ bootstrap: "", http: `http://127.0.0.1:${server.address().port}`, pid: 0 });
   writeFileSync(other, `#!/bin/sh\necho '${ready}'\nexec sleep 60\n`, { mode: 0o755 });
   const { KLAMM } = process.env;
   t.after(() => Object.assign(process.env, { KLAMM }));
   process.env.KLAMM = other;
-  const told = once(process, "warning");
+  const warned = once(process, "warning");
   await Cluster.start({}, t);
-  t.after(() => asked.close());
-  const [warning] = await told;
+  t.after(() => server.close());
+  const [warning] = await warned;
   assert.match(warning.message, /other is version 99\.0\.0, and this package is/);
 });
 
-test("a cluster that was killed is told", async () => {
+test("a killed cluster throws ClusterDeadError", async () => {
   const cluster = await Cluster.start({ brokers: 1 });
   const [{ pid }] = [cluster.serve.ready];
   process.kill(pid, "SIGKILL");
   await assert.rejects(
     cluster.waitUntil(async () => !(await cluster.broker(1).up)),
-    /has ended with SIGKILL/,
+    /exited with SIGKILL/,
   );
   await assert.rejects(cluster.close(), klamm.ClusterDeadError);
 });
@@ -224,7 +224,7 @@ test("a cluster ends with a process that is killed", async (t) => {
   await other.waitUntil(() => !isRunning(Number(pid)));
 });
 
-/** Whether a process runs; one that nobody has asked about stays listed after its end. */
+/** Returns whether a process is running. A zombie does not count. */
 function isRunning(pid) {
   try {
     return !readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z ");
@@ -233,13 +233,13 @@ function isRunning(pid) {
   }
 }
 
-test("a proxy stands before another cluster", async (t) => {
-  const behind = await Cluster.start({ brokers: 2, topics: ["t:1:2"] }, t);
-  const cluster = await Cluster.start({ upstream: behind.bootstrapServers }, t);
-  const refused = await cluster.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER");
+test("the proxy injects faults in front of another cluster", async (t) => {
+  const upstream = await Cluster.start({ brokers: 2, topics: ["t:1:2"] }, t);
+  const cluster = await Cluster.start({ upstream: upstream.bootstrapServers }, t);
+  const rejected = await cluster.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER");
   await cluster.run("producer p retries=3\nproduce p a");
-  assert.equal(await refused.fired, 1);
-  assert.equal((await behind.records("t", 0)).length, 1);
+  assert.equal(await rejected.fired, 1);
+  assert.equal((await upstream.records("t", 0)).length, 1);
   await assert.rejects(cluster.broker(1).crash(), klamm.RefusedError);
-  await assert.rejects(Cluster.start({ upstream: behind.bootstrapServers, brokers: 1 }, t), klamm.StartError);
+  await assert.rejects(Cluster.start({ upstream: upstream.bootstrapServers, brokers: 1 }, t), klamm.StartError);
 });

@@ -1,10 +1,10 @@
-// Where reports go, and what is in them.
+// Helpers for report tests.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The environment for reports in a folder of their own, whose page shows nothing. */
+/** Sets up a temporary report directory and an empty HTML template. */
 export function reporting(t) {
   const home = mkdtempSync(join(tmpdir(), "klamm-"));
   t.after(() => rmSync(home, { recursive: true }));
@@ -14,7 +14,7 @@ export function reporting(t) {
   return { folder, page, environment: { KLAMM_REPORT: "1", KLAMM_REPORT_DIR: folder, KLAMM_PAGE: page } };
 }
 
-/** What a report begins with. */
+/** Returns the data embedded in a report. */
 export function startOf(file) {
   const [, start] = readFileSync(file, "utf8").split('id="start">');
   return JSON.parse(start.replace(/<\/script>$/, ""));

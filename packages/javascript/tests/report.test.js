@@ -1,4 +1,5 @@
-// When there are reports, and what there is instead. That tests leave them is seen in `runners.test.js`.
+// Tests of when reports are written, and of the fallbacks. `runners.test.js` covers the test
+// runners.
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -7,7 +8,7 @@ import { test } from "node:test";
 import { Cluster } from "klamm";
 import { reporting, startOf } from "./report.js";
 
-/** Has a cluster leave a report in this environment, and gives what it says of it. */
+/** Writes a report with the given environment, and returns the stderr output. */
 async function report(t, environment, name, failure) {
   const before = { ...process.env };
   const { mock } = t.mock.method(process.stderr, "write", () => true);
@@ -23,7 +24,7 @@ async function report(t, environment, name, failure) {
   }
 }
 
-test("there are reports where they are wanted", async (t) => {
+test("reports follow KLAMM_REPORT and CI", async (t) => {
   const { folder, environment } = reporting(t);
   for (const [KLAMM_REPORT, CI, isWanted] of [
     ["", "true", true],
@@ -40,24 +41,24 @@ test("there are reports where they are wanted", async (t) => {
   assert.ok(recording);
 });
 
-test("without a page there is a recording", async (t) => {
+test("a recording is written when the HTML template is missing", async (t) => {
   const { folder, page, environment } = reporting(t);
   writeFileSync(page, "another");
   const file = join(folder, "größe.klamm");
   assert.equal(
     await report(t, environment, "größe"),
-    `klamm: to see what happened to the cluster: klamm view ${file}\n`,
+    `klamm: to view the cluster's history, run: klamm view ${file}\n`,
   );
   assert.match(readFileSync(file, "latin1"), /^KLAMMREC/);
 });
 
-test("a report that cannot be written is a line", async (t) => {
+test("a report write error is only logged", async (t) => {
   const { page, environment } = reporting(t);
   const said = await report(t, { ...environment, KLAMM_REPORT_DIR: page }, "t", Object.create(null));
-  assert.match(said, /^klamm: there is no report of this cluster: .*\n$/);
+  assert.match(said, /^klamm: failed to write the cluster report: .*\n$/);
 });
 
-test("a klamm that knows no reports starts without", async (t) => {
+test("an older binary starts without reports", async (t) => {
   const { page, environment } = reporting(t);
   const older = `${page}-klamm`;
   const refusal = `echo "error: unexpected argument '--report' found" >&2; exit 2`;

@@ -1,5 +1,5 @@
-// A cluster in the test runners that people use: what holds passes, and what does not fails the test with its message
-// and leaves a report.
+// Tests of the supported test runners: a failed expectation fails the test with its message and
+// writes a report.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -20,15 +20,15 @@ const RUNNERS = {
 for (const [runner, args] of Object.entries(RUNNERS)) {
   test(runner, (t) => {
     const { folder, environment } = reporting(t);
-    // A run inside of a run tells its results to that one, unless it knows nothing of it.
+    // Unset NODE_TEST_CONTEXT, or the nested run would report its results to this one.
     const env = { ...process.env, ...environment, NODE_TEST_CONTEXT: undefined, NO_COLOR: "1", FORCE_COLOR: undefined };
     const run = spawnSync(process.execPath, args, { cwd: ROOT, env, encoding: "utf8" });
-    const said = run.stdout + run.stderr;
-    assert.equal(run.status, 1, said);
-    assert.match(said, /expected {2}partitions 7\n.*actual {4}partitions 1/, said);
-    assert.match(said, /it never fired/, said);
-    assert.match(said, /pass 1\n|1 passed/, said);
-    assert.match(said, /fail 2\n|2 failed/, said);
+    const output = run.stdout + run.stderr;
+    assert.equal(run.status, 1, output);
+    assert.match(output, /expected {2}partitions 7\n.*actual {4}partitions 1/, output);
+    assert.match(output, /it never fired/, output);
+    assert.match(output, /pass 1\n|1 passed/, output);
+    assert.match(output, /fail 2\n|2 failed/, output);
     const failures = { "expects-too-much": /partitions 7/, "has-a-fault-that-never-fires": /never fired/ };
     const left = Object.keys(failures).map(
       (name) => `tests-runners-${runner}-${runner === "jest" ? "cjs" : "js"}-${name}.html`,
@@ -37,7 +37,7 @@ for (const [runner, args] of Object.entries(RUNNERS)) {
     for (const [at, failure] of Object.values(failures).entries()) {
       const file = join(folder, left[at]);
       assert.match(startOf(file).said, failure);
-      assert.ok(said.includes(`klamm: what happened to the cluster is in ${file}, for any browser`), said);
+      assert.ok(output.includes(`klamm: the cluster report was written to ${file}`), output);
     }
   });
 }

@@ -10,13 +10,13 @@ pytest_plugins = ["pytester"]
 
 
 class Clients:
-    """Makes clients of a cluster, and closes them."""
+    """Creates clients and closes them after the test."""
 
     def __init__(self, stack):
         self._stack = stack
 
     def producer(self, cluster, **config):
-        # An answer that is lost costs as long as the client waits for it.
+        # Use short timeouts, because a dropped response costs the client's whole request timeout.
         quick = {"socket.timeout.ms": 500, "reconnect.backoff.max.ms": 100, "retry.backoff.ms": 50}
         servers = {"bootstrap.servers": cluster.bootstrap_servers}
         return Producer(servers | quick | {"enable.idempotence": True} | config)
@@ -30,15 +30,17 @@ class Clients:
 
     @staticmethod
     def send(producer, topic, value):
-        """Sends a record, and returns what came of it: an error or none."""
-        told = []
-        producer.produce(topic, value, partition=0, on_delivery=lambda error, _: told.append(error))
+        """Sends a record and returns the delivery error, or `None`."""
+        errors = []
+        producer.produce(
+            topic, value, partition=0, on_delivery=lambda error, _: errors.append(error)
+        )
         assert producer.flush(30) == 0
-        return told[0]
+        return errors[0]
 
     @staticmethod
     def read(consumer, count):
-        """The values of the next records."""
+        """Returns the values of the next `count` records."""
         messages = []
         while len(messages) < count:
             messages += consumer.consume(count - len(messages), timeout=30)

@@ -1,4 +1,4 @@
-"""A test that must fail: `tests/it/packages/reports.rs` opens the page that it leaves."""
+"""A test that must fail: `tests/it/packages/reports.rs` opens its report."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What a cluster can be told and asked, without clients of other people."""
+"""Tests of the cluster API without third-party clients."""
 
 import os
 import signal
@@ -12,7 +12,7 @@ import klamm as package
 from klamm import Cluster, expected, step
 
 
-def test_it_is_as_it_was_asked_for():
+def test_settings_configure_the_cluster():
     with Cluster(
         brokers=2,
         controllers=3,
@@ -35,7 +35,7 @@ def test_it_is_as_it_was_asked_for():
         assert "b-1  leader" in str(cluster.snapshot())
 
 
-def test_the_clock_obeys():
+def test_clock_pauses_advances_and_scales():
     with Cluster(brokers=1) as cluster:
         cluster.clock.pause()
         before, wall = cluster.clock.elapsed, cluster.clock.now
@@ -50,7 +50,7 @@ def test_the_clock_obeys():
         cluster.wait_until(lambda: cluster.clock.elapsed > before + passed + timedelta(seconds=2))
 
 
-def test_nodes_obey():
+def test_node_lifecycle():
     with Cluster(brokers=3, topics=["t:1:3"]) as cluster:
         broker = cluster.broker(2)
         broker.pause()
@@ -67,7 +67,7 @@ def test_nodes_obey():
         ]:
             act()
             assert broker.up is up, act
-            # A broker that died may come back when the session of its former life is over.
+            # A crashed broker can register again once its previous session has expired.
             cluster.clock.advance("10s")
 
 
@@ -99,7 +99,7 @@ def test_faults_of_steps_have_handles():
         assert (cut.held, cut.armed) == (0, False)
 
 
-def test_the_trace_tells_what_happens():
+def test_trace_returns_and_follows_events():
     with Cluster(topics=["t:1:3"]) as cluster:
         (elected,) = cluster.trace(kind="LeaderElected", topic="t", partition=0)
         assert elected.node == 100
@@ -109,7 +109,7 @@ def test_the_trace_tells_what_happens():
         events.close()
 
 
-def test_what_does_not_hold_fails_with_what_is():
+def test_failed_expectation_reports_actual_state():
     with Cluster(topics=["orders:1:3"]) as cluster:
         leader = cluster.partition("orders", 0).leader
         wrong = leader % 3 + 1
@@ -122,11 +122,13 @@ def test_what_does_not_hold_fails_with_what_is():
             cluster.expect(expected.partition("orders-0", leader=wrong), within="100ms")
         with pytest.raises(package.ExpectationError, match=r"50000us\nnodes  1 up.*\norders-0"):
             cluster.wait_until(lambda: False, timeout=0.05)
-        with pytest.raises(package.ExpectationError, match='within 10ms: there is no topic "no"'):
+        with pytest.raises(
+            package.ExpectationError, match='within 10ms: topic "no" does not exist'
+        ):
             cluster.wait_until(lambda: cluster.topic("no"), timeout="10ms")
 
 
-def test_a_fault_must_fire_unless_it_may_not():
+def test_unfired_fault_fails_unless_optional():
     cluster = Cluster(topics=["orders"]).start()
     cluster.on("Produce").may_not_fire().drop()
     cluster.end()
@@ -142,12 +144,12 @@ def test_a_scenarios_steps_run(tmp_path):
         file.write_text('"A leader dies."\ncrash 1\nadvance 10s\nexpect { broker 1 up=#false; }\n')
         cluster.scenario(file)
         file.write_text("cluster brokers=1\n")
-        with pytest.raises(package.InvalidStepsError, match="klamm scenario run") as refused:
+        with pytest.raises(package.InvalidStepsError, match="klamm scenario run") as rejected:
             cluster.scenario(file)
-        assert refused.value.mistakes[0]["line"] == 1
+        assert rejected.value.mistakes[0]["line"] == 1
 
 
-def test_bad_input_is_told_and_the_cluster_goes_on():
+def test_invalid_input_is_rejected():
     with Cluster(topics=["orders"]) as cluster:
         with pytest.raises(package.UnknownTopicOrPartitionError, match='mean "orders"') as no:
             cluster.partition("order", 0)
@@ -160,9 +162,9 @@ def test_bad_input_is_told_and_the_cluster_goes_on():
             cluster.run("crsh 1")
         with pytest.raises(package.InvalidStepsError, match="did you mean `Produce`"):
             cluster.on("Prodce").drop()
-        with pytest.raises(package.InvalidRequestError, match="a time has a unit"):
+        with pytest.raises(package.InvalidRequestError, match="a number with a unit"):
             cluster.clock.advance("soon")
-        with pytest.raises(package.BrokerIdNotRegisteredError, match="there are 1, 2, 3"):
+        with pytest.raises(package.BrokerIdNotRegisteredError, match="known IDs: 1, 2, 3"):
             cluster.broker(100)
         with pytest.raises(package.GroupIdNotFoundError):
             cluster.group("nobody")
@@ -171,7 +173,7 @@ def test_bad_input_is_told_and_the_cluster_goes_on():
         assert cluster.broker(1).up
 
 
-def test_a_start_that_fails_says_why(monkeypatch, tmp_path):
+def test_failed_start_reports_the_cause(monkeypatch, tmp_path):
     with Cluster(brokers=1) as first:
         port = int(first.bootstrap_servers.rsplit(":", 1)[1])
         with pytest.raises(package.StartError, match="in use"):
@@ -184,7 +186,7 @@ def test_a_start_that_fails_says_why(monkeypatch, tmp_path):
     with pytest.raises(package.StartError):
         Cluster().start()
     monkeypatch.setenv("KLAMM", str(tmp_path / "nothing"))
-    with pytest.raises(package.BinaryNotFoundError, match="KLAMM names"):
+    with pytest.raises(package.BinaryNotFoundError, match="KLAMM is set to"):
         Cluster().start()
     monkeypatch.delenv("KLAMM")
     monkeypatch.setenv("PATH", str(tmp_path))
@@ -193,16 +195,16 @@ def test_a_start_that_fails_says_why(monkeypatch, tmp_path):
         Cluster().start()
 
 
-def test_a_binary_of_another_version_is_told(monkeypatch):
+def test_version_mismatch_warns(monkeypatch):
     monkeypatch.setattr("klamm._cluster.version", lambda _: "99.0.0")
     with pytest.warns(UserWarning, match=r"package is 99\.0\.0"), Cluster(brokers=1) as cluster:
         assert cluster.broker(1).up
 
 
-def test_a_cluster_that_was_killed_is_told():
+def test_killed_cluster_raises_cluster_dead():
     cluster = Cluster(brokers=1).start()
     os.kill(cluster._process.ready["pid"], signal.SIGKILL)
-    with pytest.raises(package.ClusterDeadError, match="ended with -9"):
+    with pytest.raises(package.ClusterDeadError, match="exited with -9"):
         cluster.wait_until(lambda: not cluster.broker(1).up)
     cluster.abandon()
 
@@ -221,7 +223,7 @@ def test_a_cluster_ends_with_a_process_that_is_killed():
 
 
 def is_running(pid):
-    """Whether a process runs; one that nobody has asked about stays listed after its end."""
+    """Returns whether a process is running. A zombie does not count."""
     try:
         with open(f"/proc/{pid}/stat") as stat:
             return ") Z " not in stat.read()
@@ -229,17 +231,17 @@ def is_running(pid):
         return False
 
 
-def test_a_proxy_stands_before_another_cluster():
+def test_proxy_injects_faults_in_front_of_upstream():
     with (
-        Cluster(brokers=2, topics=["t:1:2"]) as behind,
-        Cluster(upstream=behind.bootstrap_servers) as cluster,
+        Cluster(brokers=2, topics=["t:1:2"]) as upstream,
+        Cluster(upstream=upstream.bootstrap_servers) as cluster,
     ):
-        assert cluster.partition("t", 0).leader == behind.partition("t", 0).leader
-        refused = cluster.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER")
+        assert cluster.partition("t", 0).leader == upstream.partition("t", 0).leader
+        rejected = cluster.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER")
         cluster.run("producer p retries=3\nproduce p a")
-        assert refused.fired == 1
-        assert [record.value for record in behind.records("t", 0)] == ["a"]
+        assert rejected.fired == 1
+        assert [record.value for record in upstream.records("t", 0)] == ["a"]
         with pytest.raises(package.RefusedError, match="klamm"):
             cluster.broker(1).crash()
         with pytest.raises(package.StartError, match="--brokers"):
-            Cluster(upstream=behind.bootstrap_servers, brokers=1).start()
+            Cluster(upstream=upstream.bootstrap_servers, brokers=1).start()

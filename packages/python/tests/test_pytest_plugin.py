@@ -1,4 +1,4 @@
-"""The fixture, its marker, and how a test of it fails."""
+"""Tests of the fixture, its marker and its failure output."""
 
 
 def test_each_test_has_its_cluster(pytester):
@@ -43,12 +43,12 @@ def test_failures_are_failures_of_the_test(pytester, monkeypatch):
     )
     outcome = pytester.runpytest_inprocess()
     outcome.assert_outcomes(failed=2)
-    # What is shown is the test's own line.
+    # The traceback shows only the test's own line.
     outcome.stdout.no_fnmatch_line("*def run(*")
     outcome.stdout.fnmatch_lines(["*it never fired*", "*expected  partitions 7*", "t-0  leader*"])
 
 
-def test_a_wrong_marker_is_told(pytester):
+def test_invalid_marker_is_an_error(pytester):
     pytester.makepyfile(
         """
         import pytest
@@ -62,4 +62,4 @@ def test_a_wrong_marker_is_told(pytester):
     )
     outcome = pytester.runpytest_inprocess()
     outcome.assert_outcomes(errors=2)
-    outcome.stdout.fnmatch_lines(["*brokrs*", "*the marker klamm takes names*"])
+    outcome.stdout.fnmatch_lines(["*brokrs*", "*the klamm marker takes only keyword arguments*"])

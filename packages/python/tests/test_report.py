@@ -1,4 +1,4 @@
-"""What tests that fail leave."""
+"""Tests failure reports."""
 
 import json
 import os
@@ -9,7 +9,7 @@ import pytest
 
 from klamm import Cluster
 
-#: What klamm puts a report in: a page that shows nothing.
+#: An empty HTML template for reports.
 PAGE = '<title>a page</title><script type="application/json" id="start">null</script>'
 
 
@@ -22,11 +22,11 @@ def reports(monkeypatch, tmp_path):
 
 
 def start(file):
-    """What a report begins with."""
+    """Returns the data embedded in a report."""
     return json.loads(file.read_text().split('id="start">')[1].removesuffix("</script>"))
 
 
-def test_each_failing_test_leaves_the_life_of_its_clusters(pytester):
+def test_each_failing_test_writes_a_report(pytester):
     pytester.makepyfile(
         test_orders="""
         import pytest
@@ -56,7 +56,7 @@ def test_each_failing_test_leaves_the_life_of_its_clusters(pytester):
 
         def test_setup(service): ...
 
-        def test_that_holds(klamm, address):
+        def test_that_passes(klamm, address):
             with pytest.raises(ValueError), Cluster(brokers=1):
                 raise ValueError
 
@@ -69,38 +69,40 @@ def test_each_failing_test_leaves_the_life_of_its_clusters(pytester):
     folder = pytester.path / "klamm-report"
     said = {file.name: start(file)["said"] for file in folder.iterdir()}
     assert said == {
-        "test_orders-py-TestOrders-test_of_the_fixture-tea-cake.html": said_of(said, "</script>"),
+        "test_orders-py-TestOrders-test_of_the_fixture-tea-cake.html": message_with(
+            said, "</script>"
+        ),
         "test_orders-py-test_of_a_fixture_of_its_own.html": "Failed: too late",
-        "test_orders-py-test_with.html": said_of(said, "never fired"),
-        "test_orders-py-test_setup.html": said_of(said, "it does not start"),
+        "test_orders-py-test_with.html": message_with(said, "never fired"),
+        "test_orders-py-test_setup.html": message_with(said, "it does not start"),
     }
     for name in said:
-        outcome.stdout.fnmatch_lines([f"*what happened to the cluster is in {folder / name}, *"])
+        outcome.stdout.fnmatch_lines([f"*the cluster report was written to {folder / name}"])
         assert start(folder / name)["recording"]
 
 
-def said_of(said, part):
-    """The one text that has this in it."""
+def message_with(said, part):
+    """Returns the only message that contains `part`."""
     (text,) = [text for text in said.values() if part in text]
     return text
 
 
-def test_a_report_that_cannot_be_is_a_line(pytester, monkeypatch, tmp_path):
+def test_report_errors_are_only_logged(pytester, monkeypatch, tmp_path):
     pytester.makepyfile("def test_it(klamm): assert klamm.http == 'expected'")
     pytester.path.joinpath("file").touch()
     monkeypatch.setenv("KLAMM_REPORT_DIR", str(pytester.path / "file"))
-    for page, line in [(PAGE, "*there is no report of this cluster: *file*"), ("", "*klamm view*")]:
+    for page, line in [(PAGE, "*failed to write the cluster report: *file*"), ("", "*klamm view*")]:
         (tmp_path / "page").write_text(page)
         outcome = pytester.runpytest_inprocess()
         outcome.assert_outcomes(failed=1)
         outcome.stdout.fnmatch_lines(["*'expected'*", line])
         monkeypatch.setenv("KLAMM_REPORT_DIR", str(pytester.path / "others"))
     (recording,) = (pytester.path / "others").iterdir()
-    assert recording.name == "test_a_report_that_cannot_be_is_a_line-py-test_it.klamm"
+    assert recording.name == "test_report_errors_are_only_logged-py-test_it.klamm"
     assert recording.read_bytes().startswith(b"KLAMMREC")
 
 
-def test_there_are_reports_where_they_are_wanted(monkeypatch, tmp_path, capsys):
+def test_reports_follow_the_environment(monkeypatch, tmp_path, capsys):
     monkeypatch.setenv("KLAMM_REPORT_DIR", str(tmp_path / "reports"))
     for wish, ci, wanted in [("", "true", 1), ("0", "true", 0), ("", "", 0), ("1", "false", 1)]:
         monkeypatch.setenv("KLAMM_REPORT", wish)
@@ -123,7 +125,7 @@ def test_without_pytest_it_has_the_name_of_the_function(tmp_path):
     assert start(tmp_path / "klamm-report/orders-run.html")["said"] == "ValueError: tea"
 
 
-def test_a_klamm_that_knows_no_reports_starts_without(monkeypatch, tmp_path, capsys):
+def test_older_binary_starts_without_reports(monkeypatch, tmp_path, capsys):
     older = tmp_path / "klamm"
     refusal = """echo "error: unexpected argument '--report' found" >&2; exit 2"""
     older.write_text(f'#!/bin/sh\ncase "$*" in *--report*) {refusal};; esac\nexec "$NOW" "$@"\n')

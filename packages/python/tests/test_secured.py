@@ -1,4 +1,4 @@
-"""Clients that speak TLS and log in."""
+"""Tests of clients that use TLS and SASL."""
 
 import ssl
 
@@ -12,11 +12,11 @@ pytestmark = pytest.mark.klamm(
 )
 
 
-def test_a_client_has_its_settings(klamm, clients):
+def test_client_config_connects_with_tls_and_sasl(klamm, clients):
     assert clients.send(Producer(klamm.client_config("alice")), "orders", "tea") is None
     assert [record.value for record in klamm.records("orders", 0)] == ["tea"]
     assert klamm.client_config()["sasl.username"] == "bob"
-    with pytest.raises(KlammError, match="no user carol; there are bob, alice"):
+    with pytest.raises(KlammError, match="unknown user carol; known users: bob, alice"):
         klamm.client_config("carol")
 
 

@@ -1,4 +1,4 @@
-"""What a test does with a cluster while real clients talk to it."""
+"""Tests with real Kafka clients."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from klamm import TopicPartition
 pytestmark = pytest.mark.klamm(topics=["orders:1:3"])
 
 
-def test_records_come_back(klamm, clients):
+def test_produced_records_are_consumed(klamm, clients):
     producer = clients.producer(klamm)
     for value in ["a", "b"]:
         assert clients.send(producer, "orders", value) is None
@@ -15,7 +15,7 @@ def test_records_come_back(klamm, clients):
     assert [record.value for record in klamm.records("orders", 0, broker=2)] == ["a", "b"]
 
 
-def test_a_lost_acknowledgement_makes_no_second_record(klamm, clients):
+def test_lost_acknowledgement_does_not_duplicate_record(klamm, clients):
     lost = klamm.on("Produce").topic("orders").nth(1).drop_answer()
     assert (lost.fired, lost.armed) == (0, True)
     assert clients.send(clients.producer(klamm), "orders", "a") is None
@@ -29,7 +29,7 @@ def test_a_record_survives_its_leader(klamm, clients):
     leader = klamm.partition("orders", 0).leader
     klamm.broker(leader).crash()
     assert not klamm.broker(leader).up
-    # The controller finds out when the broker's session times out.
+    # The controller detects the crash when the broker's session times out.
     klamm.clock.advance("12s")
 
     def new_leader():
@@ -42,7 +42,7 @@ def test_a_record_survives_its_leader(klamm, clients):
     assert clients.read(clients.consumer(klamm, "orders"), 2) == ["a", "b"]
 
 
-def test_a_member_whose_session_expires_comes_back(klamm, clients):
+def test_member_rejoins_after_session_expires(klamm, clients):
     producer = clients.producer(klamm)
     assert clients.send(producer, "orders", "a") is None
     consumer = clients.consumer(klamm, "orders", **{"group.id": "g", "client.id": "reader"})
@@ -61,14 +61,14 @@ def test_a_member_whose_session_expires_comes_back(klamm, clients):
     klamm.wait_until(is_back)
 
 
-def test_errors_are_answered_until_healed(klamm, clients):
-    refused = klamm.on("Produce").client("loser").error("NOT_ENOUGH_REPLICAS")
+def test_errors_are_returned_until_healed(klamm, clients):
+    rejected = klamm.on("Produce").client("loser").error("NOT_ENOUGH_REPLICAS")
     loser = clients.producer(klamm, **{"client.id": "loser"})
     loser.produce("orders", "a")
-    klamm.wait_until(lambda: loser.poll(0.01) or refused.fired)
+    klamm.wait_until(lambda: loser.poll(0.01) or rejected.fired)
     assert clients.send(clients.producer(klamm), "orders", "b") is None
     assert klamm.partition("orders", 0).log_end == 1
-    refused.heal()
-    assert not refused.armed
+    rejected.heal()
+    assert not rejected.armed
     assert loser.flush(30) == 0
     assert [record.value for record in klamm.records("orders", 0)] == ["b", "a"]

@@ -1,4 +1,4 @@
-// Package line has lines of the scenario language as values, so that no text needs quotes.
+// Package line represents scenario lines as structured values, so that strings need no quoting.
 package line
 
 import (
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Line is a line as the control API takes it.
+// Line is a scenario line in the control API's JSON format.
 type Line struct {
 	Word  string         `json:"word"`
 	Args  []any          `json:"args,omitempty"`
@@ -16,7 +16,7 @@ type Line struct {
 	Block []*Line        `json:"block,omitempty"`
 }
 
-// New makes a line. An argument may be a slice of arguments.
+// New creates a line. Slice arguments are flattened.
 func New(word string, args ...any) *Line {
 	line := &Line{Word: word, Props: map[string]any{}}
 	for _, arg := range args {
@@ -34,7 +34,7 @@ func New(word string, args ...any) *Line {
 	return line
 }
 
-// Any gives values their widest type.
+// Any converts a slice to []any.
 func Any[T any](values []T) []any {
 	all := make([]any, len(values))
 	for at, value := range values {
@@ -43,7 +43,7 @@ func Any[T any](values []T) []any {
 	return all
 }
 
-// Time is a time as the language has it.
+// Time formats a duration in scenario syntax.
 func Time(time time.Duration) string {
 	if time%1_000_000 == 0 {
 		return fmt.Sprintf("%dms", time.Milliseconds())
@@ -51,7 +51,7 @@ func Time(time time.Duration) string {
 	return fmt.Sprintf("%dns", time.Nanoseconds())
 }
 
-// Nodes are node ids as the language has them: one is a number, several are a text.
+// Nodes formats node IDs in scenario syntax: a number for one, a comma-separated string for several.
 func Nodes(ids ...int) any {
 	if len(ids) == 1 {
 		return ids[0]
@@ -66,7 +66,7 @@ func Nodes(ids ...int) any {
 	return strings.Join(texts, ",")
 }
 
-// Groups are several lists of node ids.
+// Groups formats several lists of node IDs.
 func Groups(groups ...[]int) []any {
 	all := make([]any, len(groups))
 	for at, group := range groups {
@@ -75,7 +75,7 @@ func Groups(groups ...[]int) []any {
 	return all
 }
 
-// NodeOrNone is a node's id, or -1 for none.
+// NodeOrNone returns the node ID, or "none" if it is negative.
 func NodeOrNone(id int) any {
 	if id < 0 {
 		return "none"
@@ -83,7 +83,8 @@ func NodeOrNone(id int) any {
 	return id
 }
 
-// Number is a text that may be a number, which the language then wants.
+// Number converts a numeric string to a number, as the scenario language requires. Other strings are
+// unchanged.
 func Number(text string) any {
 	if number, err := strconv.Atoi(text); err == nil {
 		return number
@@ -91,16 +92,16 @@ func Number(text string) any {
 	return text
 }
 
-// Peer is a node's id, or one of the two below.
+// Peer is a node ID, [Clients] or [Anyone].
 type Peer int
 
-// Clients are all clients; Anyone is every node and client.
+// Clients matches all clients. Anyone matches every node and client.
 const (
 	Clients Peer = -1
 	Anyone  Peer = -2
 )
 
-// MarshalJSON has it as the language does.
+// MarshalJSON encodes the peer in scenario syntax.
 func (p Peer) MarshalJSON() ([]byte, error) {
 	switch p {
 	case Clients:

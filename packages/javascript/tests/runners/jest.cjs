@@ -1,4 +1,4 @@
-// Tests of jest that hold and that fail: `tests/runners.test.js` reads what it says of them.
+// Passing and failing Jest tests, whose output `tests/runners.test.js` checks.
 
 const { afterEach, test } = require("@jest/globals");
 const { Cluster } = require("klamm");
@@ -6,7 +6,7 @@ const { Cluster } = require("klamm");
 let cluster;
 afterEach(() => cluster.close());
 
-test("holds", async () => {
+test("passes", async () => {
   cluster = await Cluster.start({ topics: ["t"] });
   await cluster.expect("topic t partitions=1");
 });

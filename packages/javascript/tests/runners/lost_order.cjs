@@ -1,4 +1,4 @@
-// A test of jest that must fail: `tests/it/packages/reports.rs` opens the page that it leaves.
+// A Jest test that must fail: `tests/it/packages/reports.rs` opens its report.
 
 const { afterEach, expect, test } = require("@jest/globals");
 const { Cluster } = require("klamm");

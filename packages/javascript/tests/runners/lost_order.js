@@ -1,4 +1,4 @@
-// A test of vitest that must fail: `tests/it/packages/reports.rs` opens the page that it leaves.
+// A Vitest test that must fail: `tests/it/packages/reports.rs` opens its report.
 
 import { Cluster } from "klamm";
 import { expect, test } from "vitest";

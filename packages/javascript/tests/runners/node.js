@@ -1,9 +1,9 @@
-// Tests of node that hold and that fail: `tests/runners.test.js` reads what it says of them.
+// Passing and failing node:test tests, whose output `tests/runners.test.js` checks.
 
 import { test } from "node:test";
 import { Cluster } from "klamm";
 
-test("holds", async (t) => {
+test("passes", async (t) => {
   const cluster = await Cluster.start({ topics: ["t"] }, t);
   await cluster.expect("topic t partitions=1");
 });

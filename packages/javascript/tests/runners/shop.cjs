@@ -1,8 +1,8 @@
-// A real client, for tests of runners that take modules of either kind.
+// A real client that both CommonJS and ES module tests can import.
 
 const { Kafka, logLevel, Partitioners } = require("kafkajs");
 
-/** Has a shop write its orders, and says which are there. */
+/** Produces the orders and returns the values in the log. */
 exports.orders = async (cluster, ...orders) => {
   const kafka = new Kafka({ brokers: cluster.brokers, clientId: "shop", logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });

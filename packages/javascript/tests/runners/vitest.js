@@ -1,9 +1,9 @@
-// Tests of vitest that hold and that fail: `tests/runners.test.js` reads what it says of them.
+// Passing and failing Vitest tests, whose output `tests/runners.test.js` checks.
 
 import { Cluster } from "klamm";
 import { test } from "vitest";
 
-test("holds", async (t) => {
+test("passes", async (t) => {
   const cluster = await Cluster.start({ topics: ["t"] }, t);
   await cluster.expect("topic t partitions=1");
 });

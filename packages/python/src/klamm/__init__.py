@@ -1,4 +1,4 @@
-"""A Kafka cluster for tests, whose brokers crash and whose clock jumps when the test says so.
+"""A Kafka-compatible cluster for tests, which can crash brokers and advance the clock.
 
 with klamm.Cluster(topics=["orders:6:3"]) as cluster:
     connect_to(cluster.bootstrap_servers)
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name):
-        # pytest loads this package at each of its starts, also where no test asks for a cluster.
+        # Import lazily: pytest loads this package on every run, even if no test uses a cluster.
         if name.startswith("_") and name != "__all__":
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         from klamm import _all

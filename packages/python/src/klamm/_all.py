@@ -1,4 +1,4 @@
-"""What `import klamm` gives."""
+"""The public API of `klamm`."""
 
 from klamm._clock import Clock
 from klamm._cluster import Cluster
@@ -45,7 +45,7 @@ from klamm._words import Expected as expected
 from klamm._words import Kept as kept
 from klamm._words import Placed as placed
 
-#: Steps as lines, for the block of a step that holds others: `at("10s", step.crash(1))`.
+#: Builds steps without running them, for nested blocks: `at("10s", step.crash(1))`.
 step = StepLines()
 
 __all__ = [
@@ -93,7 +93,7 @@ __all__ = [
     "step",
 ]
 
-# Messages name what a test imports.
+# Make tracebacks show the public module name.
 for _name in __all__:
     if isinstance(_kind := globals()[_name], type) and issubclass(_kind, Exception):
         _kind.__module__ = "klamm"

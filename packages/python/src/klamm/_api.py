@@ -1,4 +1,4 @@
-"""Requests to the control API."""
+"""The control API client."""
 
 from __future__ import annotations
 
@@ -14,37 +14,37 @@ __tracebackhide__ = True
 
 
 class Api:
-    """The control API of a cluster. Each request has its own connection: threads may share it."""
+    """A control API client. It is thread-safe, because each request uses its own connection."""
 
-    def __init__(self, address: str, how: Callable[[], str]) -> None:
+    def __init__(self, address: str, status: Callable[[], str]) -> None:
         self.address = address
         self._host = urlsplit(address).netloc
-        self._how = how
+        self._status = status
 
     def get(self, *path: object, **query: object) -> Any:
-        """What is at a path."""
+        """Sends a GET request."""
         return self._json("GET", path, query)
 
     def post(self, *path: object, body: Mapping[str, Any] | None = None) -> Any:
-        """What comes of a request."""
+        """Sends a POST request."""
         return self._json("POST", path, {}, body)
 
     def delete(self, *path: object) -> Any:
-        """What is left of something."""
+        """Sends a DELETE request."""
         return self._json("DELETE", path, {})
 
     def read(self, method: str, *path: object, body: Mapping[str, Any] | None = None) -> bytes:
-        """An answer that is no JSON."""
+        """Sends a request and returns the raw response body."""
         return self._read(method, path, {}, body)
 
     def lines(self, *path: object, **query: object) -> Iterator[Any]:
-        """One value after another, as they come."""
-        connection, answer = self._ask("GET", path, query, None)
+        """Streams the values of a JSON Lines response."""
+        connection, response = self._send("GET", path, query, None)
         try:
-            for line in answer:
+            for line in response:
                 yield json.loads(line)
         except (OSError, HTTPException) as error:
-            raise self._gone() from error
+            raise self._dead_error() from error
         finally:
             connection.close()
 
@@ -64,15 +64,15 @@ class Api:
         query: Mapping[str, object],
         body: Mapping[str, Any] | None,
     ) -> bytes:
-        connection, answer = self._ask(method, path, query, body)
+        connection, response = self._send(method, path, query, body)
         try:
-            return answer.read()
+            return response.read()
         except (OSError, HTTPException) as error:
-            raise self._gone() from error
+            raise self._dead_error() from error
         finally:
             connection.close()
 
-    def _ask(
+    def _send(
         self,
         method: str,
         path: tuple[object, ...],
@@ -80,27 +80,29 @@ class Api:
         body: Mapping[str, Any] | None,
     ) -> tuple[HTTPConnection, HTTPResponse]:
         url = "/v1/" + "/".join(quote(str(part), safe="") for part in path)
-        asked = {name: _text(value) for name, value in query.items() if value is not None}
-        if asked:
-            url += "?" + urlencode(asked)
+        params = {name: _text(value) for name, value in query.items() if value is not None}
+        if params:
+            url += "?" + urlencode(params)
         connection = HTTPConnection(self._host)
         try:
             sent = None if body is None else json.dumps(body).encode()
             connection.request(method, url, sent, {"Content-Type": "application/json"})
-            answer = connection.getresponse()
-            if answer.status < 400:
-                return connection, answer
-            refused = json.loads(answer.read())
+            response = connection.getresponse()
+            if response.status < 400:
+                return connection, response
+            failure = json.loads(response.read())
         except (OSError, HTTPException) as error:
             connection.close()
-            raise self._gone() from error
+            raise self._dead_error() from error
         connection.close()
-        if refused["error"] == "CLUSTER_DEAD":
-            raise ClusterDeadError(f"{refused['message']}; {self._how()}")
-        raise RefusedError.of(refused)
+        if failure["error"] == "CLUSTER_DEAD":
+            raise ClusterDeadError(f"{failure['message']}; {self._status()}")
+        raise RefusedError.of(failure)
 
-    def _gone(self) -> ClusterDeadError:
-        return ClusterDeadError(f"the cluster does not answer: {self._how()}; start another")
+    def _dead_error(self) -> ClusterDeadError:
+        return ClusterDeadError(
+            f"the cluster does not respond: {self._status()}; start a new cluster"
+        )
 
 
 def _text(value: object) -> object:

@@ -12,20 +12,20 @@ INSIDE = Path(__file__).parent / "_bin" / "klamm"
 
 
 def find() -> str:
-    """The binary that `KLAMM` names, else the one in this package, else the one on the PATH."""
+    """Returns the binary from `KLAMM`, this package or the PATH, in that order."""
     if given := os.environ.get("KLAMM"):
         if found := shutil.which(given):
             return found
         raise BinaryNotFoundError(
-            f"the environment variable KLAMM names {given!r}, which is no program: "
-            "name a klamm binary, or unset it"
+            f"KLAMM is set to {given!r}, which is not an executable file: "
+            "set it to a klamm binary, or unset it"
         )
     if INSIDE.exists():
         return str(INSIDE)
     if found := shutil.which("klamm"):
         return found
     raise BinaryNotFoundError(
-        "there is no klamm binary in this package, and none on the PATH: install a wheel of klamm "
+        "no klamm binary was found in this package or on the PATH: install a wheel of klamm "
         "that is built for this machine, or build one with `cargo build --release -p klamm-cli` in "
-        "klamm's repository and name it in the environment variable KLAMM"
+        "klamm's repository and set KLAMM to its path"
     )

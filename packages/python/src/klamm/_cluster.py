@@ -1,4 +1,4 @@
-"""A cluster: its start and end, and all that a test does to it and sees of it."""
+"""The cluster handle: lifecycle, fault injection and inspection."""
 
 from __future__ import annotations
 
@@ -30,43 +30,43 @@ from klamm._line import Line, Scalar, Time, as_time, seconds
 from klamm._node import Node
 from klamm._process import Process
 from klamm._state import Event, Group, Partition, Record, Snapshot, Topic, known
-from klamm._steps import Carried
+from klamm._steps import StepRunner
 
 T = TypeVar("T")
-# A failure shows the test's own line, not those in here.
+# Hide this module's frames, so that failures point at the test.
 __tracebackhide__ = True
-#: How long `wait_until` sleeps between two looks.
-PAUSE = 0.01
-#: What leaves a `with` block without a failure: a test that is skipped, a program that ends.
+#: The time between two checks in `wait_until`, in seconds.
+POLL_INTERVAL = 0.01
+#: Exceptions that leave a `with` block without being failures, such as a skipped test.
 NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
 
 
 class Cluster:
-    """A Kafka cluster of its own for a test.
+    """A Kafka-compatible cluster for a test.
 
-    It runs from `with` to the end of the block, or from `start()` to `close()`, and ends with this
-    process at the latest.
+    It runs for the duration of a `with` block, or from `start()` to `close()`, and stops at the
+    latest when this process exits.
 
-    brokers: how many, with the node ids 1, 2, 3 …
-    controllers: how many, with the node ids 100, 101 …: 1, or 3 for a quorum
+    brokers: the number of brokers, which get IDs 1, 2, 3, ...
+    controllers: the number of controllers, which get IDs 100, 101, ...; use 3 for a quorum
     topics: topics to create: `"orders"`, `"orders:6"` (partitions) or `"orders:6:3"` (replicas)
-    config: server properties of every node, by Kafka's names
-    kafka_version: the release of Kafka to behave as, such as `"3.6"`
-    era: single rules of older releases: `"NAME"`, `"NAME=on"` or `"NAME=off"`
-    racks: the brokers' racks, in order
-    properties: a Kafka `server.properties` to start with
-    first_broker_id: the first broker's id; the others count on from there
-    port: the first broker's port, which the others follow; any free ones when it is 0
-    host, advertise: the address to listen on, and the host that clients are told to connect to
-    users: who can log in, as `{"alice": "secret"}`; clients have to then. `client_config` says how
-    secure: what clients speak: `"ssl"`, `"sasl_plaintext"` or `"sasl_ssl"`. klamm makes the
-        certificates
-    data_dir: where to keep the logs, as Kafka lays them out; in memory when absent
-    record: a file for `klamm replay`
-    trace_file: a file for `klamm trace`
-    upstream: the `bootstrap.servers` of a Kafka cluster that is there. A proxy stands before it,
-        and makes go wrong what can go wrong on the way; only `port`, `host` and `advertise` go
-        with it
+    config: Kafka server properties, set on every node
+    kafka_version: the Kafka version to emulate, such as `"3.6"`
+    era: legacy behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`
+    racks: the rack of each broker, in order
+    properties: a Kafka `server.properties` file to load
+    first_broker_id: the first broker's ID; the others are numbered consecutively
+    port: the first broker's port; the others use the following ports. 0 picks free ports
+    host, advertise: the address to listen on, and the host advertised to clients
+    users: users, such as `{"alice": "secret"}`. Makes authentication mandatory; see
+        `client_config`
+    secure: the security protocol: `"ssl"`, `"sasl_plaintext"` or `"sasl_ssl"`. klamm generates
+        the certificates
+    data_dir: the directory for the logs, in Kafka's layout; in memory by default
+    record: the file to write a recording to, for `klamm replay`
+    trace_file: the file to write a trace to, for `klamm trace`
+    upstream: the `bootstrap.servers` of an existing Kafka cluster to run a fault-injection proxy
+        in front of. Can be combined only with `port`, `host` and `advertise`
     """
 
     def __init__(
@@ -92,7 +92,7 @@ class Cluster:
         upstream: str | None = None,
     ) -> None:
         if isinstance(topics, str):
-            raise TypeError(f"topics is a list of texts: [{topics!r}]")
+            raise TypeError(f"topics must be a list of strings: [{topics!r}]")
         settings = {
             "--brokers": brokers,
             "--controllers": controllers,
@@ -116,37 +116,37 @@ class Cluster:
         given += [f"--user={name}:{password}" for name, password in (users or {}).items()]
         given += [f"--config={key}={_plain(value)}" for key, value in (config or {}).items()]
         self._arguments = given
-        # What clients need is in a folder, which ends with the cluster.
+        # Client configuration files are in a directory that is removed on graceful shutdown.
         self._writes = any((data_dir, record, trace_file, users, secure))
         self._process: Process | None = None
         self._connection: Api | None = None
 
     def start(self) -> Cluster:
-        """Starts it; it is up when this returns."""
+        """Starts the cluster and waits until it is ready."""
         if self._process is not None:
-            raise KlammError("the cluster is up already")
+            raise KlammError("the cluster is already running")
         process = Process.start(_binary.find(), self._arguments, self._writes)
         self._process = process
-        self._connection = Api(process.ready["http"], process.how)
+        self._connection = Api(process.ready["http"], process.status)
         try:
             _check_version(self._api.get("cluster")["klamm_version"])
         except BaseException:
             self.abandon()
             raise
-        _report.living[self] = ""
+        _report.active_clusters[self] = ""
         return self
 
     def end(self) -> None:
-        """Ends what the test has begun in it: heals faults and frees names. The cluster goes on.
+        """Heals all faults and frees the names defined by steps. The cluster keeps running.
 
-        Raises ExpectationError when a fault never fired and was not allowed to.
+        Raises ExpectationError if a fault never fired and was not marked with `may_not_fire()`.
         """
         ended = self._api.post("steps", "end")
         if not ended["held"]:
             raise ExpectationError(ended["message"])
 
     def close(self) -> None:
-        """Ends the cluster. Raises as `end` does; the cluster is gone then, too."""
+        """Calls `end`, then stops the cluster, even if `end` raises."""
         if self._process is None:
             return
         try:
@@ -155,26 +155,26 @@ class Cluster:
             self.abandon()
 
     def abandon(self) -> None:
-        """Ends the cluster, whatever was begun in it."""
+        """Stops the cluster without checking for unfired faults."""
         if self._process is not None:
             self._process.end()
         self._process = None
-        _report.living.pop(self, None)
+        _report.active_clusters.pop(self, None)
 
     def report(self, test: str, said: str | None = None) -> None:
-        """Leaves `klamm-report/TEST.html`, where there are reports: all that happened until now.
+        """Writes the cluster's history to `klamm-report/TEST.html` if reports are enabled.
 
-        pytest's tests and `with` blocks do so by themselves when they fail. `said` is what the
-        test failed with.
+        pytest tests and `with` blocks do this automatically on failure. `said` is the failure
+        message.
         """
-        if told := self._report(test, said):
-            print(told, file=sys.stderr)
+        if message := self._report(test, said):
+            print(message, file=sys.stderr)
 
     def _report(self, test: str, said: str | None) -> str | None:
-        """Leaves a report, and returns the line that tells of it."""
+        """Writes a report and returns the message to print."""
         if self._process is None or not self._process.reports:
             return None
-        return _report.leave(self._api, test, said)
+        return _report.save(self._api, test, said)
 
     def __enter__(self) -> Cluster:
         return self if self._process is not None else self.start()
@@ -187,7 +187,7 @@ class Cluster:
     ) -> None:
         failure = error
         try:
-            # What failed first is what the test tells.
+            # Report only the first failure.
             if failure is None and self.started:
                 self.end()
         except ExpectationError as unfired:
@@ -200,24 +200,24 @@ class Cluster:
 
     @property
     def started(self) -> bool:
-        """Whether it was started, and not closed since."""
+        """Whether the cluster has been started and not yet closed."""
         return self._process is not None
 
     @property
     def _api(self) -> Api:
         if self._process is None or self._connection is None:
-            raise ClusterDeadError("the cluster is not up: use it in a `with`, or call start()")
+            raise ClusterDeadError("the cluster is not running: use `with` or call start()")
         return self._connection
 
     @property
     def bootstrap_servers(self) -> str:
-        """The brokers, as clients take them for `bootstrap.servers`."""
+        """The comma-separated broker addresses, for `bootstrap.servers`."""
         return str(self._api.get("cluster")["bootstrap_servers"])
 
     def client_config(
         self, user: str | None = None, client: Literal["librdkafka", "kafka-python"] = "librdkafka"
     ) -> dict[str, Any]:
-        """What a client sets to connect as a user, or as the first one where none is named.
+        """Returns the client configuration of a user, by default the first.
 
         `confluent_kafka.Producer(cluster.client_config("alice"))`, or
         `kafka.KafkaProducer(**cluster.client_config("alice", "kafka-python"))`
@@ -228,22 +228,22 @@ class Cluster:
         name = user if user is not None else next(iter(users), None)
         if name is None or name not in files:
             there = ", ".join(users) or "none"
-            raise KlammError(f"there is no user {name}; there are {there}: Cluster(users={{…}})")
+            raise KlammError(f"unknown user {name}; known users: {there}; see Cluster(users={{…}})")
         text = Path(f"{files[name]}-{client}.json").read_text(encoding="utf-8")
         config: dict[str, Any] = json.loads(text)
         return config
 
     @property
     def http(self) -> str:
-        """The address of its control API, which `/v1/openapi.json` there describes."""
+        """The base URL of the control API, which is described at `/v1/openapi.json`."""
         return self._api.address
 
     def broker(self, broker: int) -> Node:
-        """A broker, by its id."""
+        """Returns the broker with the given ID."""
         return self._node(broker, "broker")
 
     def controller(self, controller: int) -> Node:
-        """A controller, by its id: 100, 101 …"""
+        """Returns the controller with the given ID (100, 101, ...)."""
         return self._node(controller, "controller")
 
     def _node(self, node: int, role: str) -> Node:
@@ -251,7 +251,7 @@ class Cluster:
         known_ids = [known["id"] for known in nodes if known["role"] == role]
         if node not in known_ids:
             there = ", ".join(map(str, known_ids))
-            message = f"there is no {role} {node}; there are {there}"
+            message = f"unknown {role} {node}; known IDs: {there}"
             raise BrokerIdNotRegisteredError("BROKER_ID_NOT_REGISTERED", message, [])
         return Node(self._api, node)
 
@@ -262,31 +262,30 @@ class Cluster:
 
     @property
     def faults(self) -> Faults:
-        """Every fault."""
+        """The cluster's faults."""
         return Faults(self._api)
 
     def on(self, api: str | None = None) -> Requests:
-        """Requests to which something is going to happen.
+        """Starts building a request fault: `on("Produce").topic("orders").nth(1).drop()`.
 
-        `on("Produce").topic("orders").nth(1).drop_answer()` loses an acknowledgement. The API is
-        named as Kafka does; without one, it is about every request.
+        `api` is the Kafka API name. Omit it to match every request.
         """
         return Requests(self.faults, api, {})
 
     def topic(self, topic: str) -> Topic:
-        """A topic with its partitions, as they are now."""
+        """Returns the current state of a topic and its partitions."""
         return Topic.of(self._api.get("topics", topic))
 
     def partition(self, topic: str, partition: int) -> Partition:
-        """A partition, as it is now."""
+        """Returns the current state of a partition."""
         return Partition.of(self._api.get("topics", topic, "partitions", partition))
 
     def metric(self, name: str, node: int | None = None) -> float:
-        """A metric by Kafka's name, of the cluster or of one node.
+        """Returns a metric of the cluster or one node by its Kafka name.
 
-        `metric("UnderReplicatedPartitions")`, or with tags
-        `metric("MessagesInPerSec,topic=orders")`. Counts are added up over the nodes; of shares and
-        times it is the average.
+        For example `metric("UnderReplicatedPartitions")`, or with tags,
+        `metric("MessagesInPerSec,topic=orders")`. Counts are summed over all nodes. Ratios and
+        times are averaged.
         """
         return float(self._api.get("metrics", name, node=node)["value"])
 
@@ -297,7 +296,7 @@ class Cluster:
         replication_factor: int | None = None,
         config: Mapping[str, Scalar] | None = None,
     ) -> Topic:
-        """Creates a topic; each of its partitions has a leader when this returns."""
+        """Creates a topic and waits until every partition has a leader."""
         body = {
             "name": name,
             "partitions": partitions,
@@ -319,17 +318,17 @@ class Cluster:
         from_: int | None = None,
         limit: int | None = None,
     ) -> list[Record]:
-        """What is in a replica's log: the leader's, or that of a broker."""
+        """Returns the records in the leader's log, or in the given broker's replica."""
         path = ("topics", topic, "partitions", partition, "records")
         found = self._api.get(*path, **{"broker": broker, "from": from_, "limit": limit})
         return [known(Record, record) for record in found]
 
     def group(self, group: str) -> Group:
-        """A group, as it is now."""
+        """Returns the current state of a group."""
         return Group.of(self._api.get("groups", group))
 
     def snapshot(self) -> Snapshot:
-        """Everything there is. `print` it to read it."""
+        """Returns the current state of the whole cluster. `print` shows a summary."""
         return Snapshot.of(self._api.get("snapshot"))
 
     def trace(
@@ -342,19 +341,19 @@ class Cluster:
         after: int | None = None,
         follow: bool = False,
     ) -> Iterator[Event]:
-        """What the cluster decided, event by event: `LeaderElected`, `IsrChanged` …
+        """Yields trace events, such as `LeaderElected` and `IsrChanged`.
 
-        after: only what came after the event of this id
-        follow: goes on with what happens from now on
+        after: selects events with a greater ID
+        follow: also streams new events
         """
-        asked = {"kind": kind, "node": node, "topic": topic, "partition": partition}
-        events = self._api.lines("trace", **asked, after=after, follow=follow or None)
+        filters = {"kind": kind, "node": node, "topic": topic, "partition": partition}
+        events = self._api.lines("trace", **filters, after=after, follow=follow or None)
         return (known(Event, event) for event in events)
 
     def wait_until(self, condition: Callable[[], T | None], timeout: Time = "30s") -> T:
-        """Waits in real time until a condition holds, and returns what it gave.
+        """Polls a condition in real time until it returns a truthy value, and returns that value.
 
-        What the condition does not find, and what it asserts, may still come to be so.
+        `AssertionError` and `RefusedError` are retried until the timeout.
         """
         end = time.monotonic() + seconds(timeout)
         while True:
@@ -366,16 +365,16 @@ class Cluster:
                 why = error
             if time.monotonic() >= end:
                 reason = f": {why}" if why else ""
-                message = f"the condition did not hold within {as_time(timeout)}{reason}"
+                message = f"the condition was not met within {as_time(timeout)}{reason}"
                 raise ExpectationError(f"{message}\n{self.snapshot()}") from why
-            time.sleep(PAUSE)
+            time.sleep(POLL_INTERVAL)
 
     def expect(self, expected: str | Line | Sequence[Line], within: Time | None = None) -> None:
-        """Fails the test unless something holds, said in the words of the scenario language.
+        """Checks scenario expectations and fails the test if one is not met.
 
-        `expect("partition orders-0 leader=2")` is the same as
-        `expect(klamm.expected.partition("orders-0", leader=2))`. It must hold now or, with
-        `within`, before so much of the cluster's time has passed.
+        `expect("partition orders-0 leader=2")` is equivalent to
+        `expect(klamm.expected.partition("orders-0", leader=2))`. With `within`, waits up to that
+        much cluster time.
         """
         word = "expect" if within is None else "expect-eventually"
         if isinstance(expected, str):
@@ -386,14 +385,14 @@ class Cluster:
         self.run([Line.of(word, [], {"within": as_time(within)}, lines)])
 
     @property
-    def step(self) -> Carried:
-        """Every step of the scenario language as a method: `step.cut(1, 100)`."""
-        return Carried(self.run)
+    def step(self) -> StepRunner:
+        """The scenario steps as methods: `step.cut(1, 100)`."""
+        return StepRunner(self.run)
 
     def run(self, steps: str | Sequence[Line]) -> list[dict[str, Any]]:
-        """Carries out steps in the words of the scenario language, such as `"crash 1\\nsettle"`.
+        """Runs scenario steps, such as `"crash 1\\nsettle"`.
 
-        Returns a row for each, as `klamm scenario run --json` has them.
+        Returns one result per step, in the format of `klamm scenario run --json`.
         """
         said = steps if isinstance(steps, str) else [line.json() for line in steps]
         outcome = self._api.post("steps", body={"steps": said})
@@ -403,26 +402,26 @@ class Cluster:
         return rows
 
     def scenario(self, file: str | os.PathLike[str]) -> list[dict[str, Any]]:
-        """Carries out the steps of a file. It may say nothing of what a cluster is made of."""
+        """Runs a scenario file. The file must contain only steps, and no cluster configuration."""
         try:
             return self.run(Path(file).read_text(encoding="utf-8"))
         except InvalidStepsError as error:
             message = f"{file}:\n{error}"
             if any("before the first step" in mistake["message"] for mistake in error.mistakes):
                 message += (
-                    "\nthe cluster is there already: such lines belong to a file that "
-                    f"`klamm scenario run {file}` runs on a cluster of its own"
+                    "\nthe cluster is already running, so the file cannot configure it; use "
+                    f"`klamm scenario run {file}` to run it on its own cluster"
                 )
             raise InvalidStepsError(error.error, message, error.mistakes) from None
 
 
 def _plain(value: Scalar) -> str:
-    """A value of a configuration key, as Kafka writes it."""
+    """Formats a configuration value in Kafka's syntax."""
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _of_proxy(settings: dict[str, Any]) -> dict[str, Any]:
-    """The settings without the defaults of a new cluster, which `klamm proxy` does not take."""
+    """Removes the cluster defaults, which `klamm proxy` does not accept."""
     defaults = {"--brokers": 3, "--controllers": 1}
     return {name: value for name, value in settings.items() if defaults.get(name) != value}
 
@@ -435,7 +434,7 @@ def _check_version(of_binary: str) -> None:
     if of_binary != of_package:
         warnings.warn(
             f"the klamm binary {_binary.find()} is version {of_binary}, and this package is "
-            f"{of_package}: what one of them does not know fails. Install both in one version, "
+            f"{of_package}: some features may fail. Install matching versions, "
             "or unset KLAMM to use the package's own binary",
             stacklevel=4,
         )

@@ -1,4 +1,4 @@
-"""What goes wrong, as exceptions."""
+"""Exception classes."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Any, ClassVar
 
 
 class KlammError(Exception):
-    """Something that the package could not do."""
+    """The base class of this package's operational errors."""
 
 
 class StartError(KlammError):
@@ -14,17 +14,17 @@ class StartError(KlammError):
 
 
 class BinaryNotFoundError(StartError):
-    """There is no klamm binary."""
+    """The klamm binary was not found."""
 
 
 class ClusterDeadError(KlammError):
-    """The cluster is gone: it was closed, killed, or has failed."""
+    """The cluster is not running: it was closed, was killed, or crashed."""
 
 
 class ExpectationError(AssertionError):
-    """Something is not as the test expects it: a step, a condition, or a fault that never fired.
+    """A step or condition failed, or a fault never fired.
 
-    `steps` has a row for each step that was carried out, the failed one last.
+    `steps` has the result of each step that ran, with the failed step last.
     """
 
     def __init__(self, message: str, steps: list[dict[str, Any]] | None = None) -> None:
@@ -33,7 +33,7 @@ class ExpectationError(AssertionError):
 
 
 class RefusedError(KlammError):
-    """The cluster refused what it was asked. `error` is Kafka's name where Kafka has one."""
+    """The cluster rejected a request. `error` is Kafka's error name if there is one."""
 
     _kinds: ClassVar[dict[str, type[RefusedError]]] = {}
 
@@ -47,46 +47,46 @@ class RefusedError(KlammError):
 
     @staticmethod
     def of(answer: dict[str, Any]) -> RefusedError:
-        """The exception for an answer, of its own class where it has one."""
+        """Creates the most specific exception for an error response."""
         error = answer["error"]
         kind = RefusedError._kinds.get(error, RefusedError)
         return kind(error, answer["message"], answer.get("mistakes") or [])
 
 
 class UnknownTopicOrPartitionError(RefusedError, error="UNKNOWN_TOPIC_OR_PARTITION"):
-    """There is no such topic, or it has no such partition."""
+    """The topic or partition does not exist."""
 
 
 class TopicAlreadyExistsError(RefusedError, error="TOPIC_ALREADY_EXISTS"):
-    """There is a topic of that name."""
+    """The topic already exists."""
 
 
 class InvalidTopicError(RefusedError, error="INVALID_TOPIC_EXCEPTION"):
-    """No topic can have that name."""
+    """The topic name is invalid."""
 
 
 class InvalidPartitionsError(RefusedError, error="INVALID_PARTITIONS"):
-    """No topic can have so many partitions."""
+    """The partition count is invalid."""
 
 
 class InvalidReplicationFactorError(RefusedError, error="INVALID_REPLICATION_FACTOR"):
-    """There are not so many brokers."""
+    """The replication factor exceeds the number of brokers."""
 
 
 class InvalidConfigError(RefusedError, error="INVALID_CONFIG"):
-    """A configuration key does not exist, or its value makes no sense."""
+    """A configuration key is unknown, or its value is invalid."""
 
 
 class BrokerIdNotRegisteredError(RefusedError, error="BROKER_ID_NOT_REGISTERED"):
-    """There is no such broker or controller."""
+    """The broker or controller does not exist."""
 
 
 class MetricNotFoundError(RefusedError, error="METRIC_NOT_FOUND"):
-    """There is no metric of that name."""
+    """The metric does not exist."""
 
 
 class GroupIdNotFoundError(RefusedError, error="GROUP_ID_NOT_FOUND"):
-    """There is no such group."""
+    """The group does not exist."""
 
 
 class ReplicaNotAvailableError(RefusedError, error="REPLICA_NOT_AVAILABLE"):
@@ -94,16 +94,16 @@ class ReplicaNotAvailableError(RefusedError, error="REPLICA_NOT_AVAILABLE"):
 
 
 class InvalidRequestError(RefusedError, error="INVALID_REQUEST"):
-    """What was asked makes no sense."""
+    """The request is invalid."""
 
 
 class InvalidStepsError(RefusedError, error="INVALID_STEPS"):
-    """Steps are wrong, and none was carried out. `mistakes` has each with its line and column."""
+    """The steps are invalid, and none was run. `mistakes` lists the errors with their positions."""
 
 
 class ImpossibleError(RefusedError, error="IMPOSSIBLE"):
-    """The cluster as it is now cannot do it."""
+    """The operation is not possible in the cluster's current state."""
 
 
 class NodeFailedError(RefusedError, error="NODE_FAILED"):
-    """A node did not do what it was told."""
+    """A node failed to perform the operation."""

@@ -1,4 +1,4 @@
-"""Faults: what goes wrong, and whether it has."""
+"""Fault injection and fault handles."""
 
 from __future__ import annotations
 
@@ -25,21 +25,21 @@ class Fault:
 
     @property
     def fired(self) -> int:
-        """How often it has fired."""
+        """The number of times the fault has fired."""
         return int(self._now()["fired"])
 
     @property
     def held(self) -> int:
-        """How many messages it holds right now."""
+        """The number of messages that the fault currently holds."""
         return int(self._now()["held"])
 
     @property
     def armed(self) -> bool:
-        """Whether it may still fire."""
+        """Whether the fault can still fire."""
         return bool(self._now()["armed"])
 
     def heal(self) -> None:
-        """Ends it. Whatever it holds goes on."""
+        """Removes the fault and releases the messages that it holds."""
         self._api.delete("faults", self.id)
 
     def _now(self) -> dict[str, Any]:
@@ -48,32 +48,32 @@ class Fault:
 
 
 class Faults:
-    """Every fault of a cluster."""
+    """The faults of a cluster."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
 
     def inject(self, step: str | Line) -> list[Fault]:
-        """Makes something go wrong by a step, such as `"cut 1 100"` or `klamm.step.cut(1, 100)`."""
+        """Injects faults with a step, such as `"cut 1 100"` or `klamm.step.cut(1, 100)`."""
         said = step if isinstance(step, str) else [step.json()]
         return [Fault(self._api, fault) for fault in self._api.post("faults", body={"step": said})]
 
     def heal(self) -> None:
-        """Ends all of them. Whatever they hold goes on."""
+        """Heals all faults and releases the messages that they hold."""
         self._api.delete("faults")
 
 
 class Requests(RequestWords["Requests", Fault]):
-    """Requests that fit all that is said of them, to which something is going to happen."""
+    """A request fault builder: add filters, then call an action."""
 
     def __init__(self, faults: Faults, api: str | None, said: Mapping[str, Scalar | None]) -> None:
         self._faults = faults
         self._kind = api
-        self._said = dict(said)
+        self._filters = dict(said)
 
     def _that(self, name: str, value: Scalar | None) -> Requests:
-        return Requests(self._faults, self._kind, self._said | {name: value})
+        return Requests(self._faults, self._kind, self._filters | {name: value})
 
     def _do(self, name: str, value: Scalar | None) -> Fault:
-        line = Line.of("fault", [self._kind], self._said | {name: value})
+        line = Line.of("fault", [self._kind], self._filters | {name: value})
         return self._faults.inject(line)[0]

@@ -1,4 +1,4 @@
-"""A broker or a controller, and what its owner does to its process."""
+"""Lifecycle control of brokers and controllers."""
 
 from __future__ import annotations
 
@@ -18,40 +18,40 @@ class Node:
 
     @property
     def state(self) -> NodeState:
-        """How it stands now."""
+        """The node's current state."""
         return known(NodeState, self._api.get("nodes", self.id))
 
     @property
     def up(self) -> bool:
-        """Whether its process runs."""
+        """Whether the process is running."""
         return self.state.up
 
     def crash(self) -> None:
-        """Kills its process. What it had written stays."""
+        """Kills the process. Written data survives, even if it was not flushed."""
         self._do("crash")
 
     def power_loss(self) -> None:
-        """Cuts its power. What it had flushed stays."""
+        """Simulates a power loss. Flushed data survives."""
         self._do("power-loss")
 
     def stop(self) -> None:
-        """Stops it in order: a broker hands its leaderships over first."""
+        """Shuts the node down gracefully. A broker first transfers its partition leaderships."""
         self._do("stop")
 
     def start(self) -> None:
-        """Starts it again, on its old disk and port."""
+        """Starts a stopped node with its previous disk and port."""
         self._do("start")
 
     def restart(self) -> None:
-        """Starts it again; stops it in order first if it runs."""
+        """Restarts the node, with a graceful shutdown first if it is running."""
         self._do("restart")
 
     def pause(self) -> None:
-        """Stops its process as SIGSTOP does: its connections stay open, and nothing moves."""
+        """Freezes the process, like SIGSTOP. Its connections stay open."""
         self._do("pause")
 
     def resume(self) -> None:
-        """Lets it go on. Everything that waited for it arrives."""
+        """Resumes a paused node and delivers its pending input."""
         self._do("resume")
 
     def _do(self, what: str) -> None:

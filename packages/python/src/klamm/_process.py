@@ -1,4 +1,4 @@
-"""The process that is the cluster."""
+"""The child process that runs the cluster."""
 
 from __future__ import annotations
 
@@ -12,26 +12,26 @@ from typing import Any
 from klamm import _report
 from klamm._errors import StartError
 
-# A start takes milliseconds; a machine that is busy with much else takes longer.
+# Startup takes milliseconds, but can be much slower on a loaded machine.
 START_SECONDS = 60
 END_SECONDS = 30
-# Has it keep what a report shows.
+# The flag that makes klamm record the data for a failure report.
 REPORT = "--report"
 
 
 class Process:
-    """`klamm serve` or `klamm proxy`, which ends with this process at the latest."""
+    """A `klamm serve` or `klamm proxy` process. It exits at the latest when this process does."""
 
     @staticmethod
     def start(binary: str, arguments: list[str], writes: bool) -> Process:
-        """Starts it, with what a report needs where there are reports."""
+        """Starts the process, with `--report` if reports are enabled."""
         if any(argument.startswith("--upstream=") for argument in arguments):
             return Process(binary, ["proxy", *arguments], writes)
-        if _report.wanted():
+        if _report.enabled():
             try:
                 return Process(binary, ["serve", REPORT, *arguments], writes)
             except StartError as error:
-                # An older klamm does not know it.
+                # Older klamm binaries do not support the flag.
                 if f"'{REPORT}'" not in str(error):
                     raise
         return Process(binary, ["serve", *arguments], writes)
@@ -40,7 +40,7 @@ class Process:
         self.reports = REPORT in arguments
         self._writes = writes
         self._binary = binary
-        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as the process
+        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - open until the process exits
         command = [binary, *arguments, "--json", "--http", "0", "--exit-with-parent"]
         try:
             self._process = subprocess.Popen(
@@ -55,31 +55,33 @@ class Process:
             raise
 
     def _read(self) -> dict[str, Any]:
-        """The one line that says where the cluster is."""
+        """Reads the startup message, which contains the cluster's addresses."""
         assert self._process.stdout is not None
         with selectors.DefaultSelector() as selector:
             selector.register(self._process.stdout, selectors.EVENT_READ)
-            has_spoken = selector.select(START_SECONDS)
-        if not has_spoken:
-            raise StartError(f"klamm said nothing within {START_SECONDS} seconds\n{self.said()}")
+            readable = selector.select(START_SECONDS)
+        if not readable:
+            raise StartError(f"klamm did not start within {START_SECONDS} seconds\n{self.stderr()}")
         line = self._process.stdout.readline()
         if not line:
             self._process.wait()
-            raise StartError(self.said() or f"klamm ended with {self._process.returncode}")
+            raise StartError(self.stderr() or f"klamm exited with {self._process.returncode}")
         try:
             ready: dict[str, Any] = json.loads(line)
         except ValueError as error:
-            raise StartError(f"{self._binary} is no klamm binary: it said {line!r}") from error
+            raise StartError(
+                f"{self._binary} is not a klamm binary: it printed {line!r}"
+            ) from error
         return ready
 
-    def said(self) -> str:
-        """The end of what it has written to stderr."""
+    def stderr(self) -> str:
+        """Returns the tail of the process's stderr."""
         self._errors.seek(0)
         return self._errors.read()[-8_000:].decode(errors="replace").strip()
 
     def end(self) -> None:
-        """Ends it: in order where it writes files, else at once."""
-        # In order, a broker waits for others that have crashed until their sessions are over.
+        """Stops the process: gracefully if it writes files, otherwise with SIGKILL."""
+        # In a graceful shutdown, a broker waits for the sessions of crashed brokers to expire.
         if self._writes:
             self._process.terminate()
         else:
@@ -92,12 +94,12 @@ class Process:
         if self._process.stdout is not None:
             self._process.stdout.close()
 
-    def how(self) -> str:
-        """What has become of it, for a person."""
-        # Its connections end a moment before it does.
+    def status(self) -> str:
+        """Describes the process's status, for error messages."""
+        # Its connections close shortly before it exits.
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(1)
         code = self._process.poll()
-        state = "still runs" if code is None else f"has ended with {code}"
-        said = "" if self._errors.closed else self.said()
-        return f"its process {state}" + (f" and said:\n{said}" if said else "")
+        state = "is still running" if code is None else f"exited with {code}"
+        stderr = "" if self._errors.closed else self.stderr()
+        return f"its process {state}" + (f" and printed:\n{stderr}" if stderr else "")

@@ -1,4 +1,4 @@
-"""What the cluster is like, as it was when it was asked."""
+"""Snapshots of cluster state."""
 
 from __future__ import annotations
 
@@ -8,15 +8,15 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 
-def known(kind: type[T], answer: dict[str, Any], **changed: Any) -> T:
-    """A value of a class, of those parts of an answer that the class knows."""
+def known(kind: type[T], response: dict[str, Any], **changed: Any) -> T:
+    """Builds a dataclass from a response, ignoring unknown fields."""
     names = [part.name for part in fields(kind)]  # type: ignore[arg-type]
-    return kind(**{name: answer.get(name) for name in names} | changed)
+    return kind(**{name: response.get(name) for name in names} | changed)
 
 
 @dataclass(frozen=True)
 class Log:
-    """A replica's log. Its ends are exclusive: the next offset."""
+    """A replica's log. End offsets are exclusive."""
 
     broker: int
     leader_epoch: int
@@ -28,11 +28,11 @@ class Log:
 
 @dataclass(frozen=True)
 class Partition:
-    """A partition, as the controller has it; its logs as each replica has them."""
+    """A partition: the controller's metadata and each replica's log."""
 
     topic: str
     partition: int
-    #: The leader's node id; none while there is none.
+    #: The leader's node ID, or `None` if there is no leader.
     leader: int | None
     leader_epoch: int
     partition_epoch: int
@@ -47,7 +47,7 @@ class Partition:
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Partition:
-        """From the API's answer."""
+        """Parses a control API response."""
         return known(Partition, answer, logs=[known(Log, log) for log in answer["logs"]])
 
     def __str__(self) -> str:
@@ -68,7 +68,7 @@ class Topic:
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Topic:
-        """From the API's answer."""
+        """Parses a control API response."""
         return known(
             Topic, answer, partitions=[Partition.of(part) for part in answer["partitions"]]
         )
@@ -76,7 +76,7 @@ class Topic:
 
 @dataclass(frozen=True)
 class TopicPartition:
-    """Which partition of which topic."""
+    """A topic name and partition index."""
 
     topic: str
     partition: int
@@ -88,12 +88,12 @@ class Member:
 
     id: str
     client_id: str
-    #: The partitions that it has.
+    #: The member's assigned partitions.
     assigned: list[TopicPartition] = field(default_factory=list)
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Member:
-        """From the API's answer."""
+        """Parses a control API response."""
         assigned = [known(TopicPartition, place) for place in answer["assigned"]]
         return known(Member, answer, assigned=assigned)
 
@@ -109,11 +109,11 @@ class Offset:
 
 @dataclass(frozen=True)
 class Group:
-    """A group, as its coordinator has it."""
+    """A group, as seen by its coordinator."""
 
     id: str
     kind: str
-    #: Kafka's name of its state: `Stable`, `Empty` …
+    #: Kafka's name for the group state, such as `Stable` or `Empty`.
     state: str
     generation: int
     protocol: str | None
@@ -123,7 +123,7 @@ class Group:
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Group:
-        """From the API's answer."""
+        """Parses a control API response."""
         members = [Member.of(member) for member in answer["members"]]
         offsets = [known(Offset, offset) for offset in answer["offsets"]]
         return known(Group, answer, members=members, offsets=offsets)
@@ -150,28 +150,28 @@ class NodeState:
 
 @dataclass(frozen=True)
 class Record:
-    """A record as it lies in a log."""
+    """A record stored in a log."""
 
     offset: int
     leader_epoch: int
-    #: The key and the value as text.
+    #: The key and value as strings.
     key: str | None
     value: str | None
-    #: The same in base64, where they are no text.
+    #: The key and value in base64, if they are binary.
     key_base64: str | None
     value_base64: str | None
-    #: Whether it marks the end of a transaction.
+    #: Whether the record is a transaction marker.
     control: bool
 
 
 @dataclass(frozen=True)
 class Event:
-    """Something that a node decided."""
+    """A trace event: a decision made by a node."""
 
     id: int
-    #: The event that led to it.
+    #: The ID of the event that caused this one.
     cause: int | None
-    #: When, on the cluster's clock, in nanoseconds.
+    #: The cluster time of the event, in nanoseconds.
     at: int
     node: int | None
     kind: str
@@ -182,7 +182,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The whole cluster at one moment. As a text it is for a person."""
+    """The state of the whole cluster at one point in time. `str()` gives a summary."""
 
     active_controller: int | None
     ready: bool
@@ -193,7 +193,7 @@ class Snapshot:
 
     @staticmethod
     def of(answer: dict[str, Any]) -> Snapshot:
-        """From the API's answer."""
+        """Parses a control API response."""
         return known(
             Snapshot,
             answer["cluster"] | answer,

@@ -1,4 +1,4 @@
-"""Steps, carried out one by one or as lines of others."""
+"""Step methods that either run a step or build a line for a nested block."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ __tracebackhide__ = True
 
 
 class StepLines(Steps[Line]):
-    """Every step as a line."""
+    """Step methods that return a line without running it."""
 
     def _line(
         self,
@@ -24,8 +24,8 @@ class StepLines(Steps[Line]):
         return Line.of(word, args, props, block)
 
 
-class Carried(Steps[dict[str, Any]]):
-    """Every step of the scenario language, carried out at once. Each returns what came of it."""
+class StepRunner(Steps[dict[str, Any]]):
+    """Step methods that run the step immediately and return its result."""
 
     def __init__(self, play: Callable[[Sequence[Line]], list[dict[str, Any]]]) -> None:
         self._play = play

@@ -1,9 +1,9 @@
-"""The fixture `klamm`: a cluster of its own for each test that asks for one.
+"""The `klamm` fixture, which gives each test its own cluster.
 
-@pytest.mark.klamm(brokers=1, topics=["orders"])
-def test_orders(klamm): ...
+    @pytest.mark.klamm(brokers=1, topics=["orders"])
+    def test_orders(klamm): ...
 
-A test that fails shows its clusters, whoever started them, and leaves a report of each.
+A failed test prints the state of every cluster that it uses, and writes a report for each.
 """
 
 from __future__ import annotations
@@ -23,42 +23,42 @@ __tracebackhide__ = True
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Makes the marker known."""
-    marker = "klamm(brokers=3, topics=[…], …): what the cluster of the fixture `klamm` is made of"
+    """Registers the marker."""
+    marker = "klamm(brokers=3, topics=[…], …): configure the cluster of the `klamm` fixture"
     config.addinivalue_line("markers", marker)
-    # A test may go elsewhere.
+    # Resolve the path now, because a test may change the working directory.
     folder = os.environ.get("KLAMM_REPORT_DIR") or "klamm-report"
     os.environ["KLAMM_REPORT_DIR"] = str(config.invocation_params.dir / folder)
 
 
 @pytest.fixture
 def klamm(request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """A Kafka cluster for this test, as `@pytest.mark.klamm(…)` says."""
-    # Only tests that ask for a cluster pay for the import.
+    """A cluster for this test, configured by `@pytest.mark.klamm(…)`."""
+    # Only tests that use a cluster pay for the import.
     from klamm import Cluster
 
-    said: dict[str, object] = {}
+    given: dict[str, object] = {}
     for marker in reversed(list(request.node.iter_markers("klamm"))):
         if marker.args:
-            raise pytest.UsageError("the marker klamm takes names: klamm(brokers=1, topics=[…])")
-        said |= marker.kwargs
-    cluster = Cluster(**said).start()  # type: ignore[arg-type]
+            raise pytest.UsageError("the klamm marker takes only keyword arguments")
+        given |= marker.kwargs
+    cluster = Cluster(**given).start()  # type: ignore[arg-type]
     try:
         yield cluster
     finally:
-        # Whether its faults have fired was looked at when the test itself ended.
+        # Unfired faults were already checked in `pytest_runtest_call`.
         cluster.abandon()
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
-    """Remembers which fixture started a cluster: the tests that use it are the cluster's."""
-    before = set(_report.living)
+    """Records which fixture started a cluster, to find the tests that use it."""
+    before = set(_report.active_clusters)
     try:
         return (yield)
     finally:
-        for cluster in _report.living.keys() - before:
-            _report.living[cluster] = fixturedef.argname
+        for cluster in _report.active_clusters.keys() - before:
+            _report.active_clusters[cluster] = fixturedef.argname
 
 
 @pytest.hookimpl(wrapper=True)
@@ -75,24 +75,24 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Shows what the clusters were like when a test failed, and leaves a report of each."""
+    """Adds each cluster's state to a failed test's output, and writes its report."""
     report = yield
     if report.failed and call.excinfo is not None:
         for cluster in _clusters(item):
-            told = cluster._report(item.nodeid, call.excinfo.exconly())
-            report.sections.append(("klamm", "\n".join(filter(None, [_state(cluster), told]))))
+            message = cluster._report(item.nodeid, call.excinfo.exconly())
+            report.sections.append(("klamm", "\n".join(filter(None, [_state(cluster), message]))))
     else:
-        # What a `with` block leaves is of no use where its failure was expected.
-        for file in _report.left:
+        # Delete the reports of `with` blocks whose failure was expected.
+        for file in _report.written:
             file.unlink(missing_ok=True)
-    _report.left.clear()
+    _report.written.clear()
     return report
 
 
 def _clusters(item: pytest.Item) -> list[Cluster]:
-    """The clusters that are up and that a test uses."""
+    """Returns the running clusters that a test uses."""
     fixtures = getattr(item, "fixturenames", ())
-    used = _report.living.items()
+    used = _report.active_clusters.items()
     return [cluster for cluster, fixture in used if not fixture or fixture in fixtures]
 
 

@@ -15,17 +15,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Requests to the control API of one cluster. */
+/** A client of one cluster's control API. */
 final class Api {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).proxy(HttpClient.Builder.NO_PROXY).build();
 
-  private final Served served;
+  private final KlammProcess process;
   private final String address;
 
-  Api(Served served) {
-    this.served = served;
-    this.address = served.ready().get("http").text();
+  Api(KlammProcess process) {
+    this.process = process;
+    this.address = process.ready().get("http").text();
   }
 
   String address() {
@@ -33,32 +33,32 @@ final class Api {
   }
 
   Json get(String path) {
-    return Json.read(ask("GET", path, null));
+    return Json.read(send("GET", path, null));
   }
 
-  /** An answer with a value a line. */
+  /** Returns a JSON Lines response as a list of values. */
   List<Json> lines(String path) {
-    return ask("GET", path, null).lines().filter(line -> !line.isBlank()).map(Json::read).toList();
+    return send("GET", path, null).lines().filter(line -> !line.isBlank()).map(Json::read).toList();
   }
 
   Json post(String path, Map<String, ?> body) {
-    return Json.read(ask("POST", path, body));
+    return Json.read(send("POST", path, body));
   }
 
   Json post(String path) {
-    return Json.read(ask("POST", path, null));
+    return Json.read(send("POST", path, null));
   }
 
   Json delete(String path) {
-    return Json.read(ask("DELETE", path, null));
+    return Json.read(send("DELETE", path, null));
   }
 
-  /** Carries out steps: text, or lines. Fails the test where one fails. */
+  /** Runs steps, given as scenario source or as lines. Fails the test if a step fails. */
   void steps(Object steps) {
-    hold(post("/v1/steps", Map.of("steps", steps)));
+    assertPassed(post("/v1/steps", Map.of("steps", steps)));
   }
 
-  /** As {@link #steps(Object)}, from a scenario file. */
+  /** Like {@link #steps(Object)}, but reads the steps from a scenario file. */
   void scenario(Path file) {
     String steps;
     try {
@@ -75,8 +75,8 @@ final class Api {
       throw new KlammException(
           e.error(),
           file
-              + " cannot be carried out on this cluster, and nothing of it was. A file that says what its cluster is made of runs by"
-              + " itself: klamm scenario run "
+              + " is not valid for this cluster, so no step was run. If the file configures its own cluster, run"
+              + " it with: klamm scenario run "
               + file
               + "\n"
               + e.getMessage(),
@@ -84,23 +84,23 @@ final class Api {
     }
   }
 
-  /** Fails the test unless all held. */
-  static void hold(Json outcome) {
+  /** Fails the test unless all steps passed. */
+  static void assertPassed(Json outcome) {
     if (!outcome.get("held").flag()) {
       throw Failure.of(outcome.get("message").text());
     }
   }
 
-  /** A name as a part of a path. */
+  /** Encodes a name as a URL path segment. */
   static String part(String name) {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  private String ask(String method, String path, Object body) {
+  private String send(String method, String path, Object body) {
     return new String(bytes(method, path, body), StandardCharsets.UTF_8);
   }
 
-  /** An answer that is no JSON. */
+  /** Sends a request and returns the raw response body. */
   byte[] bytes(String method, String path, Object body) {
     HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(address + path));
     if (body == null) {
@@ -112,19 +112,19 @@ final class Api {
     try {
       response = HTTP.send(request.build(), BodyHandlers.ofByteArray());
     } catch (IOException e) {
-      throw new KlammException("CLUSTER_DEAD", served.trouble(), e);
+      throw new KlammException("CLUSTER_DEAD", process.diagnose(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new KlammException("INTERRUPTED", "the test was interrupted while it waited for klamm", e);
+      throw new KlammException("INTERRUPTED", "the test was interrupted while waiting for klamm", e);
     }
     if (response.statusCode() >= 400) {
-      throw refusal(new String(response.body(), StandardCharsets.UTF_8));
+      throw rejection(new String(response.body(), StandardCharsets.UTF_8));
     }
     return response.body();
   }
 
-  private static KlammException refusal(String body) {
-    Json refusal = Json.read(body);
-    return new KlammException(refusal.get("error").text(), refusal.get("message").text());
+  private static KlammException rejection(String body) {
+    Json rejection = Json.read(body);
+    return new KlammException(rejection.get("error").text(), rejection.get("message").text());
   }
 }

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Where the klamm binary is: what KLAMM names, the one in the jar, or the one on the PATH. */
+/** Locates the klamm binary: the KLAMM environment variable, then the jar, then the PATH. */
 final class Binary {
   private Binary() {}
 
@@ -23,13 +23,13 @@ final class Binary {
     return find(environment, resource());
   }
 
-  /** As {@link #find(Map)}, with the place of a binary in a jar, or null. */
+  /** Like {@link #find(Map)}, with the URL of a bundled binary, or null. */
   static Path find(Map<String, String> environment, URL packed) {
     String named = environment.get("KLAMM");
     if (named != null && !named.isEmpty()) {
       Path binary = Path.of(named);
       if (!Files.isExecutable(binary) || Files.isDirectory(binary)) {
-        throw missing("the environment variable KLAMM names " + named + ", which is no program");
+        throw missing("KLAMM is set to " + named + ", which is not an executable file");
       }
       return binary.toAbsolutePath();
     }
@@ -38,14 +38,14 @@ final class Binary {
         return unpack(packed, cache(environment));
       } catch (IOException e) {
         throw new UncheckedIOException(
-            "cannot unpack klamm from its jar; name a binary in the environment variable KLAMM", e);
+            "cannot unpack klamm from its jar; set KLAMM to the path of a klamm binary", e);
       }
     }
     return onPath(environment)
-        .orElseThrow(() -> missing("there is no klamm for " + platform() + " in this jar, and none on the PATH"));
+        .orElseThrow(() -> missing("no klamm binary for " + platform() + " was found in this jar or on the PATH"));
   }
 
-  /** The platform as the jar names it, such as {@code linux-x86_64}. */
+  /** Returns the platform name used in the jar, such as {@code linux-x86_64}. */
   static String platform() {
     String system = System.getProperty("os.name").toLowerCase(Locale.ROOT);
     String machine = System.getProperty("os.arch").toLowerCase(Locale.ROOT);
@@ -62,7 +62,7 @@ final class Binary {
         "BINARY_NOT_FOUND",
         what
             + "; build it with `cargo build --release -p klamm-cli` in a checkout of klamm,"
-            + " and name the file in the environment variable KLAMM or put it on the PATH");
+            + " then set KLAMM to its path or add it to the PATH");
   }
 
   private static Optional<Path> onPath(Map<String, String> environment) {
@@ -80,10 +80,10 @@ final class Binary {
         : Path.of(System.getProperty("user.home"), ".cache", "klamm");
   }
 
-  /** Unpacks a binary, unless that was done before. */
+  /** Extracts the binary, unless it is already cached. */
   private static Path unpack(URL packed, Path cache) throws IOException {
     URLConnection connection = packed.openConnection();
-    // What is in a jar is known by its checksum; what is not, by when it was written.
+    // The cache key is the checksum for a jar entry, and the modification time otherwise.
     long stamp =
         connection instanceof JarURLConnection jar ? jar.getJarEntry().getCrc() : connection.getLastModified();
     long length = connection.getContentLengthLong();
@@ -93,7 +93,7 @@ final class Binary {
         return binary;
       }
       Files.createDirectories(binary.getParent());
-      // Tests run side by side, in processes of their own too: nobody sees half a file.
+      // Tests may run in parallel processes, so the file must appear atomically.
       Path whole = Files.createTempFile(binary.getParent(), "klamm", ".part");
       Files.copy(in, whole, StandardCopyOption.REPLACE_EXISTING);
       if (!whole.toFile().setExecutable(true)) {

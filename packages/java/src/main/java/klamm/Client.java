@@ -6,24 +6,24 @@ import java.io.UncheckedIOException;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** This package's own version, and whether the binary has the same. */
+/** Checks the binary's version against this package's. */
 final class Client {
   /** The version of this package. */
   static final String VERSION = version();
 
-  private static final AtomicBoolean TOLD = new AtomicBoolean();
+  private static final AtomicBoolean WARNED = new AtomicBoolean();
 
   private Client() {}
 
-  /** Warns, once a process, of a binary of another version. */
-  static void compare(String binary) {
+  /** Warns, once per process, if the binary has a different version. */
+  static void checkVersion(String binary) {
     String warning = warning(binary);
-    if (warning != null && TOLD.compareAndSet(false, true)) {
+    if (warning != null && WARNED.compareAndSet(false, true)) {
       System.getLogger("klamm").log(System.Logger.Level.WARNING, warning);
     }
   }
 
-  /** What there is to say of a binary's version; null where it is this package's. */
+  /** Returns the version mismatch warning, or null if the versions match. */
   static String warning(String binary) {
     if (VERSION.equals(binary)) {
       return null;
@@ -32,11 +32,11 @@ final class Client {
         + binary
         + ", and klamm-junit5 has "
         + VERSION
-        + ": words that only one of them knows will fail. Take klamm-junit5 "
+        + ": steps that only one of them supports will fail. Use klamm-junit5 "
         + binary
         + ", or a binary of version "
         + VERSION
-        + " (the environment variable KLAMM names it)";
+        + " (set KLAMM to its path)";
   }
 
   private static String version() {

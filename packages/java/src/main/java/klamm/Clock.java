@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 
-/** The cluster's time: it passes as real time does until it is told otherwise. */
+/** The cluster's clock. By default it follows real time. */
 public final class Clock {
   private final Api api;
 
@@ -13,55 +13,57 @@ public final class Clock {
   }
 
   /**
-   * Lets time pass at once. Everything that is due in it happens, each at its own time.
+   * Advances the clock immediately. Timers that become due fire in order, each at its scheduled
+   * time.
    *
-   * @param time a time with its unit, such as {@code 10s} or {@code 250ms}
+   * @param time a duration with a unit, such as {@code 10s} or {@code 250ms}
    */
   public void advance(String time) {
     api.post("/v1/clock/advance", Map.of("by", time));
   }
 
   /**
-   * Lets time pass at once. Everything that is due in it happens, each at its own time.
+   * Advances the clock immediately. Timers that become due fire in order, each at its scheduled
+   * time.
    *
-   * @param time how much
+   * @param time the duration to advance by
    */
   public void advance(Duration time) {
     advance(Values.time(time));
   }
 
-  /** Stops the cluster's time. Requests are still served. */
+  /** Pauses the clock. Requests are still served. */
   public void pause() {
     api.post("/v1/clock/pause");
   }
 
-  /** Lets time pass again. */
+  /** Resumes a paused clock. */
   public void resume() {
     api.post("/v1/clock/resume");
   }
 
   /**
-   * Lets time pass faster or slower than real time.
+   * Sets the speed of the clock.
    *
-   * @param factor how many times as fast: more than 0
+   * @param factor a multiple of real time, greater than 0
    */
   public void scale(double factor) {
     api.post("/v1/clock/scale", Map.of("scale", factor));
   }
 
   /**
-   * How much of its time has passed since the cluster began.
+   * Returns the cluster time since the cluster started.
    *
-   * @return real time, and what it was advanced by
+   * @return the elapsed time, including advances
    */
   public Duration elapsed() {
     return Duration.ofNanos(Math.round(api.get("/v1/clock").get("elapsed_ms").real() * 1e6));
   }
 
   /**
-   * What the wall clocks of the cluster show.
+   * Returns the cluster's wall-clock time.
    *
-   * @return the time that new records get
+   * @return the timestamp that new records get
    */
   public Instant now() {
     return Instant.ofEpochMilli(api.get("/v1/clock").get("time_ms").number());

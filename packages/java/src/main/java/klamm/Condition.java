@@ -1,20 +1,20 @@
 package klamm;
 
-/** Something that may hold or not. */
+/** A condition to wait for. */
 @FunctionalInterface
 public interface Condition {
   /**
-   * Looks whether it holds.
+   * Evaluates the condition.
    *
-   * @return whether it does
-   * @throws Exception when it cannot be told; it ends the wait, unless klamm has refused something
+   * @return true if the condition is met
+   * @throws Exception if evaluation fails; this aborts the wait, unless klamm rejected a request
    */
   boolean holds() throws Exception;
 
   /**
-   * As {@link #holds()}, for callers that declare no exception.
+   * Like {@link #holds()}, but wraps checked exceptions.
    *
-   * @return whether it does
+   * @return true if the condition is met
    */
   default boolean test() {
     try {

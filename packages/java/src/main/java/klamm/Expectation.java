@@ -1,6 +1,6 @@
 package klamm;
 
-/** Something that must hold. {@link Expected} has all that there is. */
+/** An assertion about the cluster. {@link Expected} has the factory methods. */
 public class Expectation extends Line {
   Expectation(String word, Object... args) {
     super(word, args);

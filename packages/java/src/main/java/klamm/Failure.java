@@ -2,18 +2,18 @@ package klamm;
 
 import org.opentest4j.AssertionFailedError;
 
-/** What fails a test. */
+/** Creates assertion errors. */
 final class Failure {
-  private static final boolean HAS_OPENTEST = isThere("org.opentest4j.AssertionFailedError");
+  private static final boolean HAS_OPENTEST = isOnClasspath("org.opentest4j.AssertionFailedError");
 
   private Failure() {}
 
-  /** An error that test frameworks and editors know as a failed expectation. */
+  /** Returns an error that test frameworks and IDEs recognize as an assertion failure. */
   static AssertionError of(String message) {
     return HAS_OPENTEST ? Opentest.failure(message) : new AssertionError(message);
   }
 
-  static boolean isThere(String name) {
+  static boolean isOnClasspath(String name) {
     try {
       Class.forName(name, false, Failure.class.getClassLoader());
       return true;
@@ -22,7 +22,7 @@ final class Failure {
     }
   }
 
-  /** Loaded only where the class that it names is there. */
+  /** A separate class, so that it is loaded only if opentest4j is on the classpath. */
   private static final class Opentest {
     static AssertionError failure(String message) {
       return new AssertionFailedError(message);

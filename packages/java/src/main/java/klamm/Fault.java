@@ -3,7 +3,7 @@ package klamm;
 import java.util.List;
 import java.util.Map;
 
-/** Something that goes wrong, until it is healed. */
+/** An injected fault. It stays in effect until it is healed. */
 public final class Fault {
   private final Api api;
   private final int id;
@@ -19,45 +19,45 @@ public final class Fault {
   }
 
   /**
-   * How often it has happened.
+   * Returns the number of times the fault has fired.
    *
-   * @return 0 while it waits for its first time
+   * @return 0 if it has not fired yet
    */
   public long fired() {
-    return look().get("fired").number();
+    return state().get("fired").number();
   }
 
   /**
-   * How many messages it holds right now.
+   * Returns the number of messages that the fault currently holds.
    *
-   * @return they go on when it is healed
+   * @return the number of messages that healing would release
    */
   public int held() {
-    return look().get("held").id();
+    return state().get("held").id();
   }
 
   /**
-   * Whether it may still happen.
+   * Returns whether the fault can still fire.
    *
-   * @return false when it was healed, or has happened as often as it was to
+   * @return false once it is healed or has reached its limit
    */
   public boolean armed() {
-    return look().get("armed").flag();
+    return state().get("armed").flag();
   }
 
-  /** Ends it: whatever it holds goes on. */
+  /** Removes the fault and releases the messages that it holds. */
   public void heal() {
     api.delete("/v1/faults/" + id);
   }
 
-  /** What it does, and how often it has. */
+  /** Describes the fault and how often it has fired. */
   @Override
   public String toString() {
-    Json now = look();
+    Json now = state();
     return now.get("text").text() + " (fired: " + now.get("fired").number() + ")";
   }
 
-  private Json look() {
+  private Json state() {
     return api.get("/v1/faults/" + id);
   }
 }

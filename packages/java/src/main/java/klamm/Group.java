@@ -3,16 +3,16 @@ package klamm;
 import java.util.List;
 
 /**
- * A group at one moment, as its coordinator had it.
+ * A snapshot of a group, as seen by its coordinator.
  *
- * @param id its {@code group.id}
+ * @param id the {@code group.id}
  * @param kind {@code classic}, {@code consumer} or {@code share}
- * @param state Kafka's name of its state, such as {@code Stable}
- * @param generation its generation, or its epoch
- * @param protocol the assignor that was chosen; null where there was none
- * @param coordinator the broker that coordinated it
- * @param members its members
- * @param offsets what it had committed
+ * @param state Kafka's name for the group state, such as {@code Stable}
+ * @param generation the generation ID or group epoch
+ * @param protocol the selected assignor, or null
+ * @param coordinator the ID of the coordinating broker
+ * @param members the members
+ * @param offsets the committed offsets
  */
 public record Group(
     String id,
@@ -25,19 +25,19 @@ public record Group(
     List<Offset> offsets) {
 
   /**
-   * A member.
+   * A group member.
    *
-   * @param id its member id
-   * @param clientId its {@code client.id}
-   * @param assigned the partitions that it had
+   * @param id the member id
+   * @param clientId the {@code client.id}
+   * @param assigned the assigned partitions
    */
   public record Member(String id, String clientId, List<TopicPartition> assigned) {
 
     /**
-     * A member without partitions.
+     * Creates a member with no assigned partitions.
      *
-     * @param id its member id
-     * @param clientId its {@code client.id}
+     * @param id the member id
+     * @param clientId the {@code client.id}
      */
     public Member(String id, String clientId) {
       this(id, clientId, List.of());
@@ -54,10 +54,10 @@ public record Group(
   }
 
   /**
-   * Which partition of which topic.
+   * A topic name and partition index.
    *
    * @param topic the partition's topic
-   * @param partition its number, from 0
+   * @param partition the partition index
    */
   public record TopicPartition(String topic, int partition) {}
 
@@ -87,11 +87,11 @@ public record Group(
   }
 
   /**
-   * The offset that the group had committed of a partition.
+   * Returns the group's committed offset for a partition.
    *
    * @param topic the partition's topic
-   * @param partition its number, from 0
-   * @return the offset to read from next; -1 where it had committed none
+   * @param partition the partition index
+   * @return the next offset to read, or -1 if none is committed
    */
   public long committed(String topic, int partition) {
     return offsets.stream()

@@ -6,40 +6,40 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A JSON value, with as much of reading and writing as the control API needs.
+ * A JSON value, with the minimal parsing and serialization that the control API needs.
  *
- * @param value a map, a list, a text, a {@code Long}, a {@code Double}, a {@code Boolean}, or null
+ * @param value a map, list, string, {@code Long}, {@code Double}, {@code Boolean} or null
  */
 record Json(Object value) {
-  /** Reads a text that holds one value. */
+  /** Parses a string that contains exactly one value. */
   static Json read(String text) {
     Reader reader = new Reader(text);
     Object value = reader.value();
     reader.skip();
     if (reader.at < text.length()) {
-      throw reader.wrong("nothing more");
+      throw reader.syntaxError("the end of the input");
     }
     return new Json(value);
   }
 
-  /** Writes maps, lists, texts, numbers and flags; anything else by its {@code toString}. */
+  /** Serializes maps, lists, strings, numbers and booleans. Other values use {@code toString}. */
   static String write(Object value) {
     StringBuilder out = new StringBuilder();
     write(value, out);
     return out.toString();
   }
 
-  /** A field of an object; one without a value where there is no such field. */
+  /** Returns a field of an object, or a JSON null if it is missing. */
   Json get(String name) {
     return new Json(value instanceof Map<?, ?> fields ? fields.get(name) : null);
   }
 
-  /** The values of an array; none where it is no array. */
+  /** Returns the array's elements, or an empty list if this is not an array. */
   List<Json> list() {
     return value instanceof List<?> items ? items.stream().map(Json::new).toList() : List.of();
   }
 
-  /** A text; null where there is none. */
+  /** Returns the value as a string, or null. */
   String text() {
     return value == null ? null : value.toString();
   }
@@ -52,12 +52,12 @@ record Json(Object value) {
     return value instanceof Number number ? number.doubleValue() : 0;
   }
 
-  /** A whole number; -1 where there is none, as in Kafka's own protocol. */
+  /** Returns the value as an integer, or -1 if it is absent, as in the Kafka protocol. */
   long number() {
     return value instanceof Number number ? number.longValue() : -1;
   }
 
-  /** As {@link #number}, of what fits. */
+  /** Like {@link #number}, for values that fit in an int. */
   int id() {
     return Math.toIntExact(number());
   }
@@ -108,7 +108,7 @@ record Json(Object value) {
     out.append('"');
   }
 
-  /** Where in a text it reads. */
+  /** A recursive descent parser. */
   private static final class Reader {
     private final String text;
     private int at;
@@ -134,12 +134,12 @@ record Json(Object value) {
       }
     }
 
-    IllegalArgumentException wrong(String wanted) {
+    IllegalArgumentException syntaxError(String wanted) {
       return new IllegalArgumentException(
-          "this is no JSON: expected " + wanted + " at character " + at + " of " + text);
+          "invalid JSON: expected " + wanted + " at character " + at + " of " + text);
     }
 
-    private boolean comes(char wanted) {
+    private boolean consume(char wanted) {
       skip();
       boolean there = at < text.length() && text.charAt(at) == wanted;
       at += there ? 1 : 0;
@@ -148,50 +148,50 @@ record Json(Object value) {
 
     private Map<String, Object> object() {
       Map<String, Object> fields = new LinkedHashMap<>();
-      comes('{');
-      if (comes('}')) {
+      consume('{');
+      if (consume('}')) {
         return fields;
       }
       do {
         skip();
         String name = string();
-        if (!comes(':')) {
-          throw wrong("a colon");
+        if (!consume(':')) {
+          throw syntaxError("a colon");
         }
         fields.put(name, value());
-      } while (comes(','));
-      if (!comes('}')) {
-        throw wrong("the end of an object");
+      } while (consume(','));
+      if (!consume('}')) {
+        throw syntaxError("the end of an object");
       }
       return fields;
     }
 
     private List<Object> array() {
       List<Object> items = new ArrayList<>();
-      comes('[');
-      if (comes(']')) {
+      consume('[');
+      if (consume(']')) {
         return items;
       }
       do {
         items.add(value());
-      } while (comes(','));
-      if (!comes(']')) {
-        throw wrong("the end of an array");
+      } while (consume(','));
+      if (!consume(']')) {
+        throw syntaxError("the end of an array");
       }
       return items;
     }
 
     private String string() {
-      if (!comes('"')) {
-        throw wrong("a text");
+      if (!consume('"')) {
+        throw syntaxError("a string");
       }
       StringBuilder out = new StringBuilder();
       while (at < text.length() && text.charAt(at) != '"') {
         char c = text.charAt(at++);
         out.append(c == '\\' ? escaped() : c);
       }
-      if (!comes('"')) {
-        throw wrong("the end of a text");
+      if (!consume('"')) {
+        throw syntaxError("the end of a string");
       }
       return out.toString();
     }
@@ -207,12 +207,12 @@ record Json(Object value) {
         case '"', '\\', '/' -> c;
         case 'u' -> {
           if (at + 4 > text.length()) {
-            throw wrong("four digits");
+            throw syntaxError("four digits");
           }
           at += 4;
           yield (char) Integer.parseInt(text, at - 4, at, 16);
         }
-        default -> throw wrong("an escaped character");
+        default -> throw syntaxError("an escaped character");
       };
     }
 
@@ -234,7 +234,7 @@ record Json(Object value) {
       try {
         return word.matches("-?\\d{1,18}") ? (Object) Long.valueOf(word) : (Object) Double.valueOf(word);
       } catch (NumberFormatException e) {
-        throw wrong("a value, not " + word);
+        throw syntaxError("a value, not " + word);
       }
     }
   }

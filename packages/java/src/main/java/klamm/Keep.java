@@ -1,6 +1,6 @@
 package klamm;
 
-/** What a power loss leaves of a partition. {@link Kept} makes it. */
+/** The part of a partition that survives a power loss. {@link Kept} has the factory methods. */
 public class Keep extends Line {
   Keep(String word, Object... args) {
     super(word, args);

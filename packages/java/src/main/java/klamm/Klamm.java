@@ -8,28 +8,30 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * A Kafka cluster. It ends with {@link #close()}, and with the process that started it.
+ * A running Kafka-compatible cluster. It stops on {@link #close()}, or when the process that
+ * started it exits.
  *
- * <p>Whatever klamm refuses is a {@link KlammException}. A step or an expectation that fails is an {@link AssertionError} that
- * tells what was expected, what there is, and what happened since the step before.
+ * <p>A rejected request throws {@link KlammException}. A failed step or expectation throws an
+ * {@link AssertionError} with the expected value, the actual value, and the events since the
+ * previous step.
  */
 public final class Klamm implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Duration PAUSE = Duration.ofMillis(5);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
-  private final Served served;
+  private final KlammProcess process;
   private final Api api;
   private volatile boolean stopped;
 
-  private Klamm(Served served) {
-    this.served = served;
-    this.api = new Api(served);
+  private Klamm(KlammProcess process) {
+    this.process = process;
+    this.api = new Api(process);
   }
 
   /**
-   * Starts three brokers without topics.
+   * Starts a cluster with three brokers and no topics.
    *
-   * @return the cluster, which serves clients
+   * @return the running cluster
    */
   public static Klamm start() {
     return start(options -> {});
@@ -38,8 +40,9 @@ public final class Klamm implements AutoCloseable {
   /**
    * Starts a cluster.
    *
-   * @param options says what it is made of, as {@code options -> options.brokers(3).topic("orders", 6, 3)}
-   * @return the cluster, which serves clients
+   * @param options configures the cluster, such as {@code options -> options.brokers(3).topic("orders",
+   *     6, 3)}
+   * @return the running cluster
    */
   public static Klamm start(Consumer<KlammOptions> options) {
     KlammOptions chosen = new KlammOptions();
@@ -48,148 +51,150 @@ public final class Klamm implements AutoCloseable {
   }
 
   static Klamm start(List<String> arguments) {
-    Klamm klamm = new Klamm(Served.start(arguments, System.getenv()));
-    Client.compare(klamm.api.get("/v1/cluster").get("klamm_version").text());
+    Klamm klamm = new Klamm(KlammProcess.start(arguments, System.getenv()));
+    Client.checkVersion(klamm.api.get("/v1/cluster").get("klamm_version").text());
     return klamm;
   }
 
   /**
-   * The brokers' addresses, for {@code bootstrap.servers}.
+   * Returns the broker addresses, for {@code bootstrap.servers}.
    *
    * @return {@code host:port,…}
    */
   public String bootstrapServers() {
-    return served.ready().get("bootstrap").text();
+    return process.ready().get("bootstrap").text();
   }
 
   /**
-   * Who can connect, where not everybody can.
+   * Returns the users that can connect to a secured cluster.
    *
    * @return the users' names
    */
   public List<String> users() {
-    return served.users();
+    return process.users();
   }
 
   /**
-   * What a client sets to connect as a user: {@code new KafkaProducer<>(klamm.clientConfig("alice"), …)}.
+   * Returns a user's client configuration: {@code new KafkaProducer<>(klamm.clientConfig("alice"),
+   * …)}.
    *
    * @param user one of {@link #users()}
-   * @return properties by Kafka's names, with {@code bootstrap.servers}
+   * @return Kafka client properties, including {@code bootstrap.servers}
    */
   public Map<String, Object> clientConfig(String user) {
-    return served.clientConfig(user);
+    return process.clientConfig(user);
   }
 
   /**
-   * The address of the control API, for what this class has no method for.
+   * Returns the base URL of the control API, for operations that this class does not wrap.
    *
-   * @return such as {@code http://127.0.0.1:40000}; {@code /v1/openapi.json} under it describes everything
+   * @return a URL such as {@code http://127.0.0.1:40000}; the API is described at {@code
+   *     /v1/openapi.json}
    */
   public String controlAddress() {
     return api.address();
   }
 
   /**
-   * A broker.
+   * Returns a broker.
    *
-   * @param id its node id: 1, 2, 3 …
-   * @return the broker, to be stopped, crashed and looked at
+   * @param id the node id: 1, 2, 3 …
+   * @return a handle to stop, crash or inspect the broker
    */
   public Node broker(int id) {
     return new Node(api, id);
   }
 
   /**
-   * A controller.
+   * Returns a controller.
    *
-   * @param id its node id: 100, 101 …
-   * @return the controller, to be stopped, crashed and looked at
+   * @param id the node id: 100, 101 …
+   * @return a handle to stop, crash or inspect the controller
    */
   public Node controller(int id) {
     return new Node(api, id);
   }
 
   /**
-   * The cluster's time.
+   * Returns the cluster's clock.
    *
-   * @return the clock, to be moved and looked at
+   * @return a handle to read or advance the clock
    */
   public Clock clock() {
     return new Clock(api);
   }
 
   /**
-   * Begins to say what happens to requests: {@code on("Produce").topic("orders").nth(1).dropAnswer()}.
+   * Starts building a request fault: {@code on("Produce").topic("orders").nth(1).drop()}.
    *
-   * @param name the API as Kafka names it: {@code Produce}, {@code Fetch}, {@code JoinGroup}
-   * @return what goes on with the requests that are meant, and ends with what happens to them
+   * @param name the Kafka API name, such as {@code Produce}, {@code Fetch} or {@code JoinGroup}
+   * @return a builder: add filters, then call an action
    */
   public On on(String name) {
     return new On(api, name);
   }
 
   /**
-   * As {@link #on(String)}, for requests of every API.
+   * Like {@link #on(String)}, but matches requests of every API.
    *
-   * @return what goes on with the requests that are meant, and ends with what happens to them
+   * @return a builder: add filters, then call an action
    */
   public On on() {
     return new On(api, null);
   }
 
   /**
-   * Makes something go wrong by a step such as {@link Steps#cut} or {@link Steps#disk}.
+   * Injects faults with a step such as {@link Steps#cut} or {@link Steps#disk}.
    *
    * @param step the step
-   * @return the faults that came of it
+   * @return the faults that the step created
    */
   public List<Fault> inject(Step step) {
     return Fault.inject(api, step);
   }
 
-  /** Heals every fault: whatever they hold goes on. */
+  /** Heals all faults and releases the messages that they hold. */
   public void heal() {
     api.delete("/v1/faults");
   }
 
   /**
-   * A partition as it is now.
+   * Returns the current state of a partition.
    *
-   * @param topic its topic
-   * @param partition its number, from 0
-   * @return its leader, ISR, offsets and logs
+   * @param topic the topic
+   * @param partition the partition index
+   * @return the leader, ISR, offsets and logs
    */
   public Partition partition(String topic, int partition) {
     return Partition.of(api.get(path(topic, partition)));
   }
 
   /**
-   * A metric by Kafka's name: {@code UnderReplicatedPartitions}, or with tags {@code
-   * MessagesInPerSec,topic=orders}.
+   * Returns a metric by its Kafka name, such as {@code UnderReplicatedPartitions}, or with tags,
+   * {@code MessagesInPerSec,topic=orders}.
    *
-   * @param name its name
-   * @return the sum over the nodes; of shares and times the average
+   * @param name the name
+   * @return the sum over all nodes, or the average for ratios and times
    */
   public double metric(String name) {
     return api.get("/v1/metrics/" + Api.part(name)).get("value").real();
   }
 
   /**
-   * As {@link #metric(String)}, of one node.
+   * Like {@link #metric(String)}, for one node.
    *
-   * @param name its name
+   * @param name the name
    * @param node the node's id
-   * @return what that node has
+   * @return the value on that node
    */
   public double metric(String name, int node) {
     return api.get("/v1/metrics/" + Api.part(name) + "?node=" + node).get("value").real();
   }
 
   /**
-   * A topic as it is now.
+   * Returns the current state of a topic.
    *
-   * @param name its name
+   * @param name the name
    * @return the topic with its partitions
    */
   public Topic topic(String name) {
@@ -197,7 +202,7 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * Every topic, Kafka's own among them.
+   * Returns all topics, including internal ones.
    *
    * @return the topics with their partitions
    */
@@ -218,12 +223,12 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * As {@link #createTopic(String, int, int)}, with configuration.
+   * Like {@link #createTopic(String, int, int)}, with topic configs.
    *
-   * @param name its name
-   * @param partitions how many partitions it has
-   * @param replicationFactor how many replicas each of them has
-   * @param configs its configuration, by Kafka's names
+   * @param name the name
+   * @param partitions the number of partitions
+   * @param replicationFactor the number of replicas per partition
+   * @param configs the Kafka topic configs
    * @return the topic
    */
   public Topic createTopic(String name, int partitions, int replicationFactor, Map<String, String> configs) {
@@ -242,10 +247,10 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * The records in the leader's log of a partition, those above the high watermark among them.
+   * Returns the records in the leader's log, including those above the high watermark.
    *
-   * @param topic its topic
-   * @param partition its number, from 0
+   * @param topic the topic
+   * @param partition the partition index
    * @return the records in order
    */
   public List<LogRecord> records(String topic, int partition) {
@@ -253,10 +258,10 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * The records in one replica's log.
+   * Returns the records in one replica's log.
    *
    * @param topic the partition's topic
-   * @param partition its number, from 0
+   * @param partition the partition index
    * @param broker the replica's broker
    * @return the records in order
    */
@@ -265,57 +270,57 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * A group as its coordinator has it.
+   * Returns the current state of a group.
    *
-   * @param id its {@code group.id}
-   * @return its state, members and offsets
+   * @param id the {@code group.id}
+   * @return the state, members and offsets
    */
   public Group group(String id) {
     return Group.of(api.get("/v1/groups/" + Api.part(id)));
   }
 
   /**
-   * Every group.
+   * Returns all groups.
    *
-   * @return the groups as their coordinators have them
+   * @return the groups, as seen by their coordinators
    */
   public List<Group> groups() {
     return api.get("/v1/groups").list().stream().map(Group::of).toList();
   }
 
   /**
-   * Everything there is at one moment.
+   * Returns the current state of the whole cluster.
    *
-   * @return nodes, topics and groups; its {@code toString} is for people
+   * @return the nodes, topics and groups, with a human-readable {@code toString}
    */
   public Snapshot snapshot() {
     return Snapshot.of(api.get("/v1/snapshot"));
   }
 
   /**
-   * What the cluster decided, event by event.
+   * Starts a query for trace events.
    *
-   * @return a choice of events, which is all of them until it is narrowed
+   * @return a query that matches all events until filters are added
    */
   public Trace trace() {
     return new Trace(api);
   }
 
   /**
-   * Waits until a condition holds, for 30 seconds at most.
+   * Waits up to 30 seconds for a condition to become true.
    *
-   * @param condition what must come to hold
+   * @param condition the condition to poll
    */
   public void waitUntil(Condition condition) {
-    waitUntil(condition, PATIENCE);
+    waitUntil(condition, DEFAULT_TIMEOUT);
   }
 
   /**
-   * Waits until a condition holds. It is real time that passes, so that clients can do their part.
+   * Waits for a condition to become true. It waits in real time, so that clients can make progress.
    *
-   * @param condition what must come to hold. What it does not find, and what it asserts, may still come to be so; anything else that
-   *     it throws is thrown on
-   * @param timeout how long it may take
+   * @param condition the condition to poll. Assertion errors and rejected requests are retried; other
+   *     exceptions propagate
+   * @param timeout the maximum time to wait
    */
   public void waitUntil(Condition condition, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -326,45 +331,45 @@ public final class Klamm implements AutoCloseable {
           return;
         }
       } catch (AssertionError | KlammException e) {
-        if (e instanceof KlammException refusal && refusal.error().equals("CLUSTER_DEAD")) {
+        if (e instanceof KlammException rejection && rejection.error().equals("CLUSTER_DEAD")) {
           throw e;
         }
         why = e;
       }
       if (System.nanoTime() >= deadline) {
         String reason = why == null ? "" : ": " + why.getMessage();
-        throw Failure.of("the condition did not hold within " + Values.time(timeout) + reason + "\n" + snapshot());
+        throw Failure.of("the condition was not met within " + Values.time(timeout) + reason + "\n" + snapshot());
       }
       try {
-        Thread.sleep(PAUSE.toMillis());
+        Thread.sleep(POLL_INTERVAL.toMillis());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new KlammException("INTERRUPTED", "the test was interrupted while it waited", e);
+        throw new KlammException("INTERRUPTED", "the test was interrupted while waiting", e);
       }
     }
   }
 
   /**
-   * Says what must hold now, in the words of the scenario language.
+   * Checks scenario expectations immediately.
    *
-   * @param expectations a line each, such as {@code partition orders-0 leader=2}
+   * @param expectations one per line, such as {@code partition orders-0 leader=2}
    */
   public void expect(String expectations) {
     api.steps("expect {" + expectations + "\n}");
   }
 
   /**
-   * Says what must come to hold.
+   * Waits until all expectations pass at the same time.
    *
-   * @param expectations a line each, such as {@code partition orders-0 leader=2}; all of them at once
-   * @param within how long it may take on the cluster's clock
+   * @param expectations one per line, such as {@code partition orders-0 leader=2}
+   * @param within the timeout, in cluster time
    */
   public void expect(String expectations, Duration within) {
     api.steps("expect-eventually within=" + Values.time(within) + " {" + expectations + "\n}");
   }
 
   /**
-   * Says what must hold now.
+   * Checks typed expectations immediately.
    *
    * @param expectations such as {@code Expected.partition("orders-0").leader(2)}
    */
@@ -373,16 +378,16 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * Carries out steps in the words of the scenario language, until one fails.
+   * Runs scenario steps and stops at the first failure.
    *
-   * @param steps a line each, such as {@code crash 1}
+   * @param steps one per line, such as {@code crash 1}
    */
   public void run(String steps) {
     api.steps(steps);
   }
 
   /**
-   * Carries out steps, until one fails. Nothing of them is carried out where one cannot be.
+   * Runs typed steps and stops at the first failure. If any step is invalid, none is run.
    *
    * @param steps such as {@code Steps.crash(1)}
    */
@@ -391,37 +396,37 @@ public final class Klamm implements AutoCloseable {
   }
 
   /**
-   * Carries out the steps of a scenario file that has only steps.
+   * Runs a scenario file. The file must contain only steps.
    *
-   * @param file its path
+   * @param file the path
    */
   public void scenario(String file) {
     scenario(Path.of(file));
   }
 
   /**
-   * Carries out the steps of a scenario file that has only steps.
+   * Runs a scenario file. The file must contain only steps.
    *
-   * @param file its path
+   * @param file the path
    */
   public void scenario(Path file) {
     api.scenario(file);
   }
 
   /**
-   * Ends what a test has begun, so that the next can use this cluster: heals faults, and frees the names that steps gave. {@link
-   * #close()} does it too.
+   * Heals all faults and frees the names defined by steps, so that the next test can reuse the
+   * cluster. {@link #close()} also does this.
    *
-   * @throws AssertionError when a fault never fired, and was not said to be allowed that
+   * @throws AssertionError if a fault never fired and was not marked with {@code mayNotFire()}
    */
   public void end() {
-    Api.hold(api.post("/v1/steps/end"));
+    Api.assertPassed(api.post("/v1/steps/end"));
   }
 
   /**
-   * Ends the cluster.
+   * Checks for unfired faults and stops the cluster.
    *
-   * @throws AssertionError when a fault never fired, and was not said to be allowed that
+   * @throws AssertionError if a fault never fired and was not marked with {@code mayNotFire()}
    */
   @Override
   public void close() {
@@ -435,22 +440,26 @@ public final class Klamm implements AutoCloseable {
     }
   }
 
-  /** Ends the cluster at once, whatever its faults have done or not. {@link #close()} can follow. */
+  /**
+   * Stops the cluster without checking for unfired faults. Calling {@link #close()} afterwards is
+   * allowed.
+   */
   public void stop() {
     stopped = true;
-    served.stop();
+    process.stop();
   }
 
   /**
-   * Leaves {@code klamm-report/TEST.html}, where there are reports: all that happened until now. A line on {@code
-   * System.err} says where. Tests that have their cluster by {@link KlammTest} do so by themselves when they fail.
+   * Writes the cluster's history to {@code klamm-report/TEST.html} if reports are enabled, and
+   * prints the path to {@code System.err}. Tests that use {@link KlammTest} do this automatically
+   * on failure.
    *
    * @param test the test's name
-   * @param failure what it failed with; null where that is not known
+   * @param failure the test's failure, or null if it is unknown
    */
   public void report(String test, Throwable failure) {
-    if (served.reports() && !stopped) {
-      System.err.println("klamm: " + Report.leave(api, System.getenv(), test, failure));
+    if (process.reports() && !stopped) {
+      System.err.println("klamm: " + Report.save(api, System.getenv(), test, failure));
     }
   }
 
@@ -459,7 +468,7 @@ public final class Klamm implements AutoCloseable {
   }
 
   long pid() {
-    return served.ready().get("pid").number();
+    return process.ready().get("pid").number();
   }
 
   private static String path(String topic, int partition) {

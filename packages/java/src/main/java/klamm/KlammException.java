@@ -1,10 +1,10 @@
 package klamm;
 
-/** Why something could not be done: a request that klamm refused, or a cluster that could not be started. */
+/** Thrown when klamm rejects a request or a cluster fails to start. */
 public final class KlammException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What is wrong, as a name. */
+  /** The error name. */
   private final String error;
 
   KlammException(String error, String message) {
@@ -17,7 +17,7 @@ public final class KlammException extends RuntimeException {
   }
 
   /**
-   * What is wrong, as a name: Kafka's where Kafka has one.
+   * Returns the error name, which is Kafka's if there is one.
    *
    * @return such as {@code UNKNOWN_TOPIC_OR_PARTITION}
    */

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.opentest4j.TestAbortedException;
 
-/** Starts the clusters that {@link KlammTest} asks for, and ends them. */
+/** The JUnit extension that starts and stops clusters for {@link KlammTest}. */
 public final class KlammExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
   private static final Namespace NAMESPACE = Namespace.create(KlammExtension.class);
 
-  /** JUnit makes it. */
+  /** Called by JUnit. */
   public KlammExtension() {}
 
   @Override
@@ -38,11 +38,11 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     boolean shared = test.isPresent() && test.get().shared();
     if (!shared && context.getTestMethod().isEmpty()) {
       throw new ParameterResolutionException(
-          "each test has a cluster of its own, which a constructor or a @BeforeAll method cannot have;"
-              + " one for all tests of the class is @KlammTest(shared = true)");
+          "a per-test cluster is not available in a constructor or a @BeforeAll method;"
+              + " use @KlammTest(shared = true) to share one cluster in the class");
     }
     Store store = (shared ? annotated.get() : context).getStore(NAMESPACE);
-    // Tests of one class may run side by side, and share a cluster.
+    // Tests of one class may run in parallel and share a cluster.
     synchronized (KlammExtension.class) {
       Klamm klamm = store.get(Klamm.class, Klamm.class);
       if (klamm == null) {
@@ -89,7 +89,7 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     }
   }
 
-  /** Ends what a test has begun, and leaves a report where it has failed. */
+  /** Cleans up after a test, and writes a report if it failed. */
   private static void end(Klamm klamm, ExtensionContext context) {
     Throwable failure = context.getExecutionException().orElse(null);
     if (failure != null && !(failure instanceof TestAbortedException)) {
@@ -98,7 +98,7 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     try {
       klamm.end();
     } catch (AssertionError unfired) {
-      // What failed first is what the test tells.
+      // Report only the first failure.
       if (failure == null) {
         klamm.report(name(context), unfired);
         throw unfired;
@@ -109,17 +109,17 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
   private static String name(ExtensionContext context) {
     String tests = context.getRequiredTestClass().getName();
     String name = context.getTestMethod().map(test -> tests + "." + test.getName()).orElse(tests);
-    // A test with parameters has several runs, each with a name for people.
+    // A parameterized test has several invocations, each with its own display name.
     boolean hasRuns = context.getParent().flatMap(ExtensionContext::getTestMethod).isPresent();
     return hasRuns ? name + " " + context.getDisplayName() : name;
   }
 
   /**
-   * What an annotation says, as options.
+   * Converts an annotation to cluster options.
    *
    * @param test the annotation
-   * @param resolve replaces what stands for something else in a topic or a server property
-   * @return what {@link Klamm#start(Consumer)} takes
+   * @param resolve resolves placeholders in topics and server properties
+   * @return the argument for {@link Klamm#start(Consumer)}
    */
   public static Consumer<KlammOptions> options(KlammTest test, UnaryOperator<String> resolve) {
     return options -> {
@@ -136,7 +136,7 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     };
   }
 
-  /** The test or class that the nearest annotation stands on. */
+  /** Returns the context of the nearest annotated test or class. */
   private static Optional<ExtensionContext> annotated(ExtensionContext context) {
     return annotation(context).isPresent()
         ? Optional.of(context)
@@ -147,15 +147,19 @@ public final class KlammExtension implements ParameterResolver, AfterEachCallbac
     return AnnotationSupport.findAnnotation(context.getElement(), KlammTest.class);
   }
 
-  /** The cluster of Spring's application context, where an annotation stands on the class of a Spring test. */
+  /**
+   * Returns the cluster in the Spring application context, if the annotation is on a Spring test
+   * class.
+   */
   private static Optional<Klamm> ofSpring(ExtensionContext annotated) {
-    return annotated.getTestMethod().isEmpty() && Spring.IS_THERE
+    return annotated.getTestMethod().isEmpty() && Spring.IS_PRESENT
         ? SpringClusters.find(annotated)
         : Optional.empty();
   }
 
-  /** Looked up once. */
+  /** Caches whether Spring is on the classpath. */
   private static final class Spring {
-    static final boolean IS_THERE = Failure.isThere("org.springframework.test.context.junit.jupiter.SpringExtension");
+    static final boolean IS_PRESENT =
+        Failure.isOnClasspath("org.springframework.test.context.junit.jupiter.SpringExtension");
   }
 }

@@ -4,16 +4,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a cluster is made of. What is not said is as {@code klamm serve} has it. */
+/** Cluster options. The defaults are those of {@code klamm serve}. */
 public final class KlammOptions {
   private final List<String> arguments = new ArrayList<>();
 
   KlammOptions() {}
 
   /**
-   * How many brokers, with the ids 1, 2, 3 … (3).
+   * Sets the number of brokers, which get IDs 1, 2, 3, ... The default is 3.
    *
-   * @param count how many
+   * @param count the number of brokers
    * @return these options
    */
   public KlammOptions brokers(int count) {
@@ -21,7 +21,7 @@ public final class KlammOptions {
   }
 
   /**
-   * How many controllers, with the ids 100, 101 … (1).
+   * Sets the number of controllers, which get IDs 100, 101, ... The default is 1.
    *
    * @param count 1, or 3 for a quorum that survives the loss of one
    * @return these options
@@ -31,9 +31,9 @@ public final class KlammOptions {
   }
 
   /**
-   * A topic that is there from the beginning.
+   * Creates a topic at startup.
    *
-   * @param spec its name, {@code name:partitions} or {@code name:partitions:replication}
+   * @param spec the name, {@code name:partitions} or {@code name:partitions:replication}
    * @return these options
    */
   public KlammOptions topic(String spec) {
@@ -41,11 +41,11 @@ public final class KlammOptions {
   }
 
   /**
-   * A topic that is there from the beginning.
+   * Creates a topic at startup.
    *
-   * @param name its name
-   * @param partitions how many partitions it has
-   * @param replicationFactor how many replicas each of them has
+   * @param name the name
+   * @param partitions the number of partitions
+   * @param replicationFactor the number of replicas per partition
    * @return these options
    */
   public KlammOptions topic(String name, int partitions, int replicationFactor) {
@@ -53,10 +53,10 @@ public final class KlammOptions {
   }
 
   /**
-   * A server property of every node.
+   * Sets a server property on every node.
    *
-   * @param key Kafka's name of it, such as {@code min.insync.replicas}
-   * @param value its value
+   * @param key the Kafka property name, such as {@code min.insync.replicas}
+   * @param value the value
    * @return these options
    */
   public KlammOptions config(String key, String value) {
@@ -64,7 +64,7 @@ public final class KlammOptions {
   }
 
   /**
-   * A server property of every node.
+   * Sets a server property on every node.
    *
    * @param property {@code key=value}
    * @return these options
@@ -74,7 +74,8 @@ public final class KlammOptions {
   }
 
   /**
-   * A user who can log in. Clients have to then: {@link Klamm#clientConfig(String)} says how.
+   * Adds a user and makes authentication mandatory. {@link Klamm#clientConfig(String)} returns the
+   * client settings.
    *
    * @param name the name
    * @param password the password
@@ -85,7 +86,8 @@ public final class KlammOptions {
   }
 
   /**
-   * A user who can log in. Clients have to then: {@link Klamm#clientConfig(String)} says how.
+   * Adds a user and makes authentication mandatory. {@link Klamm#clientConfig(String)} returns the
+   * client settings.
    *
    * @param user {@code name:password}
    * @return these options
@@ -95,7 +97,7 @@ public final class KlammOptions {
   }
 
   /**
-   * What clients speak. klamm makes the certificates.
+   * Sets the security protocol. klamm generates the certificates.
    *
    * @param protocol {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}
    * @return these options
@@ -105,7 +107,7 @@ public final class KlammOptions {
   }
 
   /**
-   * The racks of the brokers, in order.
+   * Sets the rack of each broker, in order.
    *
    * @param racks a rack for each broker
    * @return these options
@@ -115,7 +117,8 @@ public final class KlammOptions {
   }
 
   /**
-   * The release of Kafka to be: its APIs, features, defaults and rules (the newest).
+   * Sets the Kafka version whose APIs, features, defaults and behavior are emulated. The default is
+   * the latest.
    *
    * @param release such as {@code 3.6}
    * @return these options
@@ -125,7 +128,7 @@ public final class KlammOptions {
   }
 
   /**
-   * A single rule of older releases.
+   * Toggles one legacy behavior of older Kafka versions.
    *
    * @param rule {@code NAME}, {@code NAME=on} or {@code NAME=off}
    * @return these options
@@ -135,9 +138,9 @@ public final class KlammOptions {
   }
 
   /**
-   * A Kafka {@code server.properties} to start with.
+   * Loads a Kafka {@code server.properties} file.
    *
-   * @param file its path
+   * @param file the path
    * @return these options
    */
   public KlammOptions properties(Path file) {
@@ -145,7 +148,8 @@ public final class KlammOptions {
   }
 
   /**
-   * The first broker's port, which the others follow (any free ones).
+   * Sets the first broker's port. The other brokers use the following ports. By default, free ports
+   * are chosen.
    *
    * @param first the port
    * @return these options
@@ -155,7 +159,7 @@ public final class KlammOptions {
   }
 
   /**
-   * The address to listen on (127.0.0.1).
+   * Sets the address to listen on. The default is 127.0.0.1.
    *
    * @param address the address
    * @return these options
@@ -165,9 +169,10 @@ public final class KlammOptions {
   }
 
   /**
-   * The host that clients are told to connect to (the address listened on): for a service in a container, say.
+   * Sets the host advertised to clients, for example for a service in a container. The default is
+   * the listen address.
    *
-   * @param host its name or address
+   * @param host the name or address
    * @return these options
    */
   public KlammOptions advertise(String host) {
@@ -175,9 +180,9 @@ public final class KlammOptions {
   }
 
   /**
-   * Where to keep the logs, as Kafka lays them out (in memory).
+   * Stores the logs in a directory, in Kafka's layout. By default they are kept in memory.
    *
-   * @param folder its path
+   * @param folder the path
    * @return these options
    */
   public KlammOptions dataDir(Path folder) {
@@ -185,9 +190,9 @@ public final class KlammOptions {
   }
 
   /**
-   * A file for {@code klamm replay}.
+   * Writes a recording for {@code klamm replay}.
    *
-   * @param file its path
+   * @param file the path
    * @return these options
    */
   public KlammOptions record(Path file) {
@@ -195,9 +200,9 @@ public final class KlammOptions {
   }
 
   /**
-   * A file for {@code klamm trace}.
+   * Writes a trace for {@code klamm trace}.
    *
-   * @param file its path
+   * @param file the path
    * @return these options
    */
   public KlammOptions traceFile(Path file) {
@@ -205,10 +210,10 @@ public final class KlammOptions {
   }
 
   /**
-   * A Kafka cluster that is there. A proxy stands before it, and makes go wrong what can go wrong on the way.
-   * Only {@link #port}, {@link #host} and {@link #advertise} go with it.
+   * Runs a fault-injection proxy in front of an existing Kafka cluster. Can be combined only with
+   * {@link #port}, {@link #host} and {@link #advertise}.
    *
-   * @param bootstrapServers its {@code bootstrap.servers}
+   * @param bootstrapServers the upstream cluster's {@code bootstrap.servers}
    * @return these options
    */
   public KlammOptions upstream(String bootstrapServers) {

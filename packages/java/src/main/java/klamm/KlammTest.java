@@ -10,14 +10,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives tests a Kafka cluster, by a parameter of type {@link Klamm}: on a class for all its tests, or on a test, which then needs
- * no {@code @Test}. Each test has a cluster of its own, unless {@link #shared()} says otherwise.
+ * Provides a cluster to tests through a parameter of type {@link Klamm}. Annotate a class, or a
+ * single method, which then needs no {@code @Test}. Each test gets its own cluster unless {@link
+ * #shared()} is true.
  *
- * <p>A fault that never fired fails the test at its end, unless it was said to be allowed that.
+ * <p>A fault that never fired fails the test at the end, unless it was marked with {@code
+ * mayNotFire()}.
  *
- * <p>On the class of a Spring test, such as one with {@code @SpringBootTest}, the cluster belongs to the application context and
- * lives as long as it does. It is a bean, and {@code spring.kafka.bootstrap-servers} is its address. Topics and server properties may
- * have placeholders such as <code>${orders.topic}</code> there.
+ * <p>On a Spring test class, such as one with {@code @SpringBootTest}, the cluster is a bean with
+ * the lifetime of the application context, and {@code spring.kafka.bootstrap-servers} is set to its
+ * address. Topics and server properties may then contain placeholders such as
+ * <code>${orders.topic}</code>.
  */
 @Documented
 @Inherited
@@ -27,21 +30,21 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target({ElementType.TYPE, ElementType.METHOD})
 public @interface KlammTest {
   /**
-   * How many brokers, with the ids 1, 2, 3 …
+   * The number of brokers, which get IDs 1, 2, 3, ...
    *
-   * @return how many
+   * @return the number of brokers
    */
   int brokers() default 3;
 
   /**
-   * How many controllers, with the ids 100, 101 …
+   * The number of controllers, which get IDs 100, 101, ...
    *
    * @return 1, or 3 for a quorum that survives the loss of one
    */
   int controllers() default 1;
 
   /**
-   * Topics that are there from the beginning.
+   * Topics to create at startup.
    *
    * @return {@code name}, {@code name:partitions} or {@code name:partitions:replication} each
    */
@@ -55,30 +58,32 @@ public @interface KlammTest {
   String[] config() default {};
 
   /**
-   * Who can log in. Clients have to then: {@link Klamm#clientConfig(String)} says how.
+   * Users to create, which makes authentication mandatory. {@link Klamm#clientConfig(String)}
+   * returns the client settings.
    *
    * @return {@code name:password} each
    */
   String[] users() default {};
 
   /**
-   * What clients speak. klamm makes the certificates.
+   * The security protocol. klamm generates the certificates.
    *
-   * @return {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}; nothing of it when empty
+   * @return {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}, or empty to save it unset
    */
   String secure() default "";
 
   /**
-   * The release of Kafka to be.
+   * The Kafka version to emulate.
    *
-   * @return such as {@code 3.6}; the newest when empty
+   * @return a version such as {@code 3.6}, or empty for the latest
    */
   String kafkaVersion() default "";
 
   /**
-   * Whether the tests of the class have one cluster together.
+   * Whether all tests of the class share one cluster.
    *
-   * @return true for one cluster, which {@code @BeforeAll} methods and constructors can have too
+   * @return true to share a cluster, which is then also available to {@code @BeforeAll} methods and
+   *     constructors
    */
   boolean shared() default false;
 }

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A line of the scenario language as values, so that no text needs quotes. */
+/** A scenario line as structured values, so that strings need no quoting. */
 abstract class Line {
   private final String word;
   private final List<Object> args = new ArrayList<>();

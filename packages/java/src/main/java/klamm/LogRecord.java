@@ -6,22 +6,22 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * A record as it lies in a replica's log.
+ * A record stored in a replica's log.
  *
- * @param offset its offset
+ * @param offset the offset
  * @param leaderEpoch the leader epoch of its batch
- * @param key its key as text; null where it has none
- * @param value its value as text; null for a tombstone
- * @param keyBase64 its key in base64, where it is no text
- * @param valueBase64 its value in base64, where it is no text
- * @param control whether it marks the end of a transaction
+ * @param key the key as a string, or null if there is none
+ * @param value the value as a string, or null for a tombstone
+ * @param keyBase64 the key in base64, if it is binary
+ * @param valueBase64 the value in base64, if it is binary
+ * @param control whether the record is a transaction marker
  */
 public record LogRecord(
     long offset, int leaderEpoch, String key, String value, String keyBase64, String valueBase64, boolean control) {
-  /** As many as the API gives at once. */
+  /** The API's maximum page size. */
   private static final int PAGE = 1000;
 
-  /** All that there are at a path of the API, which ends where more can be asked. */
+  /** Fetches all pages of records. The path must end in {@code ?} or <code>&amp;</code>. */
   static List<LogRecord> all(Api api, String path) {
     List<LogRecord> all = new ArrayList<>();
     List<Json> page;
@@ -46,16 +46,16 @@ public record LogRecord(
   }
 
   /**
-   * Its key as it is in the log.
+   * Returns the raw key.
    *
-   * @return the bytes; null where it has none
+   * @return the bytes; null if it has none
    */
   public byte[] keyBytes() {
     return bytes(key, keyBase64);
   }
 
   /**
-   * Its value as it is in the log.
+   * Returns the raw value.
    *
    * @return the bytes; null for a tombstone
    */

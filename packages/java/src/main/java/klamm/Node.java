@@ -1,6 +1,6 @@
 package klamm;
 
-/** A broker or a controller, and what can be done to its process. */
+/** A handle that controls a broker or controller process. */
 public final class Node {
   private final Api api;
   private final int id;
@@ -11,7 +11,7 @@ public final class Node {
   }
 
   /**
-   * Its node id.
+   * Returns the node ID.
    *
    * @return brokers have 1, 2, 3 …, controllers 100, 101 …
    */
@@ -19,54 +19,54 @@ public final class Node {
     return id;
   }
 
-  /** Kills its process. What it had written stays. */
+  /** Kills the process. Written data survives, even if it was not flushed. */
   public void crash() {
     act("crash");
   }
 
-  /** Cuts its power. What it had flushed stays. */
+  /** Simulates a power loss. Flushed data survives. */
   public void powerLoss() {
     act("power-loss");
   }
 
-  /** Stops it in order: a broker hands its leaderships over first. */
+  /** Shuts the node down gracefully. A broker first transfers its partition leaderships. */
   public void stop() {
     act("stop");
   }
 
-  /** Starts it on its old disk and port, after it was down. */
+  /** Starts a stopped node with its previous disk and port. */
   public void start() {
     act("start");
   }
 
-  /** Starts it again, and stops it in order first where it runs. */
+  /** Restarts the node, with a graceful shutdown first if it is running. */
   public void restart() {
     act("restart");
   }
 
-  /** Stops its process as SIGSTOP does: its connections stay open, and nothing moves. */
+  /** Freezes the process, like SIGSTOP. Its connections stay open. */
   public void pause() {
     act("pause");
   }
 
-  /** Lets it go on after {@link #pause()}. Everything that waited for it arrives. */
+  /** Resumes the node after {@link #pause()} and delivers its pending input. */
   public void resume() {
     act("resume");
   }
 
   /**
-   * Whether its process runs.
+   * Returns whether the process is running.
    *
-   * @return true also while it is paused
+   * @return true if it is running or paused
    */
   public boolean isUp() {
     return state().up();
   }
 
   /**
-   * How it stands.
+   * Returns the node's current state.
    *
-   * @return its state at this moment
+   * @return a snapshot of the node
    */
   public NodeState state() {
     return NodeState.of(api.get("/v1/nodes/" + id));

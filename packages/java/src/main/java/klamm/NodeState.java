@@ -1,15 +1,15 @@
 package klamm;
 
 /**
- * How a broker or a controller stood at one moment.
+ * A snapshot of a broker or controller.
  *
- * @param id its node id
+ * @param id the node id
  * @param role {@code broker} or {@code controller}
- * @param address where clients reach a broker; null for a controller
- * @param rack a broker's rack; null where it has none
+ * @param address the broker's client address, or null for a controller
+ * @param rack a broker's rack; null if it has none
  * @param state {@code up}, {@code down}, {@code paused}, {@code waiting} or {@code not-ready}
- * @param up whether its process ran
- * @param fenced whether the controller had fenced a broker, or did not know it
+ * @param up whether the process was running
+ * @param fenced whether the broker was fenced or not registered with the controller
  */
 public record NodeState(
     int id, String role, String address, String rack, String state, boolean up, boolean fenced) {

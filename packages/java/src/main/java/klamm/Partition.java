@@ -3,19 +3,19 @@ package klamm;
 import java.util.List;
 
 /**
- * A partition at one moment, as the controller had it; its logs as each replica had them.
+ * A snapshot of a partition: the controller's metadata and each replica's log.
  *
- * @param topic its topic
- * @param partition its number, from 0
- * @param leader the leader's node id; -1 while there was none
+ * @param topic the topic
+ * @param partition the partition index
+ * @param leader the leader's node id; -1 if there was none
  * @param leaderEpoch the leader's epoch
  * @param partitionEpoch the partition's epoch
  * @param replicas the replicas, the preferred leader first
  * @param isr the in-sync replicas
  * @param elr the eligible leader replicas
- * @param highWatermark the leader's high watermark; -1 while there was no leader
- * @param logEnd the next offset of the leader's log; -1 while there was no leader
- * @param logs the log of each replica whose broker ran
+ * @param highWatermark the leader's high watermark; -1 if there was no leader
+ * @param logEnd the next offset of the leader's log; -1 if there was no leader
+ * @param logs the log of each replica whose broker was running
  */
 public record Partition(
     String topic,
@@ -31,14 +31,14 @@ public record Partition(
     List<Log> logs) {
 
   /**
-   * A replica's log. Ends are exclusive.
+   * A replica's log. End offsets are exclusive.
    *
    * @param broker the replica's broker
-   * @param leaderEpoch the leader's epoch that the broker knew
+   * @param leaderEpoch the leader epoch known to the broker
    * @param logStart the first offset
    * @param logEnd the next offset
-   * @param highWatermark its high watermark
-   * @param lastStableOffset where the first open transaction began in it, or its high watermark
+   * @param highWatermark the high watermark
+   * @param lastStableOffset the first offset of the earliest open transaction, or the high watermark
    */
   public record Log(
       int broker, int leaderEpoch, long logStart, long logEnd, long highWatermark, long lastStableOffset) {

@@ -1,6 +1,6 @@
 package klamm;
 
-/** Where the replicas of a partition are. {@link Placed} makes it. */
+/** The replica assignment of a partition. {@link Placed} has the factory methods. */
 public class Placement extends Line {
   Placement(String word, Object... args) {
     super(word, args);

@@ -10,39 +10,42 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** What a failing test leaves: a page with all that happened to its cluster. */
+/** Writes the HTML report of a failed test. */
 final class Report {
-  /** Has klamm keep what a report shows. */
+  /** The flag that makes klamm record the data for a failure report. */
   static final String ARGUMENT = "--report";
 
-  /** The longest name of a file without its ending, in bytes: file systems take 255. */
-  private static final int LONGEST_NAME = 200;
-  /** How much of a failure's text is passed on: some print whole data sets. */
-  private static final int LONGEST_TEXT = 20_000;
-  /** How many reports of each name there are: a test can have several clusters. */
+  /** The maximum length of a file name without its extension, in bytes. File systems allow 255. */
+  private static final int MAX_NAME_BYTES = 200;
+  /** The maximum length of the failure message, because some contain whole data sets. */
+  private static final int MAX_FAILURE_CHARS = 20_000;
+  /** The number of reports per name, because a test can have several clusters. */
   private static final Map<String, Integer> NAMES = new ConcurrentHashMap<>();
 
   private Report() {}
 
-  /** Whether there are reports: as KLAMM_REPORT says, or else wherever CI is set. */
-  static boolean isWanted(Map<String, String> environment) {
-    String said =
+  /** Returns whether reports are enabled: by KLAMM_REPORT, or by CI if that is unset. */
+  static boolean isEnabled(Map<String, String> environment) {
+    String setting =
         Stream.of("KLAMM_REPORT", "CI")
             .map(name -> environment.getOrDefault(name, ""))
             .filter(value -> !value.isEmpty())
             .findFirst()
             .orElse("0");
-    return !said.equals("0") && !said.equals("false");
+    return !setting.equals("0") && !setting.equals("false");
   }
 
-  /** Writes a report, and gives the line that tells of it. Never fails: the test has already. */
-  static String leave(Api api, Map<String, String> environment, String test, Throwable failure) {
+  /**
+   * Writes a report and returns the message to print. Errors go into the message, because the test
+   * has already failed.
+   */
+  static String save(Api api, Map<String, String> environment, String test, Throwable failure) {
     String named = environment.getOrDefault("KLAMM_REPORT_DIR", "");
     Path folder = Path.of(named.isEmpty() ? "klamm-report" : named).toAbsolutePath();
     try {
       Map<String, String> about = new HashMap<>(Map.of("name", test));
       if (failure != null) {
-        about.put("said", plain(failure.toString()));
+        about.put("said", sanitize(failure.toString()));
       }
       byte[] page;
       try {
@@ -52,24 +55,24 @@ final class Report {
           throw e;
         }
         Path file = write(folder, test, ".klamm", api.bytes("GET", "/v1/report/recording", null));
-        return "to see what happened to the cluster: klamm view " + file;
+        return "to view the cluster's history, run: klamm view " + file;
       }
-      return "what happened to the cluster is in " + write(folder, test, ".html", page) + ", for any browser";
+      return "the cluster report was written to " + write(folder, test, ".html", page);
     } catch (IOException | RuntimeException e) {
-      return "there is no report of this cluster: " + e;
+      return "failed to write the cluster report: " + e;
     }
   }
 
-  /** Text without the half characters that Java's can have and JSON cannot. */
-  private static String plain(String text) {
-    String begin = text.substring(0, Math.min(text.length(), LONGEST_TEXT));
+  /** Truncates a string and replaces unpaired surrogates, which JSON cannot carry. */
+  private static String sanitize(String text) {
+    String begin = text.substring(0, Math.min(text.length(), MAX_FAILURE_CHARS));
     return new String(begin.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
   }
 
-  private static Path write(Path folder, String test, String ending, byte[] content) throws IOException {
+  private static Path write(Path folder, String test, String extension, byte[] content) throws IOException {
     Files.createDirectories(folder);
-    Path file = folder.resolve(freeName(test) + ending);
-    // Whoever finds it finds all of it.
+    Path file = folder.resolve(uniqueName(test) + extension);
+    // Write and rename, so that the file appears atomically.
     Path part = folder.resolve(file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
     try {
       Files.write(part, content);
@@ -79,12 +82,12 @@ final class Report {
     }
   }
 
-  /** The name of a test as that of a file, which no report of this process has. */
-  private static String freeName(String test) {
+  /** Converts a test name to a file name that is unique within this process. */
+  private static String uniqueName(String test) {
     String words = test.replaceAll("[^\\p{L}\\p{N}_]+", "-").replaceAll("^-|-$", "");
     byte[] bytes = (words.isEmpty() ? "cluster" : words).getBytes(StandardCharsets.UTF_8);
-    // The end says which test it is. A letter that is cut is left out.
-    int from = Math.max(0, bytes.length - LONGEST_NAME);
+    // Keep the end of the name, which identifies the test. Drop a partial first character.
+    int from = Math.max(0, bytes.length - MAX_NAME_BYTES);
     String name = new String(bytes, from, bytes.length - from, StandardCharsets.UTF_8).replaceAll("^\ufffd+", "");
     int count = NAMES.merge(name, 1, Integer::sum);
     return count == 1 ? name : name + "-" + count;

@@ -3,7 +3,7 @@ package klamm;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What was said of requests so far, until it is said what happens to them. */
+/** The base of the request fault builder. Collects filters until an action is chosen. */
 abstract class RequestFault {
   private final Api api;
   private final String name;
@@ -18,7 +18,7 @@ abstract class RequestFault {
     props.put(property, value);
   }
 
-  /** Injects the fault. What was said so far can be used for another. */
+  /** Injects the fault. The builder can be reused for another fault. */
   final Fault happen(String property, Object value) {
     Step fault = name == null ? new Step("fault") : new Step("fault", name);
     props.forEach(fault::put);

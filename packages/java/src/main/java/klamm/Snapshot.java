@@ -3,16 +3,16 @@ package klamm;
 import java.util.List;
 
 /**
- * A cluster at one moment. As a text it is for people.
+ * The state of the whole cluster at one point in time.
  *
- * @param kafkaVersion the release of Kafka that it is
+ * @param kafkaVersion the emulated Kafka version
  * @param klammVersion the version of klamm
- * @param activeController the controller that decided for the cluster; -1 while there was none
- * @param ready whether every node ran and did its work
+ * @param activeController the ID of the active controller, or -1 if there was none
+ * @param ready whether every node was running and ready
  * @param nodes every broker and controller
- * @param topics every topic, Kafka's own among them
+ * @param topics all topics, including internal ones
  * @param groups every group
- * @param connections how many connections of clients were open
+ * @param connections the number of open client connections
  */
 public record Snapshot(
     String kafkaVersion,
@@ -36,7 +36,7 @@ public record Snapshot(
         snapshot.get("connections").id());
   }
 
-  /** A line for each node, for each partition but those of Kafka's own topics, and for each group. */
+  /** Formats one line per node, non-internal partition and group. */
   @Override
   public String toString() {
     StringBuilder out = new StringBuilder();

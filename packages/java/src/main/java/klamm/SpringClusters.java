@@ -7,11 +7,14 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
-/** The clusters of application contexts. Loaded only where Spring is there. */
+/** Finds clusters in Spring application contexts. Loaded only if Spring is on the classpath. */
 final class SpringClusters {
   private SpringClusters() {}
 
-  /** The cluster of a test class's context; none where it is no Spring test, or its context cannot be made. */
+  /**
+   * Returns the cluster of a test class, or empty if it is not a Spring test or its context fails
+   * to load.
+   */
   static Optional<Klamm> find(ExtensionContext context) {
     boolean isSpring =
         AnnotationSupport.findRepeatableAnnotations(context.getRequiredTestClass(), ExtendWith.class).stream()
@@ -24,7 +27,7 @@ final class SpringClusters {
       return Optional.ofNullable(
           SpringExtension.getApplicationContext(context).getBeanProvider(Klamm.class).getIfAvailable());
     } catch (IllegalStateException e) {
-      // Spring has failed the test with this already.
+      // Spring has already failed the test with this exception.
       return Optional.empty();
     }
   }

@@ -1,6 +1,6 @@
 package klamm;
 
-/** A step: something that is done to a cluster, or that must hold. {@link Steps} has them all. */
+/** A scenario step: an action or an assertion. {@link Steps} has the factory methods. */
 public class Step extends Line {
   Step(String word, Object... args) {
     super(word, args);

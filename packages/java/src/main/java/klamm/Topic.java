@@ -3,11 +3,11 @@ package klamm;
 import java.util.List;
 
 /**
- * A topic at one moment.
+ * A snapshot of a topic.
  *
- * @param name its name
- * @param internal whether it is one of Kafka's own
- * @param partitions its partitions, in order
+ * @param name the name
+ * @param internal whether it is an internal Kafka topic
+ * @param partitions the partitions, in order
  */
 public record Topic(String name, boolean internal, List<Partition> partitions) {
   static Topic of(Json topic) {

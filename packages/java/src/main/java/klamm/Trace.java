@@ -3,7 +3,9 @@ package klamm;
 import java.time.Duration;
 import java.util.List;
 
-/** A choice of what the cluster decided: {@code klamm.trace().kind("LeaderElected").topic("orders").events()}. */
+/**
+ * A query for trace events: {@code klamm.trace().kind("LeaderElected").topic("orders").events()}.
+ */
 public final class Trace {
   private final Api api;
   private final StringBuilder query = new StringBuilder("/v1/trace?");
@@ -13,60 +15,60 @@ public final class Trace {
   }
 
   /**
-   * Only events of a kind.
+   * Filters by event kind.
    *
    * @param kind such as {@code LeaderElected} or {@code IsrChanged}
-   * @return this choice
+   * @return this query
    */
   public Trace kind(String kind) {
     return only("kind", kind);
   }
 
   /**
-   * Only what one node decided.
+   * Filters by the node that emitted the event.
    *
-   * @param id its node id
-   * @return this choice
+   * @param id the node id
+   * @return this query
    */
   public Trace node(int id) {
     return only("node", id);
   }
 
   /**
-   * Only events about a topic.
+   * Filters by topic.
    *
-   * @param name its name
-   * @return this choice
+   * @param name the name
+   * @return this query
    */
   public Trace topic(String name) {
     return only("topic", name);
   }
 
   /**
-   * Only events about a partition.
+   * Filters by partition.
    *
-   * @param topic its topic
-   * @param partition its number, from 0
-   * @return this choice
+   * @param topic the topic
+   * @param partition the partition index
+   * @return this query
    */
   public Trace partition(String topic, int partition) {
     return topic(topic).only("partition", partition);
   }
 
   /**
-   * Only what came after an event.
+   * Selects only events after the given one.
    *
    * @param event the event
-   * @return this choice
+   * @return this query
    */
   public Trace after(Event event) {
     return only("after", event.id());
   }
 
   /**
-   * The events that are meant.
+   * Returns the matching events.
    *
-   * @return the newest that the cluster keeps, in the order in which they happened
+   * @return the events in chronological order; the cluster retains only the most recent ones
    */
   public List<Event> events() {
     return api.lines(query.toString()).stream().map(Event::of).toList();
@@ -78,16 +80,16 @@ public final class Trace {
   }
 
   /**
-   * A decision of a node.
+   * A trace event: a decision made by a node.
    *
-   * @param id its number: later events have larger ones
-   * @param cause the id of the event that led to it; -1 where there is none
-   * @param at when, on the cluster's clock
-   * @param node the node that decided it; -1 where it was none
-   * @param kind what kind it is of
-   * @param topic the topic that it is about; null where there is none
-   * @param partition the partition that it is about; -1 where there is none
-   * @param text the event for people
+   * @param id the event ID, which increases with each event
+   * @param cause the ID of the event that caused this one, or -1
+   * @param at the cluster time of the event
+   * @param node the node that emitted the event, or -1
+   * @param kind the event kind
+   * @param topic the affected topic, or null
+   * @param partition the affected partition, or -1
+   * @param text a human-readable description
    */
   public record Event(
       long id, long cause, Duration at, int node, String kind, String topic, int partition, String text) {

@@ -1,7 +1,8 @@
 /**
- * A Kafka cluster for tests, whose brokers crash, whose answers get lost and whose clock jumps when the test says so.
+ * A Kafka-compatible cluster for tests, which can crash brokers, drop responses and advance the
+ * clock.
  *
- * <p>A test asks for it with {@link klamm.KlammTest} and a parameter of type {@link klamm.Klamm}, or starts it with
- * {@link klamm.Klamm#start()}.
+ * <p>Use {@link klamm.KlammTest} with a parameter of type {@link klamm.Klamm}, or call {@link
+ * klamm.Klamm#start()}.
  */
 package klamm;

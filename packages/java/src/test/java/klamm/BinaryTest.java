@@ -19,26 +19,26 @@ import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where the binary is looked for, and what is said when it is not there or of another version. */
+/** Tests binary lookup, and the messages for a missing binary or a version mismatch. */
 class BinaryTest {
   @TempDir private Path folder;
 
   @Test
-  void theVariableComesFirst() throws IOException {
+  void environmentVariableTakesPrecedence() throws IOException {
     Path named = program(folder.resolve("named"));
     URL packed = jar("a.jar", "packed");
     assertEquals(named, Binary.find(Map.of("KLAMM", named.toString()), packed));
   }
 
   @Test
-  void theVariableMustNameAProgram() {
+  void environmentVariableMustBeExecutable() {
     Map<String, String> environment = Map.of("KLAMM", "/nowhere/klamm");
     KlammException missing = assertThrows(KlammException.class, () -> Binary.find(environment, null));
-    assertTrue(missing.getMessage().contains("KLAMM names /nowhere/klamm"), missing.getMessage());
+    assertTrue(missing.getMessage().contains("KLAMM is set to /nowhere/klamm"), missing.getMessage());
   }
 
   @Test
-  void theJarsIsUnpackedOnceForEachContent() throws IOException {
+  void bundledBinaryIsExtractedOncePerContent() throws IOException {
     Map<String, String> environment = Map.of("XDG_CACHE_HOME", folder.resolve("cache").toString());
     URL packed = jar("a.jar", "one");
     Path first = Binary.find(environment, packed);
@@ -59,7 +59,7 @@ class BinaryTest {
   }
 
   @Test
-  void withoutOneItSaysHowToGetIt() {
+  void missingBinaryErrorExplainsInstallation() {
     KlammException missing =
         assertThrows(KlammException.class, () -> Binary.find(Map.of("PATH", folder.toString()), null));
     assertEquals("BINARY_NOT_FOUND", missing.error());
@@ -67,10 +67,10 @@ class BinaryTest {
   }
 
   @Test
-  void anotherVersionIsTold() {
+  void versionMismatchWarns() {
     assertNull(Client.warning(Client.VERSION));
     String warning = Client.warning("9.8.7");
-    assertTrue(warning.contains("Take klamm-junit5 9.8.7, or a binary of version " + Client.VERSION), warning);
+    assertTrue(warning.contains("Use klamm-junit5 9.8.7, or a binary of version " + Client.VERSION), warning);
   }
 
   private static Path program(Path file) throws IOException {

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-/** A cluster ends with the process that started it. */
+/** Tests that a cluster exits with its parent process. */
 class EndTest {
-  /** A test process: it starts a cluster, says which process that is, and is killed. */
+  /** A child process that starts a cluster, prints its PID, and waits to be killed. */
   static final class Killed {
     private Killed() {}
 
@@ -23,7 +23,7 @@ class EndTest {
   }
 
   @Test
-  void killedTestsLeaveNothingBehind() throws IOException, InterruptedException, ExecutionException, TimeoutException {
+  void clusterExitsWithKilledTest() throws IOException, InterruptedException, ExecutionException, TimeoutException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     Process test =
         new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), Killed.class.getName())

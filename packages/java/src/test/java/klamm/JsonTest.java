@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is written is read back as it was. */
+/** Tests JSON parsing and serialization. */
 class JsonTest {
   @Test
-  void whatIsWrittenIsRead() {
+  void valuesRoundTrip() {
     Object value =
         Map.of("a \"b\" \\ \n\t\u0001 é 😀", Arrays.asList(1L, -2.5, true, null, Map.of(), Arrays.asList()));
     assertEquals(value, Json.read(Json.write(value)).value());
@@ -25,7 +25,7 @@ class JsonTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "{", "[1", "{\"a\" 1}", "\"a", "\"\\u12\"", "\"\\x\"", "nope", "1 2"})
-  void whatIsNoJsonIsRefused(String text) {
+  void invalidJsonIsRejected(String text) {
     assertThrows(IllegalArgumentException.class, () -> Json.read(text));
   }
 }

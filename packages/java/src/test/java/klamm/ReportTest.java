@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
-/** What tests that fail leave. */
+/** Tests failure reports. */
 class ReportTest {
   @TempDir private Path home;
 
-  /** Another process runs these, with an environment of its own. */
+  /** These tests run in a child process with its own environment. */
   @KlammTest(brokers = 1)
   static class Orders {
     @Test
@@ -56,7 +56,7 @@ class ReportTest {
     }
   }
 
-  /** All tests of this class have one cluster, and the page is gone. */
+  /** The tests of this class share a cluster, and the HTML template is invalid. */
   @KlammTest(brokers = 1, shared = true)
   static class Shared {
     @BeforeEach
@@ -80,63 +80,64 @@ class ReportTest {
   }
 
   @Test
-  void eachFailingTestLeavesTheLifeOfItsCluster() throws IOException, InterruptedException {
+  void eachFailingTestWritesAReport() throws IOException, InterruptedException {
     String start = "<script type=\"application/json\" id=\"start\">";
     Path page = Files.writeString(home.resolve("page"), start + "null</script>");
-    String said = runTheOthers(Map.of("KLAMM_REPORT", "", "CI", "true", "KLAMM_PAGE", page.toString()));
+    String output = runFailingTests(Map.of("KLAMM_REPORT", "", "CI", "true", "KLAMM_PAGE", page.toString()));
     Map<String, String> failures =
         Map.of("expect", "up", "forget", "never fired", "are-1-script", "but was: <</script>>");
     Path folder = home.resolve("klamm-report");
     for (Map.Entry<String, String> failure : failures.entrySet()) {
       Path file = folder.resolve("klamm-ReportTest-Orders-" + failure.getKey() + ".html");
-      assertTrue(said.contains("klamm: what happened to the cluster is in " + file + ", for any browser"), said);
+      assertTrue(output.contains("klamm: the cluster report was written to " + file), output);
       String text = Files.readString(file);
-      Json begins = Json.read(text.substring(start.length(), text.length() - "</script>".length()));
-      assertTrue(begins.get("said").text().contains(failure.getValue()), text);
-      assertFalse(begins.get("recording").text().isEmpty());
+      Json embedded = Json.read(text.substring(start.length(), text.length() - "</script>".length()));
+      assertTrue(embedded.get("said").text().contains(failure.getValue()), text);
+      assertFalse(embedded.get("recording").text().isEmpty());
     }
     Path recording = folder.resolve("klamm-ReportTest-Shared-never.klamm");
-    assertTrue(said.contains("klamm: to see what happened to the cluster: klamm view " + recording), said);
+    assertTrue(output.contains("klamm: to view the cluster's history, run: klamm view " + recording), output);
     assertTrue(Files.readString(recording, StandardCharsets.ISO_8859_1).startsWith("KLAMMREC"));
     try (Stream<Path> files = Files.list(folder)) {
-      assertEquals(failures.size() + 1, files.count(), said);
+      assertEquals(failures.size() + 1, files.count(), output);
     }
   }
 
   @Test
-  void whatCannotBeWrittenIsALine() throws IOException {
+  void writeErrorIsOnlyLogged() throws IOException {
     Map<String, String> environment = new HashMap<>(System.getenv());
     environment.putAll(Map.of("KLAMM_REPORT", "1", "KLAMM_REPORT_DIR", Files.createFile(home.resolve("file")).toString()));
-    Served served = Served.start(List.of("--brokers=1"), environment);
+    KlammProcess process = KlammProcess.start(List.of("--brokers=1"), environment);
     try {
-      assertTrue(served.reports());
-      String line = Report.leave(new Api(served), environment, "test", null);
-      assertTrue(line.startsWith("there is no report of this cluster: "), line);
+      assertTrue(process.reports());
+      String line = Report.save(new Api(process), environment, "test", null);
+      assertTrue(line.startsWith("failed to write the cluster report: "), line);
     } finally {
-      served.stop();
+      process.stop();
     }
   }
 
   @Test
-  void anOlderKlammStartsWithoutThem() throws IOException {
-    String refusal = "echo \"error: unexpected argument '--report' found\" >&2; exit 2";
+  void olderBinaryStartsWithoutReports() throws IOException {
+    String rejection = "echo \"error: unexpected argument '--report' found\" >&2; exit 2";
     String now = "exec \"" + Binary.find(System.getenv()) + "\" \"$@\"\n";
-    String script = "#!/bin/sh\ncase \"$*\" in *--report*) " + refusal + ";; esac\n" + now;
+    String script = "#!/bin/sh\ncase \"$*\" in *--report*) " + rejection + ";; esac\n" + now;
     Path older = Files.writeString(home.resolve("klamm"), script);
     assertTrue(older.toFile().setExecutable(true));
-    Served served = Served.start(List.of("--brokers=1"), Map.of("KLAMM_REPORT", "1", "KLAMM", older.toString()));
-    served.stop();
-    assertFalse(served.reports());
+    KlammProcess process =
+        KlammProcess.start(List.of("--brokers=1"), Map.of("KLAMM_REPORT", "1", "KLAMM", older.toString()));
+    process.stop();
+    assertFalse(process.reports());
   }
 
   @ParameterizedTest
   @CsvSource({"'',true,true", "0,true,false", "'','',false", "1,false,true", "'',false,false"})
-  void theyAreWhereTheyAreWanted(String wish, String ci, boolean isWanted) {
-    assertEquals(isWanted, Report.isWanted(Map.of("KLAMM_REPORT", wish, "CI", ci)));
+  void reportsFollowEnvironment(String setting, String ci, boolean isEnabled) {
+    assertEquals(isEnabled, Report.isEnabled(Map.of("KLAMM_REPORT", setting, "CI", ci)));
   }
 
-  /** Runs the tests that must fail, and gives back what was said. */
-  private String runTheOthers(Map<String, String> environment) throws IOException, InterruptedException {
+  /** Runs the tests that must fail in a child process, and returns its output. */
+  private String runFailingTests(Map<String, String> environment) throws IOException, InterruptedException {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String path = System.getProperty("java.class.path");
     ProcessBuilder others =
@@ -145,8 +146,8 @@ class ReportTest {
             .redirectErrorStream(true);
     others.environment().putAll(environment);
     Process process = others.start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertEquals(0, process.waitFor(), said);
-    return said;
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, process.waitFor(), output);
+    return output;
   }
 }

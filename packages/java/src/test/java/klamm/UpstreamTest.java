@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import org.junit.jupiter.api.Test;
 
-/** A proxy before a cluster that is there. */
+/** Tests the proxy in front of an existing cluster. */
 class UpstreamTest {
   @Test
-  void faultsHappenBeforeAnotherCluster() {
-    try (Klamm behind = Klamm.start(options -> options.brokers(2).topic("t:1:2"));
-        Klamm klamm = Klamm.start(options -> options.upstream(behind.bootstrapServers()))) {
-      Fault refused = klamm.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER");
+  void proxyInjectsFaultsInFrontOfUpstream() {
+    try (Klamm upstream = Klamm.start(options -> options.brokers(2).topic("t:1:2"));
+        Klamm klamm = Klamm.start(options -> options.upstream(upstream.bootstrapServers()))) {
+      Fault rejected = klamm.on("Produce").topic("t").nth(1).error("NOT_LEADER_OR_FOLLOWER");
       klamm.run("producer p retries=3\nproduce p a");
-      assertEquals(1, refused.fired());
-      assertEquals(1, behind.records("t", 0).size());
+      assertEquals(1, rejected.fired());
+      assertEquals(1, upstream.records("t", 0).size());
       assertThrows(KlammException.class, () -> klamm.broker(1).crash());
     }
   }

@@ -29,11 +29,11 @@ import org.junit.platform.testkit.engine.Event;
 import org.junit.platform.testkit.engine.Events;
 import org.opentest4j.AssertionFailedError;
 
-/** What fails a test, and how it is told. */
+/** Tests failures and their messages. */
 @KlammTest(topics = "orders:1:3")
 class FailuresTest {
   @Test
-  void failedExpectationsSayWhatThereIs(Klamm klamm) {
+  void failedExpectationReportsActualState(Klamm klamm) {
     AssertionError failure =
         assertThrows(AssertionFailedError.class, () -> klamm.expect("partition orders-0 leader-epoch=7"));
     assertContains(failure, "expected  leader epoch 7");
@@ -49,56 +49,56 @@ class FailuresTest {
   void conditionsHaveADeadline(Klamm klamm) {
     AssertionError failure =
         assertThrows(AssertionFailedError.class, () -> klamm.waitUntil(() -> false, Duration.ofMillis(20)));
-    assertContains(failure, "did not hold within 20ms");
+    assertContains(failure, "was not met within 20ms");
     assertContains(failure, "orders-0  leader ");
     Duration soon = Duration.ofMillis(10);
     assertContains(
         assertThrows(AssertionFailedError.class, () -> klamm.waitUntil(() -> klamm.topic("no").internal(), soon)),
-        "within 10ms: there is no topic \"no\"");
-    AtomicInteger looks = new AtomicInteger();
+        "within 10ms: topic \"no\" does not exist");
+    AtomicInteger attempts = new AtomicInteger();
     klamm.waitUntil(
         () -> {
-          assertEquals(2, looks.incrementAndGet());
+          assertEquals(2, attempts.incrementAndGet());
           return true;
         });
   }
 
   @Test
-  void refusalsHaveKafkasNames(Klamm klamm) {
-    assertRefused("UNKNOWN_TOPIC_OR_PARTITION", "did you mean \"orders\"?", () -> klamm.partition("order", 0));
-    assertRefused("UNKNOWN_TOPIC_OR_PARTITION", "has no partition 9", () -> klamm.partition("orders", 9));
-    assertRefused("BROKER_ID_NOT_REGISTERED", "there are 1, 2, 3, 100", () -> klamm.broker(9).crash());
-    assertRefused("INVALID_TOPIC_EXCEPTION", "a b", () -> klamm.createTopic("a b", 1, 1));
-    assertRefused("METRIC_NOT_FOUND", "LeaderCount", () -> klamm.metric("LeadersCount"));
+  void errorsUseKafkaNames(Klamm klamm) {
+    assertRejected("UNKNOWN_TOPIC_OR_PARTITION", "did you mean \"orders\"?", () -> klamm.partition("order", 0));
+    assertRejected("UNKNOWN_TOPIC_OR_PARTITION", "has no partition 9", () -> klamm.partition("orders", 9));
+    assertRejected("BROKER_ID_NOT_REGISTERED", "the nodes are 1, 2, 3, 100", () -> klamm.broker(9).crash());
+    assertRejected("INVALID_TOPIC_EXCEPTION", "a b", () -> klamm.createTopic("a b", 1, 1));
+    assertRejected("METRIC_NOT_FOUND", "LeaderCount", () -> klamm.metric("LeadersCount"));
     assertEquals(1, klamm.metric("LeaderCount"));
     assertEquals(1, klamm.metric("LeaderCount", klamm.partition("orders", 0).leader()));
-    assertRefused("GROUP_ID_NOT_FOUND", "a/é?", () -> klamm.group("a/é?"));
-    assertRefused("INVALID_REQUEST", "a time has a unit", () -> klamm.clock().advance("10"));
+    assertRejected("GROUP_ID_NOT_FOUND", "a/é?", () -> klamm.group("a/é?"));
+    assertRejected("INVALID_REQUEST", "a number with a unit", () -> klamm.clock().advance("10"));
   }
 
   @Test
-  void stepsThatMakeNoSenseAreRefused(Klamm klamm, @TempDir Path folder) throws IOException {
-    assertRefused("INVALID_STEPS", "crush", () -> klamm.run("crush 1"));
-    assertRefused("INVALID_STEPS", "broker", () -> klamm.run(Steps.crash(1), Steps.crash(7)));
-    assertTrue(klamm.broker(1).isUp(), "nothing of them was carried out");
-    assertRefused("INVALID_STEPS", "chance", () -> klamm.on("Produce").chance(7).drop());
+  void invalidStepsAreRejected(Klamm klamm, @TempDir Path folder) throws IOException {
+    assertRejected("INVALID_STEPS", "crush", () -> klamm.run("crush 1"));
+    assertRejected("INVALID_STEPS", "broker", () -> klamm.run(Steps.crash(1), Steps.crash(7)));
+    assertTrue(klamm.broker(1).isUp(), "no step should have run");
+    assertRejected("INVALID_STEPS", "chance", () -> klamm.on("Produce").chance(7).drop());
     Path whole = folder.resolve("whole.kdl");
     Files.writeString(whole, "scenario \"X\" title=\"a whole one\"\ntopic t\ncrash 1\n");
-    assertRefused("INVALID_STEPS", "klamm scenario run " + whole, () -> klamm.scenario(whole));
+    assertRejected("INVALID_STEPS", "klamm scenario run " + whole, () -> klamm.scenario(whole));
   }
 
   @Test
-  void deadClustersSayThatTheyAreDead(Klamm klamm) {
+  void stoppedClusterReportsClusterDead(Klamm klamm) {
     klamm.stop();
-    assertRefused("CLUSTER_DEAD", "start another", klamm::snapshot);
+    assertRejected("CLUSTER_DEAD", "start a new cluster", klamm::snapshot);
   }
 
   @Test
-  void clustersThatCannotBeAreRefused(Klamm klamm) {
-    assertRefused("START_FAILED", "brokers", () -> Klamm.start(options -> options.brokers(0)));
+  void invalidOptionsFailStartup(Klamm klamm) {
+    assertRejected("START_FAILED", "brokers", () -> Klamm.start(options -> options.brokers(0)));
     int port = URI.create("tcp://" + klamm.broker(1).state().address()).getPort();
-    assertRefused("START_FAILED", "in use", () -> Klamm.start(options -> options.port(port)));
-    assertRefused("START_FAILED", "min.insync", () -> Klamm.start(options -> options.config("min.insync", "2")));
+    assertRejected("START_FAILED", "in use", () -> Klamm.start(options -> options.port(port)));
+    assertRejected("START_FAILED", "min.insync", () -> Klamm.start(options -> options.config("min.insync", "2")));
   }
 
   @Test
@@ -139,7 +139,7 @@ class FailuresTest {
     }
   }
 
-  /** Its tests have one cluster, and the second finds what the first left. */
+  /** The tests share a cluster, so the second sees the topic that the first created. */
   @KlammTest(brokers = 1, shared = true)
   @TestMethodOrder(MethodOrderer.MethodName.class)
   static class Together {
@@ -159,7 +159,7 @@ class FailuresTest {
     }
   }
 
-  /** It asks for a cluster that no test has yet. */
+  /** Requests a per-test cluster in the constructor, before any test has started. */
   @KlammTest
   static class TooEarly {
     TooEarly(Klamm klamm) {
@@ -185,10 +185,10 @@ class FailuresTest {
         .orElse(null);
   }
 
-  private static void assertRefused(String error, String message, Executable what) {
-    KlammException refusal = assertThrows(KlammException.class, what);
-    assertEquals(error, refusal.error(), refusal.getMessage());
-    assertContains(refusal, message);
+  private static void assertRejected(String error, String message, Executable what) {
+    KlammException rejection = assertThrows(KlammException.class, what);
+    assertEquals(error, rejection.error(), rejection.getMessage());
+    assertContains(rejection, message);
   }
 
   private static void assertContains(Throwable failure, String text) {

@@ -7,7 +7,7 @@ import klamm.Klamm;
 import klamm.KlammTest;
 import klamm.LogRecord;
 
-/** A test that must fail: {@code tests/it/packages/reports.rs} opens the page that it leaves. */
+/** A test that must fail: {@code tests/it/packages/reports.rs} opens its report. */
 class LostOrder {
   @KlammTest(topics = "orders:1:3")
   void theCake(Klamm klamm) {

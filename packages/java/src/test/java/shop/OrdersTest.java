@@ -29,7 +29,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What can go wrong for a service, with Kafka's own clients. */
+/** Tests a service under faults, with the Apache Kafka clients. */
 @KlammTest(topics = "orders:1:3", config = "group.initial.rebalance.delay.ms=0")
 class OrdersTest {
   @Test
@@ -53,7 +53,7 @@ class OrdersTest {
   }
 
   @Test
-  void lostAcknowledgementsMakeNoSecondOrder(Klamm klamm) {
+  void lostAcknowledgementDoesNotDuplicateOrder(Klamm klamm) {
     Fault lost = klamm.on("Produce").topic("orders").nth(1).dropAnswer();
     assertTrue(lost.armed());
     try (Shop shop = new Shop(klamm.bootstrapServers())) {
@@ -80,7 +80,7 @@ class OrdersTest {
   }
 
   @Test
-  void membersThatAreNotHeardLeaveTheirGroup(Klamm klamm) {
+  void memberIsRemovedAfterSessionTimeout(Klamm klamm) {
     try (Shop shop = new Shop(klamm.bootstrapServers());
         KafkaConsumer<String, String> billing = shop.billing()) {
       klamm.waitUntil(() -> !billing.poll(Duration.ofMillis(50)).isEmpty() || !billing.assignment().isEmpty());
@@ -98,7 +98,7 @@ class OrdersTest {
   }
 
   @Test
-  void wordsOfTheScenarioLanguageAreMethods(Klamm klamm) {
+  void typedStepsRun(Klamm klamm) {
     klamm.run(
         Steps.producer("p").acks("1"),
         Steps.produce("p", "a \"quoted\" tea", "2").to("orders-0").offset(0),
@@ -113,7 +113,7 @@ class OrdersTest {
   }
 
   @Test
-  void aClusterIsWhatItsOptionsSay(@TempDir Path folder) throws IOException {
+  void optionsConfigureCluster(@TempDir Path folder) throws IOException {
     Path record = folder.resolve("run.klamm");
     Path data = folder.resolve("data");
     try (Klamm klamm = Klamm.start(it -> it.brokers(1).advertise("localhost").record(record).dataDir(data))) {
@@ -124,7 +124,7 @@ class OrdersTest {
   }
 
   @Test
-  void everythingCanBeLookedAt(Klamm klamm, @TempDir Path folder) throws IOException {
+  void clusterStateCanBeInspected(Klamm klamm, @TempDir Path folder) throws IOException {
     assertEquals(2, klamm.createTopic("bills", 2, 1, Map.of("cleanup.policy", "compact")).partitions().size());
     assertEquals(List.of("bills", "orders"), klamm.topics().stream().map(Topic::name).toList());
     klamm.deleteTopic("bills");
@@ -138,12 +138,12 @@ class OrdersTest {
     assertEquals(List.of(), klamm.trace().topic("orders").kind("LeaderElected").after(elected.get(0)).events());
 
     klamm.clock().pause();
-    Duration stands = klamm.clock().elapsed();
-    assertEquals(stands, klamm.clock().elapsed());
+    Duration pausedAt = klamm.clock().elapsed();
+    assertEquals(pausedAt, klamm.clock().elapsed());
     Path steps = folder.resolve("steps.kdl");
     Files.writeString(steps, "advance 1h\nexpect {\n    broker 1 2 3 up=#true\n}\n");
     klamm.scenario(steps);
-    assertEquals(stands.plusHours(1), klamm.clock().elapsed());
+    assertEquals(pausedAt.plusHours(1), klamm.clock().elapsed());
     klamm.clock().resume();
     klamm.clock().scale(100);
   }

@@ -10,29 +10,29 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** A service that takes orders, as the tests know it. */
+/** The order service under test. */
 final class Shop implements AutoCloseable {
   private final KafkaProducer<String, String> producer;
   private final String bootstrapServers;
 
   Shop(String bootstrapServers) {
     this.bootstrapServers = bootstrapServers;
-    // An answer that does not come is given up soon: it is real time that a client waits.
+    // Use a short request timeout, because clients wait in real time.
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrapServers, "request.timeout.ms", 500, "delivery.timeout.ms", 20_000);
     producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
   }
 
-  /** Takes an order, and gives back its offset. */
+  /** Produces an order and returns its offset. */
   long order(String what) {
     try {
       return producer.send(new ProducerRecord<>("orders", 0, null, what)).get().offset();
     } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException("the order was not taken", e);
+      throw new IllegalStateException("failed to produce the order", e);
     }
   }
 
-  /** A consumer of orders in the group {@code billing}. */
+  /** Creates a consumer of orders in the group {@code billing}. */
   KafkaConsumer<String, String> billing() {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", bootstrapServers, "group.id", "billing", "auto.offset.reset", "earliest");

@@ -16,7 +16,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
 
-/** A Spring Boot application finds the cluster by its own properties, and speaks TLS and logs in. */
+/** Tests that a Spring Boot application is configured automatically, including TLS and SASL. */
 @SpringBootTest(properties = {"spring.kafka.consumer.auto-offset-reset=earliest", "orders.topic=orders"})
 @KlammTest(
     topics = "${orders.topic}:3:1",

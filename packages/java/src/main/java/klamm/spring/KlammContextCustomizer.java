@@ -12,24 +12,27 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.MergedContextConfiguration;
 
 /**
- * Starts a cluster for an application context, and sets its address. Contexts whose annotations say the same are one context.
+ * Starts a cluster for an application context and sets its address. Test classes with equal
+ * annotations share a context.
  *
- * @param test what the cluster is made of
+ * @param test the cluster's configuration
  */
 record KlammContextCustomizer(KlammTest test) implements ContextCustomizer {
-  /** What Spring Boot reads, and what tests with {@code @EmbeddedKafka} refer to in their own properties. */
+  /**
+   * The property that Spring Boot reads, and the one that {@code @EmbeddedKafka} tests refer to.
+   */
   private static final String[] PROPERTIES = {"spring.kafka.bootstrap-servers", "spring.embedded.kafka.brokers"};
 
   @Override
   public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration mergedConfig) {
     Klamm klamm = Klamm.start(KlammExtension.options(test, context.getEnvironment()::resolvePlaceholders));
     context.getBeanFactory().registerSingleton("klamm", klamm);
-    // Each test has asked for its faults at its end; the context asks for nothing.
+    // Each test has already checked for unfired faults, so the context only stops the cluster.
     ((DefaultSingletonBeanRegistry) context.getBeanFactory()).registerDisposableBean("klamm", klamm::stop);
     String address = klamm.bootstrapServers();
     Map<String, Object> properties = new HashMap<>(Map.of(PROPERTIES[0], address, PROPERTIES[1], address));
     if (!klamm.users().isEmpty()) {
-      // Spring's clients are the first user, unless they say otherwise themselves.
+      // Spring's clients authenticate as the first user unless they override these properties.
       Map<String, Object> config = klamm.clientConfig(klamm.users().get(0));
       config.remove("bootstrap.servers");
       config.forEach((name, value) -> properties.put("spring.kafka.properties." + name, value));

@@ -7,9 +7,9 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.TestContextAnnotationUtils;
 
-/** Tells Spring of test classes with {@link KlammTest}. It is named in {@code META-INF/spring.factories}. */
+/** Integrates {@link KlammTest} with Spring. Registered in {@code META-INF/spring.factories}. */
 public final class KlammContextCustomizerFactory implements ContextCustomizerFactory {
-  /** Spring makes it. */
+  /** Called by Spring. */
   public KlammContextCustomizerFactory() {}
 
   @Override

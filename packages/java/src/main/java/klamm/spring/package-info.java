@@ -1,2 +1,5 @@
-/** Gives the application contexts of Spring tests the cluster that {@link klamm.KlammTest} asks for. Spring finds it by itself. */
+/**
+ * Adds the cluster of {@link klamm.KlammTest} to the application context of Spring tests. Spring
+ * discovers it automatically.
+ */
 package klamm.spring;

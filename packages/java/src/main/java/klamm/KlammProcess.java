@@ -18,38 +18,38 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The process of a cluster. It ends when this one does, however that happens. */
-final class Served {
+/** The child process that runs a cluster. It exits when this process does, even if it is killed. */
+final class KlammProcess {
   private static final int START_SECONDS = 60;
   private static final int STOP_SECONDS = 5;
-  /** How much of what it says is kept. */
-  private static final int KEPT = 1 << 16;
+  /** The amount of stderr output that is retained. */
+  private static final int MAX_STDERR_CHARS = 1 << 16;
 
   private final Process process;
   private final boolean reports;
-  private final StringBuilder said = new StringBuilder();
-  private final Thread listener;
+  private final StringBuilder stderr = new StringBuilder();
+  private final Thread stderrReader;
   private final Json ready;
 
-  private Served(Process process, boolean reports) {
+  private KlammProcess(Process process, boolean reports) {
     this.process = process;
     this.reports = reports;
-    listener = new Thread(this::listen, "klamm-" + process.pid());
-    listener.setDaemon(true);
-    listener.start();
+    stderrReader = new Thread(this::readStderr, "klamm-" + process.pid());
+    stderrReader.setDaemon(true);
+    stderrReader.start();
     ready = firstLine();
   }
 
-  static Served start(List<String> arguments, Map<String, String> environment) {
+  static KlammProcess start(List<String> arguments, Map<String, String> environment) {
     String binary = Binary.find(environment).toString();
-    if (says(arguments, "--upstream=")) {
+    if (hasFlag(arguments, "--upstream=")) {
       return start(arguments, binary, "proxy");
     }
-    if (Report.isWanted(environment)) {
+    if (Report.isEnabled(environment)) {
       try {
         return start(arguments, binary, "serve", Report.ARGUMENT);
       } catch (KlammException e) {
-        // An older klamm does not know it.
+        // Older klamm binaries do not support the flag.
         if (!e.getMessage().contains("'" + Report.ARGUMENT + "'")) {
           throw e;
         }
@@ -58,40 +58,40 @@ final class Served {
     return start(arguments, binary, "serve");
   }
 
-  private static Served start(List<String> arguments, String... verb) {
+  private static KlammProcess start(List<String> arguments, String... verb) {
     List<String> command = new ArrayList<>(Arrays.asList(verb));
     command.addAll(List.of("--json", "--http=0", "--exit-with-parent"));
-    if (!says(arguments, "--port=")) {
+    if (!hasFlag(arguments, "--port=")) {
       command.add("--port=0");
     }
     command.addAll(arguments);
     try {
-      return new Served(new ProcessBuilder(command).start(), command.contains(Report.ARGUMENT));
+      return new KlammProcess(new ProcessBuilder(command).start(), command.contains(Report.ARGUMENT));
     } catch (IOException e) {
       throw new KlammException("START_FAILED", "cannot start " + command.get(0) + ": " + e.getMessage(), e);
     }
   }
 
-  private static boolean says(List<String> arguments, String name) {
+  private static boolean hasFlag(List<String> arguments, String name) {
     return arguments.stream().anyMatch(argument -> argument.startsWith(name));
   }
 
-  /** What it said when the cluster was up: its addresses. */
+  /** Returns the startup message, which contains the cluster's addresses. */
   Json ready() {
     return ready;
   }
 
-  /** Who can connect, where not everybody can. */
+  /** Returns the users that can connect to a secured cluster. */
   List<String> users() {
     return ready.get("users").list().stream().map(Json::text).toList();
   }
 
-  /** What a client sets to connect as a user, by Kafka's names. */
+  /** Returns a user's Kafka client properties. */
   Map<String, Object> clientConfig(String user) {
     String files = ready.get("client_files").get(user).text();
     if (files == null) {
       throw new KlammException(
-          "UNKNOWN_USER", "there is no user " + user + "; there are " + users() + ": options.user(name, password)");
+          "UNKNOWN_USER", "unknown user " + user + "; known users: " + users() + "; see options.user(name, password)");
     }
     Properties properties = new Properties();
     try (InputStream file = Files.newInputStream(Path.of(files + ".properties"))) {
@@ -104,20 +104,20 @@ final class Served {
     return config;
   }
 
-  /** Whether it keeps what a report shows. */
+  /** Returns whether the process records the data for a failure report. */
   boolean reports() {
     return reports;
   }
 
-  /** Why it does not answer, for a person. */
-  String trouble() {
+  /** Explains why the process does not respond. */
+  String diagnose() {
     if (process.isAlive()) {
-      return "the cluster (process " + process.pid() + ") does not answer";
+      return "the cluster (process " + process.pid() + ") does not respond";
     }
-    return "the cluster is not there any more: its process ended with exit code "
+    return "the cluster is no longer running: its process exited with code "
         + process.exitValue()
-        + "; start another. "
-        + words();
+        + "; start a new cluster. "
+        + stderrText();
   }
 
   void stop() {
@@ -133,7 +133,7 @@ final class Served {
   }
 
   private Json firstLine() {
-    // Whoever reads is woken by the end of the process at the latest.
+    // The reader unblocks at the latest when the process exits.
     CompletableFuture<String> line = CompletableFuture.supplyAsync(this::readLine);
     try {
       String text = line.get(START_SECONDS, TimeUnit.SECONDS);
@@ -141,17 +141,18 @@ final class Served {
         return Json.read(text);
       }
       process.waitFor();
-      throw new KlammException("START_FAILED", "klamm did not start: " + words());
+      throw new KlammException("START_FAILED", "klamm failed to start: " + stderrText());
     } catch (TimeoutException e) {
       process.destroyForcibly();
-      throw new KlammException("START_FAILED", "klamm was not up after " + START_SECONDS + " s: " + words(), e);
+      throw new KlammException(
+          "START_FAILED", "klamm did not start within " + START_SECONDS + " s: " + stderrText(), e);
     } catch (ExecutionException | IllegalArgumentException e) {
       process.destroyForcibly();
-      throw new KlammException("START_FAILED", "klamm did not say where it listens: " + e.getMessage(), e);
+      throw new KlammException("START_FAILED", "cannot read klamm's startup message: " + e.getMessage(), e);
     } catch (InterruptedException e) {
       process.destroyForcibly();
       Thread.currentThread().interrupt();
-      throw new KlammException("INTERRUPTED", "the test was interrupted while klamm started", e);
+      throw new KlammException("INTERRUPTED", "the test was interrupted while klamm was starting", e);
     }
   }
 
@@ -163,29 +164,29 @@ final class Served {
     }
   }
 
-  private void listen() {
+  private void readStderr() {
     try (BufferedReader errors = process.errorReader(StandardCharsets.UTF_8)) {
       for (String line = errors.readLine(); line != null; line = errors.readLine()) {
-        synchronized (said) {
-          said.append(line).append('\n');
-          said.delete(0, Math.max(0, said.length() - KEPT));
+        synchronized (stderr) {
+          stderr.append(line).append('\n');
+          stderr.delete(0, Math.max(0, stderr.length() - MAX_STDERR_CHARS));
         }
       }
     } catch (IOException e) {
-      // The stream is closed when the process is ended, and what was said until then is there.
+      // Stopping the process closes the stream. The output so far is already captured.
       return;
     }
   }
 
-  /** What it said on stderr, all of it where it has ended. */
-  private String words() {
+  /** Returns the captured stderr, which is complete if the process has exited. */
+  private String stderrText() {
     try {
-      listener.join(TimeUnit.SECONDS.toMillis(1));
+      stderrReader.join(TimeUnit.SECONDS.toMillis(1));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    synchronized (said) {
-      return said.toString().strip();
+    synchronized (stderr) {
+      return stderr.toString().strip();
     }
   }
 }

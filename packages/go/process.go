@@ -15,28 +15,29 @@ import (
 const (
 	startTimeout = 60 * time.Second
 	stopTimeout  = 5 * time.Second
-	// keptOutput is how much of what the process says is kept.
-	keptOutput = 1 << 16
+	// maxStderrBytes is the amount of stderr output that is retained.
+	maxStderrBytes = 1 << 16
 )
 
-// served is the process of a cluster. It ends when this one does, however that happens.
-type served struct {
+// klammProcess is the child process that runs a cluster. It exits when this process does, even if it is
+// killed.
+type klammProcess struct {
 	command *exec.Cmd
-	said    output
+	stderr  output
 	ended   chan struct{}
-	// reports is whether it keeps what a report shows.
+	// reports is true if the process records the data for a failure report.
 	reports bool
 	ready   struct {
 		Bootstrap string   `json:"bootstrap"`
 		HTTP      string   `json:"http"`
 		PID       int      `json:"pid"`
 		Users     []string `json:"users"`
-		// ClientFiles is, for each of them, what the names of the files begin with that its clients load.
+		// ClientFiles maps each user to the path prefix of its client configuration files.
 		ClientFiles map[string]string `json:"client_files"`
 	}
 }
 
-// output keeps the end of what is written to it.
+// output is a writer that retains only the last maxStderrBytes bytes.
 type output struct {
 	mutex sync.Mutex
 	text  []byte
@@ -46,7 +47,7 @@ func (o *output) Write(more []byte) (int, error) {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
 	o.text = append(o.text, more...)
-	o.text = o.text[max(0, len(o.text)-keptOutput):]
+	o.text = o.text[max(0, len(o.text)-maxStderrBytes):]
 	return len(more), nil
 }
 
@@ -56,37 +57,37 @@ func (o *output) String() string {
 	return strings.TrimSpace(string(o.text))
 }
 
-func serve(arguments []string) (*served, error) {
+func serve(arguments []string) (*klammProcess, error) {
 	path, err := binary()
 	if err != nil {
 		return nil, err
 	}
-	says := func(name string) bool {
+	hasFlag := func(name string) bool {
 		return slices.ContainsFunc(arguments, func(argument string) bool { return strings.HasPrefix(argument, name) })
 	}
-	if !says("--port=") {
+	if !hasFlag("--port=") {
 		arguments = append(arguments, "--port=0")
 	}
-	if says("--upstream=") {
+	if hasFlag("--upstream=") {
 		return start(path, append([]string{"proxy"}, arguments...))
 	}
-	if reportsAreWanted() {
-		process, err := start(path, append([]string{"serve", keepReport}, arguments...))
-		// An older klamm does not know it.
-		if err == nil || !strings.Contains(err.Error(), "'"+keepReport+"'") {
+	if reportsEnabled() {
+		process, err := start(path, append([]string{"serve", reportFlag}, arguments...))
+		// Older klamm binaries do not support the flag.
+		if err == nil || !strings.Contains(err.Error(), "'"+reportFlag+"'") {
 			return process, err
 		}
 	}
 	return start(path, append([]string{"serve"}, arguments...))
 }
 
-func start(path string, arguments []string) (*served, error) {
+func start(path string, arguments []string) (*klammProcess, error) {
 	failed := func(format string, values ...any) error {
 		return &Error{Name: "START_FAILED", Message: fmt.Sprintf(format, values...)}
 	}
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
-	process := &served{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, keepReport)}
-	process.command.Stderr = &process.said
+	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag)}
+	process.command.Stderr = &process.stderr
 	stdout, err := process.command.StdoutPipe()
 	if err != nil {
 		return nil, failed("cannot start %s: %v", path, err)
@@ -98,7 +99,7 @@ func start(path string, arguments []string) (*served, error) {
 	go func() {
 		text, _ := bufio.NewReader(stdout).ReadString('\n')
 		line <- text
-		// How it ended is in its ProcessState.
+		// The exit status is available in ProcessState.
 		_ = process.command.Wait()
 		close(process.ended)
 	}()
@@ -106,31 +107,31 @@ func start(path string, arguments []string) (*served, error) {
 	case text := <-line:
 		if text == "" {
 			<-process.ended
-			return nil, failed("klamm did not start: %s", &process.said)
+			return nil, failed("klamm failed to start: %s", &process.stderr)
 		}
 		if err := json.Unmarshal([]byte(text), &process.ready); err != nil {
 			process.stop()
-			return nil, failed("klamm did not say where it listens, but %q", text)
+			return nil, failed("expected klamm's startup message, but got %q", text)
 		}
 		return process, nil
 	case <-time.After(startTimeout):
 		process.stop()
-		return nil, failed("klamm was not up after %v: %s", startTimeout, &process.said)
+		return nil, failed("klamm did not start within %v: %s", startTimeout, &process.stderr)
 	}
 }
 
-// trouble is why it does not answer.
-func (s *served) trouble() string {
+// diagnose explains why the process does not respond.
+func (s *klammProcess) diagnose() string {
 	select {
 	case <-s.ended:
-		return fmt.Sprintf("the cluster is not there any more: its process ended with %v; start another. %s", s.command.ProcessState, &s.said)
+		return fmt.Sprintf("the cluster is no longer running: its process exited with %v; start a new cluster. %s", s.command.ProcessState, &s.stderr)
 	case <-time.After(time.Second):
-		return fmt.Sprintf("the cluster (process %d) does not answer", s.command.Process.Pid)
+		return fmt.Sprintf("the cluster (process %d) does not respond", s.command.Process.Pid)
 	}
 }
 
-func (s *served) stop() {
-	// Where it cannot be asked, or has ended already, the rest does the same.
+func (s *klammProcess) stop() {
+	// Ignore the error: the code below also handles a process that cannot be signaled or has already exited.
 	_ = s.command.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-s.ended:

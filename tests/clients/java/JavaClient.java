@@ -27,7 +27,10 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Apache's own client: idempotent producers, eager and cooperative groups, static members, and the admin client. */
+/**
+ * The Apache Kafka client: idempotent producers, eager and cooperative groups, static members, and
+ * the admin client.
+ */
 public final class JavaClient {
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
     private static final int PARTITIONS = 6;
@@ -77,7 +80,7 @@ public final class JavaClient {
         seekAndLookUp(first, all);
         staticMembers();
         describe(groups.get(0), all);
-        // Left behind for a test that looks at them.
+        // Keep the topics and groups if a test inspects them afterwards.
         if (System.getenv("KLAMM_CLIENT_KEEP") == null) clean(groups);
         return "records=" + (2 * records.total + 500) + " codecs=" + CODECS.size() + " version="
                 + org.apache.kafka.common.utils.internals.AppInfoParser.getVersion();
@@ -135,7 +138,10 @@ public final class JavaClient {
         }
     }
 
-    /** Three members, then four, then two, while the records flow. */
+    /**
+     * Grows the group from three members to four, then shrinks it to two, while records are
+     * consumed.
+     */
     private void dance(String group, Class<?> assignor, Records.Checker checker) throws Exception {
         Map<String, Object> more = Map.of("partition.assignment.strategy", assignor.getName());
         IntFunction<Member> make = i -> new Member("m" + i, checker, bootstrap, topic, group, more);
@@ -230,7 +236,10 @@ public final class JavaClient {
         }
     }
 
-    /** KIP-345: a static member that comes back keeps its partitions without a rebalance; an administrator removes it. */
+    /**
+     * KIP-345: a restarted static member keeps its partitions without a rebalance, and the admin
+     * client can remove it.
+     */
     private void staticMembers() throws Exception {
         String group = topic + "-static";
         Records.Checker checker = records.new Checker(0, records.total + 500);

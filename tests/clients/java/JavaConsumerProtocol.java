@@ -20,7 +20,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Apache's own consumer with group.protocol=consumer (KIP-848): both assignors, expressions, static members, migration. */
+/**
+ * The Apache Kafka consumer with group.protocol=consumer (KIP-848): both assignors, regex
+ * subscriptions, static members and migration.
+ */
 public final class JavaConsumerProtocol {
     private static final int PARTITIONS = 6;
     private static final Map<String, Object> NEW = Map.of("group.protocol", "consumer");
@@ -60,7 +63,10 @@ public final class JavaConsumerProtocol {
         }
     }
 
-    /** Three members, then four, then two, while the records flow: each record once. */
+    /**
+     * Grows the group from three members to four, then shrinks it to two. Each record must arrive
+     * once.
+     */
     private void dance(String assignor) throws Exception {
         String group = topic + "-" + assignor;
         Records.Checker checker = records.new Checker(0, records.total);
@@ -105,7 +111,9 @@ public final class JavaConsumerProtocol {
         if (assignor.equals("range")) get(admin.deleteConsumerGroups(List.of(group)).all());
     }
 
-    /** What kafka-consumer-groups says of a group of four, and a timeout of the group's own. */
+    /**
+     * Checks the output of kafka-consumer-groups for a group of four, and a group-level timeout.
+     */
     private void tool(String group) throws Exception {
         String[] whole = {"--bootstrap-server", bootstrap, "--describe", "--group", group};
         String state = groups(with(whole, "--state", "--verbose"));
@@ -140,7 +148,10 @@ public final class JavaConsumerProtocol {
         return result.text();
     }
 
-    /** An expression that the broker resolves, and resolves again when another topic matches. */
+    /**
+     * Checks that the broker resolves a regex subscription, and resolves it again when a new topic
+     * matches.
+     */
     private void expression() throws Exception {
         String group = topic + "-pattern";
         Records.Checker checker = records.new Checker(0, records.total);
@@ -153,7 +164,10 @@ public final class JavaConsumerProtocol {
         member.leave();
     }
 
-    /** A static member that comes back has its partitions; a second one of its name is refused. */
+    /**
+     * Checks that a restarted static member keeps its partitions, and that a duplicate instance ID
+     * is rejected.
+     */
     private void staticMembers() throws Exception {
         String group = topic + "-static";
         Records.Checker checker = records.new Checker(0, records.total);
@@ -181,7 +195,10 @@ public final class JavaConsumerProtocol {
         for (Member member : members) member.leave();
     }
 
-    /** A classic group takes a member of the new protocol in and becomes one of it, until that member is gone again. */
+    /**
+     * Checks that a classic group is upgraded when a consumer-protocol member joins, and downgraded
+     * when it leaves.
+     */
     private void migration() throws Exception {
         String group = topic + "-migration";
         Records.Checker checker = records.new Checker(0, records.total);
@@ -203,7 +220,7 @@ public final class JavaConsumerProtocol {
         Program.await("3+3 partitions again", () -> owns(members, 3, 3));
         check(describe(group).type() == GroupType.CLASSIC, "%s", describe(group));
         for (Member member : members) member.leave();
-        // Without members the other protocol just takes over.
+        // An empty group can switch protocols directly.
         Member alone = new Member("a", checker, bootstrap, topic, group, NEW);
         alone.start();
         Program.await("6 partitions", () -> owns(List.of(alone), PARTITIONS));

@@ -15,10 +15,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * A producer with acks=all and idempotence, while leaders crash under it: BOOTSTRAP TOPIC STOP-FILE.
+ * An idempotent acks=all producer that runs while leaders crash. Arguments: BOOTSTRAP TOPIC
+ * STOP-FILE.
  *
- * <p>It produces until the file exists, telling every so often how much has been acknowledged (`ACKED n`); then it reads
- * the whole topic and wants every record once, in order within its partition.
+ * <p>It produces until the stop file exists and periodically prints the acknowledged count
+ * (`ACKED n`). It then reads the whole topic and expects every record exactly once, in partition
+ * order.
  */
 public final class JavaFailover {
     private JavaFailover() { }

@@ -16,13 +16,13 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 
 /**
- * A consumer while things go wrong: BOOTSTRAP TOPIC ENDS-FILE READ-FILE assign|group.
+ * A consumer that runs during faults. Arguments: BOOTSTRAP TOPIC ENDS-FILE READ-FILE assign|group.
  *
- * <p>It reads the topic from its beginning without a reset policy, telling every so often how many records it has read
- * (`READ n`). If the log was truncated below it, it tells so (`TRUNCATED partition position offset epoch`) and goes where the logs
- * parted. Once the ends file exists, which holds each partition's end offset, it reads up to there, and writes down what it
- * read, in order: partition, offset, number. As a group it commits after each poll, and in the end its commits are those
- * ends.
+ * <p>It reads from the beginning without a reset policy and periodically prints its count
+ * (`READ n`). If it detects log truncation, it prints `TRUNCATED partition position offset epoch`
+ * and seeks to the divergence point. Once the ends file exists, it reads up to the end offsets in
+ * that file and writes the partition, offset and number of each record, in order. In group mode it
+ * commits after each poll, and its final commits must equal the end offsets.
  */
 public final class JavaFaults {
     private static final String GROUP = "watchers";
@@ -81,7 +81,7 @@ public final class JavaFaults {
         return "records=" + lines.size() + " commits=" + commits;
     }
 
-    /** Whether the consumer has come to every end that the file names. */
+    /** Returns whether the consumer has reached every end offset in the file. */
     private static boolean reached(KafkaConsumer<byte[], byte[]> consumer, String topic, Path ends) throws Exception {
         if (!Files.exists(ends) || consumer.assignment().isEmpty()) return false;
         List<String> offsets = Files.readAllLines(ends);
@@ -91,7 +91,7 @@ public final class JavaFaults {
         return true;
     }
 
-    /** Commits; 0 if it has to be tried again later. */
+    /** Commits offsets. Returns 0 if the commit must be retried later. */
     private static int commit(KafkaConsumer<byte[], byte[]> consumer) {
         try {
             consumer.commitSync(Duration.ofSeconds(15));

@@ -31,14 +31,17 @@ import org.apache.kafka.common.errors.TransactionAbortedException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Java clients whose history is checked: BOOTSTRAP TOPIC STOP-FILE ENDS-FILE HISTORY-FILE TRANSACTIONAL SEED.
+ * Java clients that record a history for anomaly checking. Arguments: BOOTSTRAP TOPIC STOP-FILE
+ * ENDS-FILE HISTORY-FILE TRANSACTIONAL SEED.
  *
- * <p>Two idempotent producers, and TRANSACTIONAL transactional ones, send values, each once, until the stop file exists. Meanwhile
- * one consumer reads uncommitted and one committed what they assign to themselves, and now and then go back; and two groups of
- * two, one of the classic and one of the consumer protocol (KIP-848), reading committed, commit. Everything that is sent, heard and polled is a line of the history file
- * (`klamm_tests::history`). What goes on is told every so often: `ACKED n`, `COMMITTED n` (transactions), `POLLED uncommitted
- * committed classic consumer`. When all producers have ended (`QUIET`), the ends file appears, which holds each partition's end
- * offset; every kind of reader goes on to there, and a last one reads everything from the beginning.
+ * <p>Two idempotent producers and TRANSACTIONAL transactional producers send unique values until
+ * the stop file exists. A read_uncommitted and a read_committed consumer use manual assignment and
+ * occasionally seek back. Two read_committed groups of two, one classic and one with the consumer
+ * protocol (KIP-848), commit offsets. Every send, result and poll is a line in the history file
+ * (`klamm_tests::history`). Progress is printed periodically: `ACKED n`, `COMMITTED n`
+ * (transactions) and `POLLED uncommitted committed classic consumer`. After all producers stop
+ * (`QUIET`), the ends file appears with each partition's end offset. Every kind of consumer reads
+ * up to those offsets, and a final consumer reads everything from the beginning.
  */
 public final class JavaHistory {
     private static final long PATIENCE_MS = 150_000;
@@ -136,7 +139,7 @@ public final class JavaHistory {
         return topic + "-" + partition;
     }
 
-    /** The history: one line a thing, in the order in which they happened to this program. */
+    /** The history file: one line per event, in the order this program observed them. */
     private static final class Book {
         private final BufferedWriter out;
 
@@ -144,7 +147,7 @@ public final class JavaHistory {
             out = Files.newBufferedWriter(path, StandardCharsets.US_ASCII);
         }
 
-        /** `more` are fields of JSON as they are. */
+        /** Writes an event. `more` holds additional fields as raw JSON. */
         synchronized void write(String who, String did, String more) {
             try {
                 out.write("{\"who\":\"" + who + "\",\"did\":\"" + did + "\"" + (more.isEmpty() ? "" : ",") + more + "}\n");
@@ -185,7 +188,7 @@ public final class JavaHistory {
         }
     }
 
-    /** A producer, and those that take its place when it can go on no more. */
+    /** A producer worker, which replaces its client after a fatal error. */
     private final class Producer extends Worker {
         private final boolean transactional;
         private final AtomicInteger underWay = new AtomicInteger();
@@ -217,7 +220,7 @@ public final class JavaHistory {
             }
         }
 
-        /** Another life begins. */
+        /** Starts a new incarnation of the producer. */
         private void open() {
             who = getName() + "." + ++life;
             Map<String, Object> config = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "client.id", who, "acks", "all",
@@ -245,7 +248,8 @@ public final class JavaHistory {
                     acked.incrementAndGet();
                     outcome = "\"ok\",\"offset\":" + metadata.offset();
                 } else {
-                    // What was never sent, since its transaction had come to nothing before, certainly is not there.
+                    // A record that was never sent, because its transaction had already failed, is
+                    // definitely not in the log.
                     boolean certain = error instanceof RecordTooLargeException || error instanceof TransactionAbortedException;
                     outcome = (certain ? "\"failed\"" : "\"unknown\"") + ",\"why\":\"" + error.getClass().getSimpleName() + "\"";
                 }
@@ -275,7 +279,8 @@ public final class JavaHistory {
                     }
                     end(transaction, commit);
                 } catch (KafkaException failure) {
-                    // A producer that can still abort has not committed; one that cannot says so again.
+                    // If the abort succeeds, the transaction was not committed. Otherwise the abort
+                    // throws again.
                     System.err.println(who + " aborts: " + failure);
                     end(transaction, false);
                 }
@@ -291,7 +296,7 @@ public final class JavaHistory {
             if (commit) committed.incrementAndGet();
         }
 
-        /** Calls what may be called again until it is answered for good. */
+        /** Retries a retriable call until it has a definite result. */
         private void insist(Runnable call) {
             long end = System.currentTimeMillis() + PATIENCE_MS;
             while (true) {
@@ -305,19 +310,23 @@ public final class JavaHistory {
         }
     }
 
-    /** A consumer, of the group or on its own; on its own it now and then goes back. */
+    /**
+     * A consumer, either in a group or standalone. A standalone consumer occasionally seeks back.
+     */
     private final class Consumer extends Worker implements ConsumerRebalanceListener {
         private final String isolation;
         private final boolean member;
         private final String group;
-        /** Whether it begins at the beginning, when all is over, and ends at the ends. */
+        /**
+         * Whether this is the final consumer, which reads from the beginning to the end offsets.
+         */
         boolean last;
         volatile int count;
-        /** The partitions in which it has come to the end, once that is known. */
+        /** The partitions whose end offset this consumer has reached. */
         final Set<Integer> reached = ConcurrentHashMap.newKeySet();
         private KafkaConsumer<byte[], byte[]> consumer;
 
-        /** `group` is null for one that assigns itself everything. */
+        /** `group` is null for a consumer that assigns itself all partitions. */
         Consumer(String name, String isolation, String group) {
             super(name);
             this.isolation = isolation;
@@ -341,7 +350,7 @@ public final class JavaHistory {
                 while (!(last ? reached.size() == partitions : done)) {
                     poll();
                     look();
-                    // Whoever comes next reads again from the last commit that arrived: at least once.
+                    // The next owner resumes from the last successful commit (at-least-once).
                     if (member && System.nanoTime() - committed > 100_000_000L) {
                         committed = System.nanoTime();
                         consumer.commitAsync();
@@ -380,7 +389,7 @@ public final class JavaHistory {
             count += records.count();
         }
 
-        /** Sees how far it has come, once it is known how far there is to go. */
+        /** Checks progress against the end offsets, once they are known. */
         private void look() {
             long[] to = ends;
             if (to == null) return;
@@ -389,7 +398,7 @@ public final class JavaHistory {
                     long position = consumer.position(partition, Duration.ofMillis(100));
                     if (position >= to[partition.partition()]) reached.add(partition.partition());
                 } catch (TimeoutException later) {
-                    // It is not known yet.
+                    // The position is not known yet.
                 }
             }
         }
@@ -408,7 +417,7 @@ public final class JavaHistory {
             book.write(getName(), "read-all", all.toString());
         }
 
-        /** Positions in these partitions begin anew. */
+        /** Records that the positions in these partitions were reset. */
         private void moved(Collection<TopicPartition> moved) {
             if (moved.isEmpty()) return;
             String[] names = moved.stream().map(partition -> "\"" + name(partition.partition()) + "\"").toArray(String[]::new);

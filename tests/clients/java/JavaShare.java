@@ -30,7 +30,10 @@ import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Apache's own share consumer (KIP-932): several members on one partition, every way of acknowledging, and members that keep what they got. */
+/**
+ * The Apache Kafka share consumer (KIP-932): several members on one partition, every
+ * acknowledgement type, and members that hold on to records.
+ */
 public final class JavaShare {
     private static final int RECORDS = 2_000;
 
@@ -72,7 +75,7 @@ public final class JavaShare {
         }
     }
 
-    /** A group reads everything and is deleted; the next one of its name reads everything again. */
+    /** Checks that a group recreated after deletion reads everything again. */
     private void implicit() throws Exception {
         String group = group("implicit");
         readAll(group);
@@ -81,7 +84,7 @@ public final class JavaShare {
         readAll(group);
     }
 
-    /** One member that takes every record for processed when it polls again: each record once. */
+    /** Checks that one member with implicit acknowledgement receives each record once. */
     private void readAll(String group) throws Exception {
         Map<Long, Integer> seen = new HashMap<>();
         try (KafkaShareConsumer<String, String> consumer = consumer(group, "implicit")) {
@@ -96,7 +99,10 @@ public final class JavaShare {
         check(seen.values().stream().allMatch(times -> times == 1), "records came twice");
     }
 
-    /** Three members accept most records, release every tenth once and reject every seventh; one leaves with what it holds. */
+    /**
+     * Three members accept most records, release every tenth once and reject every seventh. Another
+     * leaves with acquired records.
+     */
     private void explicit() throws Exception {
         String group = group("explicit");
         // Each member holds its first records until every member has some.
@@ -120,7 +126,7 @@ public final class JavaShare {
                     while (accepted.size() + rejected.size() < RECORDS && System.currentTimeMillis() < end) {
                         ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(200));
                         if (first && !records.isEmpty()) {
-                            // No member goes on before each of them has a part of the partition.
+                            // Wait until every member has acquired part of the partition.
                             first = false;
                             all.countDown();
                             check(all.await(Program.WAIT_MS, TimeUnit.MILLISECONDS), "%s members got no records", all.getCount());
@@ -159,7 +165,10 @@ public final class JavaShare {
         Program.await("an empty group", () -> describe(group).groupState() == GroupState.EMPTY);
     }
 
-    /** What a member holds for too long is given to another one, and is no longer the first one's to accept. */
+    /**
+     * Checks that records whose lock expires go to another member, and that the first can no longer
+     * accept them.
+     */
     private void expired() throws Exception {
         String group = group("expired");
         set(group, "share.record.lock.duration.ms", "1000");
@@ -179,14 +188,15 @@ public final class JavaShare {
                 }
                 return came;
             });
-            // Nothing is committed yet: late acknowledgements of what is done with are passed over in silence.
+            // Nothing is committed yet, because late acknowledgements of completed records are
+            // silently ignored.
             for (ConsumerRecord<String, String> record : held) holder.acknowledge(record, AcknowledgeType.ACCEPT);
             var errors = holder.commitSync().values();
             check(errors.stream().anyMatch(error -> error.orElse(null) instanceof InvalidRecordStateException), "late acknowledgements: %s", errors);
         }
     }
 
-    /** What a member says that it still works on stays its own for as long as it says so, and counts as one delivery. */
+    /** Checks that renewed records stay acquired and count as one delivery. */
     private void renewed() throws Exception {
         int lock = 3_000;
         String group = group("renewed");
@@ -205,7 +215,8 @@ public final class JavaShare {
             while (System.currentTimeMillis() < end) {
                 now.values().forEach(record -> holder.acknowledge(record, AcknowledgeType.RENEW));
                 now.clear();
-                // What was renewed is handed out again, and nothing else before that. Renewals wait for the fetch that is on its way.
+                // Renewed records are returned again before any others. Renewals wait for the
+                // in-flight fetch.
                 Program.await("what was renewed", () -> {
                     holder.poll(Duration.ofMillis(100)).forEach(record -> now.put(record.offset(), record));
                     return !now.isEmpty();
@@ -227,7 +238,7 @@ public final class JavaShare {
         }
     }
 
-    /** A member that wants no more than a few records at a time gets no more, though the log's batches hold many. */
+    /** Checks that a member's record limit is enforced even if the log's batches are larger. */
     private void limited() {
         int most = 7;
         String group = group("limited");
@@ -250,7 +261,10 @@ public final class JavaShare {
         check(seen.values().stream().allMatch(times -> times == 1), "records came twice");
     }
 
-    /** A group that reads committed gets nothing of what was aborted, and nothing from an open transaction on until that ends. */
+    /**
+     * Checks that a read_committed group skips aborted records and stops at an open transaction
+     * until it ends.
+     */
     private void committed() throws Exception {
         String log = topic + "-transactions";
         get(admin.createTopics(List.of(new NewTopic(log, 1, (short) 3))).all());
@@ -281,7 +295,10 @@ public final class JavaShare {
         check(seen.values().stream().allMatch(times -> times == 1), "records came twice");
     }
 
-    /** What was rejected or delivered too often is told of in the group's dead-letter queue (KIP-1191), once, with a copy. */
+    /**
+     * Checks that records that are rejected or exceed the delivery limit are copied once to the
+     * dead-letter queue (KIP-1191).
+     */
     private void deadLetters() throws Exception {
         String group = group("dead"), queue = "dlq." + topic;
         Map<String, String> enabled = Map.of("errors.deadletterqueue.group.enable", "true");
@@ -346,7 +363,7 @@ public final class JavaShare {
         return producer;
     }
 
-    /** Begins a transaction with records that have reached the log, whatever becomes of it. */
+    /** Starts a transaction and waits until its records are in the log. */
     private static Set<String> write(KafkaProducer<String, String> producer, String log, String name) throws Exception {
         producer.beginTransaction();
         Set<String> values = new HashSet<>();
@@ -357,7 +374,7 @@ public final class JavaShare {
         return values;
     }
 
-    /** Kafka's own share consumer on the command line, and the tool that looks at its group. */
+    /** Tests kafka-console-share-consumer and kafka-share-groups. */
     private void tools() throws Exception {
         String group = group("tools");
         String read = tool(org.apache.kafka.tools.consumer.ConsoleShareConsumer::main, "--topic", topic, "--group", group,
@@ -367,7 +384,8 @@ public final class JavaShare {
         Program.await("an empty group", () -> describe(group).groupState() == GroupState.EMPTY);
         String state = share("--describe", "--state", "--group", group);
         check(state.contains("Empty"), "its state: %s", state);
-        // What is kept is the start with which the last change was written: not yet the end.
+        // The persisted start offset is the one written with the last change, so it is not yet the
+        // end offset.
         String offsets = share("--describe", "--offsets", "--group", group);
         check(offsets.lines().anyMatch(line -> line.matches(".*" + topic + " +0 .*[1-9].*")), "its offsets: %s", offsets);
         try (KafkaShareConsumer<String, String> consumer = consumer(group, "implicit")) {
@@ -402,7 +420,7 @@ public final class JavaShare {
         return result.text();
     }
 
-    /** A group that begins with the first record. */
+    /** Configures a group that starts at the earliest offset. */
     private String group(String name) {
         String group = topic + "-" + name;
         set(group, "share.auto.offset.reset", "earliest");

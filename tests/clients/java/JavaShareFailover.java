@@ -25,15 +25,17 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Share consumers, while the brokers crash that lead what they read and keep where they are: BOOTSTRAP TOPIC STOP-FILE.
+ * Share consumers that run while partition leaders and share coordinators crash. Arguments:
+ * BOOTSTRAP TOPIC STOP-FILE.
  *
- * <p>A producer goes on until the file exists. Two members accept what they get, and release every tenth record when it comes for the
- * first time, telling every so often how many were accepted (`ACKED n`). In the end every record came to somebody, none was accepted
- * twice, and what was released came again with a higher delivery count. Only acknowledgements that were answered without an error count:
- * the others may have been written down or not.
+ * <p>A producer runs until the stop file exists. Two members accept records, but release every
+ * tenth on its first delivery, and periodically print the accepted count (`ACKED n`). Every record
+ * must be delivered, none may be accepted twice, and released records must be redelivered with a
+ * higher delivery count. Only acknowledgements that succeeded count, because the others may or may
+ * not have been persisted.
  */
 public final class JavaShareFailover {
-    /** So many records may be on their way. */
+    /** The maximum number of outstanding records. */
     private static final int AHEAD = 500;
 
     private final String bootstrap;
@@ -42,7 +44,9 @@ public final class JavaShareFailover {
     private final Set<String> produced = ConcurrentHashMap.newKeySet();
     private final Set<String> came = ConcurrentHashMap.newKeySet();
     private final Set<String> accepted = ConcurrentHashMap.newKeySet();
-    /** Of the records that were released and did not come again yet, whether that was answered. */
+    /**
+     * For each released record that has not been redelivered, whether the release was confirmed.
+     */
     private final Map<String, Boolean> released = new ConcurrentHashMap<>();
     private final AtomicReference<Throwable> failed = new AtomicReference<>();
     private volatile boolean done;
@@ -110,14 +114,15 @@ public final class JavaShareFailover {
             KafkaShareConsumer<String, String> consumer = new KafkaShareConsumer<>(config);
             consumer.subscribe(List.of(topic));
             while (!done) round(consumer);
-            // By itself it takes half a minute, for it cannot end a session that has not begun anew with a broker that was restarted.
+            // The default close takes 30 seconds, because it cannot close a session that was not
+            // re-established after a broker restart.
             consumer.close(Duration.ofSeconds(1));
         } catch (Throwable error) {
             failed.compareAndSet(null, error);
         }
     }
 
-    /** Polls, says of each record what becomes of it, and believes that only when it was answered. */
+    /** Polls and acknowledges each record. An acknowledgement counts only once it is confirmed. */
     private void round(KafkaShareConsumer<String, String> consumer) {
         List<ConsumerRecord<String, String>> accept = new ArrayList<>();
         List<ConsumerRecord<String, String>> release = new ArrayList<>();
@@ -130,7 +135,8 @@ public final class JavaShareFailover {
             boolean again = deliveries == 1 && record.offset() % 10 == 0;
             consumer.acknowledge(record, again ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT);
             (again ? release : accept).add(record);
-            // Before it is sent: another member may get the record before this one hears that it was let go.
+            // Record this before sending: another member may receive the record before the release
+            // is confirmed.
             if (again) released.put(name(record), false);
         }
         Map<TopicIdPartition, Optional<KafkaException>> answers = consumer.commitSync();

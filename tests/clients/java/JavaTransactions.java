@@ -22,13 +22,15 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Consume, transform and produce in transactions (KIP-447, KIP-890), while brokers crash: BOOTSTRAP TOPIC STOP-FILE.
+ * Transactional consume-transform-produce (KIP-447, KIP-890), while brokers crash. Arguments:
+ * BOOTSTRAP TOPIC STOP-FILE.
  *
- * <p>A feeder numbers records into the topic until the file exists. Two workers, members of one group and each with a
- * transactional id of its own, copy them to TOPIC-copy; a batch's copies and its offsets are one transaction. Every so many a
- * worker aborts one of its own accord, with its copies in the log, and copies the batch again. A reader of committed records
- * tells every so often how many copies it has seen (`ACKED n`). In the end it has seen every number once, in order within its
- * partition, and nothing of what was aborted; and a producer whose transactional id another one takes over is fenced.
+ * <p>A feeder produces numbered records until the stop file exists. Two workers in one group, each
+ * with its own transactional ID, copy them to TOPIC-copy, with each batch and its offsets in one
+ * transaction. A worker periodically aborts a transaction whose records are already in the log, and
+ * copies the batch again. A read_committed consumer periodically prints its count (`ACKED n`). It
+ * must see every number exactly once, in partition order, and no aborted record. Finally, a
+ * producer whose transactional ID is taken over must be fenced.
  */
 public final class JavaTransactions {
     private static final String GROUP = "copiers";
@@ -95,7 +97,7 @@ public final class JavaTransactions {
         return config;
     }
 
-    /** A producer in a transaction of nobody's. */
+    /** Creates a transactional producer with no open transaction. */
     private static KafkaProducer<byte[], byte[]> transactional(String bootstrap, String id) {
         KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(producer(bootstrap,
                 Map.of("transactional.id", id, "transaction.timeout.ms", 30_000, "delivery.timeout.ms", 20_000, "max.block.ms", 20_000)));
@@ -103,7 +105,7 @@ public final class JavaTransactions {
         return producer;
     }
 
-    /** Does it again for as long as the client says that it may be done again. */
+    /** Retries a step for as long as its error is retriable. */
     private static void insist(Runnable step) {
         long end = System.currentTimeMillis() + 60_000;
         while (true) {
@@ -133,9 +135,9 @@ public final class JavaTransactions {
                 try {
                     copy(producer, batch, copy);
                     if (deliberate) {
-                        // Else the client would drop what it has not sent yet.
+                        // Flush first, or the abort would drop the unsent records.
                         producer.flush();
-                        // With the offsets in the transaction, and without.
+                        // Alternate between aborting with and without offsets in the transaction.
                         if (DELIBERATELY.getAndIncrement() % 2 == 0) sendOffsets(consumer, producer, batch);
                         insist(producer::abortTransaction);
                     } else {
@@ -177,7 +179,7 @@ public final class JavaTransactions {
         insist(() -> producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata()));
     }
 
-    /** Goes back to what is committed: what was read since is to be read again. */
+    /** Seeks back to the committed offsets, so that uncommitted records are read again. */
     private static void rewind(KafkaConsumer<byte[], byte[]> consumer) {
         Map<TopicPartition, OffsetAndMetadata> committed = consumer.committed(consumer.assignment());
         committed.forEach((partition, offset) -> {
@@ -186,7 +188,7 @@ public final class JavaTransactions {
         });
     }
 
-    /** Sees what is committed, in order and once. */
+    /** Checks that committed records arrive in order and exactly once. */
     private static void read(String bootstrap, String copy, int partitions) {
         Map<String, Object> config = new HashMap<>(Member.config(bootstrap));
         config.put("isolation.level", "read_committed");
@@ -211,7 +213,7 @@ public final class JavaTransactions {
         }
     }
 
-    /** A producer that another one of the same id has replaced can do nothing any more. */
+    /** Checks that a producer is fenced by another with the same transactional ID. */
     private static void zombie(String bootstrap, String copy) throws Exception {
         KafkaProducer<byte[], byte[]> old = transactional(bootstrap, "zombie");
         old.beginTransaction();

@@ -46,7 +46,7 @@ public final class KafkaTools {
         });
     }
 
-    /** Runs a tool as its script does and gives back what it printed. */
+    /** Runs a tool like its shell script does, and returns its output. */
     private String tool(Tool.Main main, String... arguments) throws Exception {
         List<String> all = new ArrayList<>(List.of("--bootstrap-server", bootstrap));
         all.addAll(Arrays.asList(arguments));
@@ -102,8 +102,9 @@ public final class KafkaTools {
     };
 
     /**
-     * The lines of console consumers, checked: every record once; at the end, in order within its key and no gap in a
-     * partition. (Lines of several processes come through several pipes, so not in the order they were consumed.)
+     * Checks the output of console consumers: every record once and, at the end, in key order
+     * without offset gaps. Lines arrive through several pipes, so they are not in consumption
+     * order.
      */
     private static final class Checker {
         final Set<Integer> seen = new HashSet<>();
@@ -142,7 +143,7 @@ public final class KafkaTools {
         }
     }
 
-    /** A console consumer in a process of its own. */
+    /** A console consumer in a child process. */
     private final class Member extends Thread {
         final Process process;
         final Checker checker;
@@ -177,7 +178,8 @@ public final class KafkaTools {
         }
 
         void leave() throws Exception {
-            // Not Process.destroy: that closes our end of its output too, with records still in it.
+            // Process.destroy would also close our end of the output pipe, with records still in
+            // it.
             process.toHandle().destroy();
             join(Program.WAIT_MS);
             check(!isAlive() && error == null, "%s: %s", getName(), error);
@@ -299,7 +301,7 @@ public final class KafkaTools {
         Program.await("a seventh partition", () -> contains(() -> topics("--describe", "--topic", topic), "PartitionCount: 7"));
     }
 
-    /** The performance tests agree with each other about how many records there are. */
+    /** Checks that the performance tools agree on the record count. */
     private void perf() throws Exception {
         String other = topic + "-perf";
         topics("--create", "--topic", other, "--partitions", "3", "--replication-factor", "3");

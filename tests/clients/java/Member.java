@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** A group member in its own thread; commits what it has processed before it gives a partition up. */
+/** A group member in its own thread. It commits processed offsets before a partition is revoked. */
 final class Member extends Thread implements ConsumerRebalanceListener {
     volatile Throwable error;
     final Set<TopicPartition> mine = ConcurrentHashMap.newKeySet();
@@ -41,7 +41,7 @@ final class Member extends Thread implements ConsumerRebalanceListener {
         }
     }
 
-    /** Subscribes to an expression that the broker resolves, instead of to the topic. */
+    /** Subscribes to a broker-side regex instead of the topic. */
     Member pattern(SubscriptionPattern pattern) {
         this.pattern = pattern;
         return this;
@@ -76,7 +76,10 @@ final class Member extends Thread implements ConsumerRebalanceListener {
         }
     }
 
-    /** Commits before leaving. In the middle of a rebalance the client refuses to: the rebalance comes first. */
+    /**
+     * Commits before leaving. The client rejects commits during a rebalance, so the rebalance must
+     * finish first.
+     */
     private void commitLast() {
         while (true) {
             try {
@@ -101,7 +104,8 @@ final class Member extends Thread implements ConsumerRebalanceListener {
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
-        // Closing while another member's departure has begun a rebalance: everything is committed, nothing is lost.
+        // The member is closing during a rebalance caused by another's departure. Everything is
+        // committed, so nothing is lost.
         if (leaving && positions.isEmpty()) return;
         error = new IllegalStateException(getName() + " lost " + partitions);
     }

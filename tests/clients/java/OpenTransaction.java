@@ -23,13 +23,14 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Leaves a transaction open, for tools to look at: `--bootstrap-server BROKER ID TOPIC` writes one record to partition 0 with
- * a producer that stays; with a PRODUCER-ID behind, as a batch that was late does it whose transaction is over: to the leader, of
- * which BROKER is the address, and with no coordinator knowing of it.
+ * Leaves a transaction open for tools to inspect. `--bootstrap-server BROKER ID TOPIC` writes one
+ * record to partition 0 and keeps the producer open. With an additional PRODUCER-ID, it simulates a
+ * late batch of a finished transaction: the batch goes directly to the leader at BROKER, without
+ * the coordinator's knowledge.
  */
 public final class OpenTransaction {
     private static final short BEFORE_TOPIC_IDS = 11;
-    /** Nobody may close them: that aborts what is open. */
+    /** These producers must stay open, because closing one aborts its transaction. */
     private static final List<KafkaProducer<String, String>> OPEN = new ArrayList<>();
 
     private OpenTransaction() {}

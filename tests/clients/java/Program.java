@@ -9,7 +9,7 @@ import java.util.Properties;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** What the Java programs share: the deadline, the waiting, and the one line at the end. */
+/** Shared helpers of the Java programs: the deadline, polling and the result line. */
 final class Program {
     interface Body {
         String run(String bootstrap, String unique) throws Exception;
@@ -46,8 +46,8 @@ final class Program {
     }
 
     /**
-     * A client's configuration: {@code own}, and how to reach the cluster. For a secured one that is what
-     * {@code klamm serve --secure} has written.
+     * Returns {@code own} plus the connection settings. For a secured cluster, those are read from
+     * the files of {@code klamm serve --secure}.
      */
     static Map<String, Object> config(String bootstrap, Map<String, Object> own) {
         Map<String, Object> config = new HashMap<>();

@@ -10,7 +10,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
-/** Record number n, and the checker of what comes back. The same records in every language: see ../README.md. */
+/**
+ * Generates the test records and verifies consumed ones. The records are the same in every
+ * language: see ../README.md.
+ */
 final class Records {
     static final int PER_CODEC = 20_000;
 
@@ -63,7 +66,10 @@ final class Records {
         if (!condition) throw new IllegalStateException(String.format(message, arguments));
     }
 
-    /** Every record once, byte for byte, in order within its key and without a gap within its partition. */
+    /**
+     * Checks that every record arrives exactly once, byte for byte, in key order and without offset
+     * gaps.
+     */
     final class Checker {
         final int first;
         final int expected;
@@ -109,7 +115,7 @@ final class Records {
             return where.get(partition).get(offset);
         }
 
-        /** The first offset of a partition whose record is n or later. */
+        /** Returns the first offset in a partition whose record number is at least n. */
         synchronized long offsetAt(int partition, int n) {
             return where.get(partition).entrySet().stream()
                     .filter(entry -> entry.getValue() >= n).mapToLong(Map.Entry::getKey).min().orElse(-1);

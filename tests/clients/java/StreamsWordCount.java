@@ -34,13 +34,15 @@ import org.apache.kafka.streams.kstream.Produced;
 import org.apache.kafka.streams.state.Stores;
 
 /**
- * Kafka Streams counting words while brokers, and its own threads, crash: BOOTSTRAP LINES-TOPIC COUNTS-TOPIC STOP-FILE STATE-FOLDER GUARANTEE PROTOCOL.
+ * A Kafka Streams word count that runs while brokers and stream threads crash. Arguments: BOOTSTRAP
+ * LINES-TOPIC COUNTS-TOPIC STOP-FILE STATE-FOLDER GUARANTEE PROTOCOL.
  *
- * <p>Two instances of one application read lines, split them, repartition by word, count in a store with a changelog and a
- * standby, and write every new count; two threads fail in the middle of its work, and others take their place. A producer feeds lines until the stop file exists. It tells every so often the sum of
- * the last counts (`COUNTED n`) and the largest number of words that it may be (`SENT n`). With exactly_once_v2, a
- * read_committed reader sees each word counted 1, 2, 3 and so on up to exactly what was sent; with at_least_once, up to that
- * or more.
+ * <p>Two instances split lines, repartition by word, count in a store with a changelog and a
+ * standby, and emit every update. Two threads fail during processing and are replaced. A producer
+ * sends lines until the stop file exists. The program periodically prints the sum of the latest
+ * counts (`COUNTED n`) and its upper bound (`SENT n`). With exactly_once_v2, a read_committed
+ * consumer must see each word counted 1, 2, 3 and so on, up to exactly the number sent. With
+ * at_least_once, the count may be higher.
  */
 public final class StreamsWordCount {
     private static final String APPLICATION = "word-count";
@@ -96,7 +98,7 @@ public final class StreamsWordCount {
                 read(reader);
                 return sent.entrySet().stream().allMatch(entry -> counted.getOrDefault(entry.getKey(), 0L) >= entry.getValue());
             });
-            // Had anything been counted twice, it would come now.
+            // Wait for any duplicate counts to arrive.
             long quiet = System.nanoTime() + 500_000_000;
             while (System.nanoTime() < quiet) read(reader);
         }
@@ -124,7 +126,7 @@ public final class StreamsWordCount {
         config.putAll(Program.config(bootstrap, Map.of("application.id", APPLICATION, "processing.guarantee", guarantee,
                 "replication.factor", 3, "num.standby.replicas", 1, "num.stream.threads", 1, "commit.interval.ms", 200,
                 "state.dir", state.toString(), "repartition.purge.interval.ms", 1000)));
-        // Groups of the streams protocol have their standbys and their timeouts from the brokers.
+        // With the streams protocol, the brokers configure standbys and timeouts.
         config.put("group.protocol", protocol);
         config.putAll(Map.of("consumer.auto.offset.reset", "earliest", "consumer.session.timeout.ms", 6_000,
                 "consumer.heartbeat.interval.ms", 300, "request.timeout.ms", 5_000, "reconnect.backoff.max.ms", 500,
@@ -139,7 +141,10 @@ public final class StreamsWordCount {
         return streams;
     }
 
-    /** Fails twice; the line is processed again, by another thread, and what was made of those before it may have been aborted. */
+    /**
+     * Throws twice in total. Another thread reprocesses the line, and the output of earlier lines
+     * may be aborted.
+     */
     private void fail() {
         int n = processed.incrementAndGet();
         if (n == 150 || n == 1500) throw new IllegalStateException("the thread had a bad day");
@@ -175,7 +180,10 @@ public final class StreamsWordCount {
         System.out.println("COUNTED " + sum());
     }
 
-    /** Kafka Streams made them with the configuration that it needs, and deletes what it has repartitioned. */
+    /**
+     * Checks that Kafka Streams created its internal topics with the right configs, and purges
+     * repartitioned records.
+     */
     private void checkInternalTopics() throws Exception {
         try (Admin admin = Admin.create(Program.config(bootstrap, Map.of()))) {
             Set<String> names = admin.listTopics().names().get();

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.utils.internals.Exit;
 
-/** Runs one of Kafka's command-line tools in this process, as its script runs it in a process of its own. */
+/** Runs a Kafka command-line tool in this process, emulating its shell script. */
 final class Tool {
     interface Main {
         void main(String[] arguments) throws Exception;
     }
 
-    /** How a tool ended, 0 for well, and what it printed. */
+    /** A tool's exit code and output. */
     record Result(int code, String text) {}
 
-    /** What Kafka's tools do instead of returning. */
+    /** Thrown when a tool tries to exit the process. */
     private static final class Exited extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -25,12 +25,12 @@ final class Tool {
 
     private Tool() {}
 
-    /** Runs a tool; with `errors` what it prints to stderr is part of what it printed. */
+    /** Runs a tool. If `errors` is true, the output includes stderr. */
     static Result run(Main main, boolean errors, String... arguments) throws Exception {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream to = new PrintStream(printed, true, StandardCharsets.UTF_8);
-        // A tool may catch what its own exit throws, print it and exit once more: its script would see the first exit, and
-        // what was printed before.
+        // A tool may catch the exception from its own exit, print it and exit again. Its script
+        // would see only the first exit and the output before it.
         int[] first = {-1};
         String[] before = {""};
         Exit.Procedure stop = (code, message) -> {
@@ -42,7 +42,7 @@ final class Tool {
         };
         Exit.setExitProcedure(stop);
         Exit.setHaltProcedure(stop);
-        // What a tool does when its process ends, flushing its producer for one, it does before the next one begins.
+        // Run a tool's shutdown hooks, such as flushing its producer, before the next tool starts.
         List<Runnable> hooks = new ArrayList<>();
         Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
         PrintStream out = System.out;
@@ -52,7 +52,7 @@ final class Tool {
         try {
             main.main(arguments);
         } catch (Exited exited) {
-            // Its code is in `first`.
+            // The exit code is in `first`.
         } finally {
             if (first[0] != -1) printed.reset();
             hooks.forEach(Runnable::run);

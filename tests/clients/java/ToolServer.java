@@ -6,8 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Runs Kafka's command-line tools one after another, so that many invocations cost one start of Java. A line from stdin is
- * a class and its arguments, with tabs between; the answer is a line of exit code and length in bytes, then what was printed.
+ * Runs Kafka command-line tools sequentially in one JVM, to save startup time. Each stdin line is a
+ * class name and its arguments, separated by tabs. The response is a line with the exit code and
+ * output length in bytes, followed by the output.
  */
 public final class ToolServer {
     private ToolServer() {}
@@ -38,7 +39,7 @@ public final class ToolServer {
                 }
             }, true, arguments);
         } catch (Exception error) {
-            // As when an exception leaves a process's main.
+            // Behave like an uncaught exception in main.
             return new Tool.Result(1, error + "\n");
         }
     }

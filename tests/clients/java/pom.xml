@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
   Apache Kafka as klamm's tests use it: the Java client, the command-line tools, and the broker itself. Nothing is
-  packaged here; the runner asks Maven for the class path and compiles the program beside this file (see ../README.md).
+  packaged here; the runner gets the class path from Maven and compiles the programs in this directory (see ../README.md).
   4.4.0 is the newest release whose broker, tools and clients are all on Maven Central.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"

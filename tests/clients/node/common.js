@@ -1,5 +1,5 @@
-// What the Node programs share: the records (the same in every language, see ../README.md), the checker, the
-// choreography of a group, and the deadline.
+// Shared helpers of the Node.js programs: the test records (the same in every language, see
+// ../README.md), the checker, the group rebalance test and the deadline.
 
 import { readFileSync } from 'node:fs'
 import zlib from 'node:zlib'
@@ -16,7 +16,9 @@ export function check (condition, message) {
   if (!condition) throw new Error(typeof message === 'function' ? message() : message)
 }
 
-/** What `klamm serve --secure` has written for KafkaJS; nothing for an open cluster. */
+/**
+ * Returns the KafkaJS settings written by `klamm serve --secure`, or none for an unsecured cluster.
+ */
 export function settings () {
   const files = process.env.KLAMM_CLIENT_SETTINGS
   return files ? JSON.parse(readFileSync(`${files}-kafkajs.json`, 'utf8')) : {}
@@ -32,7 +34,7 @@ export async function waitFor (what, condition) {
   }
 }
 
-/** Record number n, as key, value, headers and timestamp. */
+/** Generates the key, value, headers and timestamp of record number n. */
 export class Records {
   constructor (codecs) {
     this.codecs = codecs
@@ -62,7 +64,10 @@ export class Records {
   }
 }
 
-/** Every record once, byte for byte, in order within its key and without a gap within its partition. */
+/**
+ * Checks that every record arrives exactly once, byte for byte, in key order and without offset
+ * gaps.
+ */
 export class Checker {
   constructor (records, first = 0, last = records.total) {
     this.records = records
@@ -108,7 +113,7 @@ export class Checker {
     return this.where.get(partition).get(offset)
   }
 
-  /** The first offset of a partition whose record is n or later. */
+  /** Returns the first offset in a partition whose record number is at least n. */
   offsetAt (partition, n) {
     let first = Infinity
     for (const [offset, m] of this.where.get(partition)) if (m >= n && offset < first) first = offset
@@ -120,7 +125,7 @@ export function number (headers) {
   return Number(headers.find(([name]) => name === 'seq')[1].toString())
 }
 
-/** A group of three that grows to four and shrinks to two while the records flow. */
+/** Grows a group from three members to four, then shrinks it to two, while records are consumed. */
 export async function dance (start, checker, stable) {
   const members = []
   const settled = sizes => () => {

@@ -7,7 +7,7 @@ import snappy from 'kafkajs-snappy'
 import { CODECS, PARTITIONS, PER_CODEC, REPLICAS, RESUMED, Checker, Records, check, dance, main, number, settings, waitFor } from './common.js'
 
 const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLevel } = kafkajs
-// KafkaJS itself has gzip; the others are for its users to plug in.
+// KafkaJS includes only gzip. The other codecs are plugins.
 const plug = (compress, decompress) => () => ({ compress: async ({ buffer }) => compress(buffer), decompress: async buffer => decompress(buffer) })
 CompressionCodecs[CompressionTypes.Snappy] = snappy
 CompressionCodecs[CompressionTypes.LZ4] = plug(lz4Compress, lz4Decompress)

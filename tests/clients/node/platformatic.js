@@ -1,11 +1,11 @@
 // @platformatic/kafka: idempotent producers, a group, and the admin client.
 //
-// Its stream hands out what it had read before a rebalance, so the group changes size between two codecs, when all that
-// was produced has been consumed and committed.
+// Its stream still delivers records fetched before a rebalance. The group therefore changes size
+// only between two codecs, when all produced records have been consumed and committed.
 
 import { CODECS, PARTITIONS, PER_CODEC, REPLICAS, RESUMED, Checker, Records, check, main, number, settings, waitFor } from './common.js'
 
-// Node 20 lacks what the client takes for granted.
+// Polyfills for features that the client needs and Node 20 lacks.
 Promise.withResolvers ??= function () {
   let resolve, reject
   const promise = new this((a, b) => { resolve = a; reject = b })
@@ -62,10 +62,11 @@ async function startMember (base, topic, groupId, checker) {
     }
   }
   stream.on('error', error => { member.error = error })
-  // A member that leaves in the middle of a rebalance gives up the join that it has under way, and says so.
+  // A member that leaves during a rebalance aborts its pending join and emits an error.
   consumer.on('error', error => { if (!leaving) member.error = error })
   stream.on('data', message => {
-    // A fetch that was under way when the partition moved still delivers; the new owner gets the same records.
+    // A fetch that was in flight when the partition moved still delivers. The new owner gets the
+    // same records.
     if (!partitions().includes(message.partition)) return
     try {
       checker.accept(plain(message))
@@ -97,7 +98,7 @@ async function consumed (members, checker, count) {
 }
 
 main('platformatic', async (bootstrap, topic) => {
-  // KafkaJS's settings by other names.
+  // Convert the KafkaJS settings to this client's names.
   const { sasl, ssl: tls } = settings()
   if (sasl) sasl.mechanism = sasl.mechanism.toUpperCase()
   const base = { bootstrapBrokers: bootstrap.split(','), retries: 10, retryDelay: 100, strict: true, sasl, tls }

@@ -1,4 +1,6 @@
-"""aiokafka: round-robin assignor, idempotent producer, the admin client. A member is a thread with a loop of its own."""
+"""aiokafka: round-robin assignor, idempotent producer, admin client. Each member has its own event
+loop.
+"""
 
 import asyncio
 
@@ -27,7 +29,7 @@ from common import (
 )
 
 SETTINGS = settings("kafka-python")
-# aiokafka has kafka-python's names, but wants to be given its files as a context.
+# aiokafka uses kafka-python's setting names, but takes the TLS files as an SSL context.
 FILES = {name: SETTINGS.pop(f"ssl_{name}") for name in ("cafile", "certfile", "keyfile") if f"ssl_{name}" in SETTINGS}
 if FILES:
     SETTINGS["ssl_context"] = create_ssl_context(**FILES)

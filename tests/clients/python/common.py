@@ -1,4 +1,4 @@
-"""What the Python programs share: the records, the checker, the members' choreography, and the deadline.
+"""Shared helpers of the Python programs: test records, the checker, the group rebalance test and the deadline.
 
 The records, the same in every language (ordinal n, codec n // 20000):
 key "key-NNN" of n % 997; value of 16 + n % 113 bytes, byte j being (n + 31 j) & 255, but null where n % 1000 == 999
@@ -25,17 +25,17 @@ KEEP = bool(os.environ.get("KLAMM_CLIENT_KEEP"))  # leave topics and groups behi
 
 
 class Failed(Exception):
-    """The cluster, or the client, did something wrong."""
+    """The cluster or the client failed a check."""
 
 
 def check(condition, message, *arguments):
-    """An assertion that survives `python -O` and says what it saw."""
+    """Asserts a condition, even under `python -O`, with a formatted message."""
     if not condition:
         raise Failed(message.format(*arguments) if arguments else message)
 
 
 def wait_for(what, condition, deadline=WAIT_S):
-    """Polls `condition` until it holds and gives back what it said."""
+    """Polls `condition` until it returns a truthy value, and returns that value."""
     end = time.monotonic() + deadline
     while True:
         value = condition()
@@ -47,7 +47,9 @@ def wait_for(what, condition, deadline=WAIT_S):
 
 
 def settings(client):
-    """What `klamm serve --secure` has written for `client`, but for the address; nothing for an open cluster."""
+    """Returns the settings that `klamm serve --secure` wrote for `client`, without the address.
+    Empty for an unsecured cluster.
+    """
     files = os.environ.get("KLAMM_CLIENT_SETTINGS")
     if not files:
         return {}
@@ -56,7 +58,7 @@ def settings(client):
 
 
 class Records:
-    """Record number n, as key, value, headers and timestamp."""
+    """Generates the key, value, headers and timestamp of record number n."""
 
     def __init__(self, codecs):
         self.codecs = codecs
@@ -84,10 +86,14 @@ class Records:
 
 
 class Checker:
-    """Every record once, byte for byte, in order within its key and without a gap within its partition."""
+    """Checks that every record arrives exactly once, byte for byte, in key order and without offset
+    gaps.
+    """
 
     def __init__(self, records, first=0, last=None, in_order=True):
-        """`in_order=False`: records of several processes come through several pipes; `finish` checks their order."""
+        """Use `in_order=False` if records arrive through several pipes. `finish` then checks their
+        order.
+        """
         self.records = records
         self.in_order = in_order
         self.first = first
@@ -101,7 +107,7 @@ class Checker:
         self.uncommitted = {}
 
     def comes_again(self, ends):
-        """What was read of these partitions before `ends` could not be committed, and may come once more."""
+        """Allows one redelivery of the records before `ends`, because their commit failed."""
         with self.lock:
             self.uncommitted.update(ends)
 
@@ -147,12 +153,12 @@ class Checker:
         return f"{self.count()} of {self.expected} records"
 
     def offset_at(self, partition, n):
-        """The first offset of `partition` whose record is `n` or later."""
+        """Returns the first offset in `partition` whose record number is at least `n`."""
         return min((offset for (p, offset), m in self.where.items() if p == partition and m >= n), default=None)
 
 
 class Member(threading.Thread):
-    """A group member in its own thread. A client's program fills in `open`, `poll`, `owned` and `close`."""
+    """A group member in its own thread. Subclasses implement `open`, `poll`, `owned` and `close`."""
 
     def __init__(self, name, checker):
         super().__init__(name=name, daemon=True)
@@ -178,9 +184,11 @@ class Member(threading.Thread):
 
 
 def dance(new_member, checker, all_stable=lambda members: None, shrunk=lambda: None):
-    """A group of three that grows to four and shrinks to two while the records flow. Gives back the two.
+    """Grows a group from three members to four, then shrinks it to two, while records are consumed.
 
-    `all_stable` sees the four; `shrunk` is called when two have left."""
+    Returns the remaining two. `all_stable` is called with the four, and `shrunk` after two have
+    left.
+    """
     members = [new_member(i) for i in range(3)]
 
     def settled(sizes):
@@ -211,7 +219,7 @@ def dance(new_member, checker, all_stable=lambda members: None, shrunk=lambda: N
 
 
 def main(name, program):
-    """Runs `program(bootstrap, unique)`, which gives back what to report; prints the one line; exits."""
+    """Runs `program(bootstrap, unique)`, prints the result line with its return value, and exits."""
     started = time.monotonic()
 
     def too_late():

@@ -68,7 +68,8 @@ class Consumer(Member):
     def on_revoke(self, _consumer, partitions):
         offsets = self.read([p.partition for p in partitions])
         if offsets and not self.is_committed(offsets):
-            # librdkafka has joined the next generation already, where somebody else has these partitions.
+            # librdkafka has already joined the next generation, in which another member owns these
+            # partitions.
             self.checker.comes_again({p.partition: p.offset for p in offsets})
         self.mine -= {p.partition for p in partitions}
 
@@ -83,7 +84,8 @@ class Consumer(Member):
             for done in self.consumer.commit(offsets=offsets, asynchronous=False):
                 check(done.error is None, "commit: {}", done.error)
         except ck.KafkaException as error:
-            # The group has a new generation, and its coordinator's answer that says so is still on the way.
+            # The group has a new generation, but the coordinator's response that announces it is
+            # still in flight.
             check(error.args[0].code() in REBALANCES, "commit: {}", error)
             return False
         return True
@@ -94,7 +96,8 @@ class Consumer(Member):
             return
         check(message.error() is None, "{}", message.error())
         if message.offset() == self.positions.get(message.partition(), 0) - 1:
-            # After a rebalance librdkafka goes on where it saw the reader, who may have taken a record meanwhile.
+            # After a rebalance, librdkafka resumes at the position it last saw, but the application
+            # may have taken a record since.
             return
         self.checker.accept(message.partition(), message.offset(), message.timestamp()[1], message.key(),
                             message.value(), message.headers())
@@ -145,7 +148,7 @@ def program(bootstrap, unique):
         member.leave()
     ends = dict(checker.next_offset)
 
-    # Resume: a new member gets what came after the last commit, and nothing else.
+    # Resume: a new member receives only the records after the last commit.
     committed = one(admin.list_consumer_group_offsets([ck.ConsumerGroupTopicPartitions(group)]))
     check({p.partition: p.offset for p in committed.topic_partitions} == ends, "committed {}", committed)
     records.codecs = [*CODECS, "none"]

@@ -1,7 +1,8 @@
-"""librdkafka finds what is wrong with a broker's certificate: BOOTSTRAP SETTINGS REASON [KEY=VALUE].
+"""Checks that librdkafka rejects an invalid broker certificate. Arguments: BOOTSTRAP SETTINGS
+REASON [KEY=VALUE].
 
-SETTINGS is a file of JSON that `klamm serve --secure` has written. KEY is one more setting. With an
-empty REASON a record is written.
+SETTINGS is a JSON file written by `klamm serve --secure`. KEY is an additional setting. If
+REASON is empty, producing a record must succeed.
 """
 
 import json

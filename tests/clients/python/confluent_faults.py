@@ -1,9 +1,11 @@
-"""A librdkafka producer while things go wrong: BOOTSTRAP TOPIC STOP-FILE ACKED-FILE ACKS.
+"""A librdkafka producer that runs during faults. Arguments: BOOTSTRAP TOPIC STOP-FILE ACKED-FILE
+ACKS.
 
-It produces numbered records, number n with key n % 10 to partition n % 10 % partitions, until the stop file exists, telling every so
-often how many of each partition are acknowledged (`ACKED a b …`) and the longest wait for one since it last told
-(`WAITED seconds`). Then it flushes, and writes down every acknowledgement: partition, offset, number. With ACKS=all it is
-idempotent, and no record may fail.
+It produces record n with key n % 10 to partition n % 10 % partitions until the stop file exists.
+It periodically prints the acknowledged count per partition (`ACKED a b …`) and the longest
+acknowledgement latency since the last report (`WAITED seconds`). It then flushes and writes the
+partition, offset and number of every acknowledgement. With ACKS=all it is idempotent, and no
+record may fail.
 """
 
 import os

@@ -1,8 +1,9 @@
-"""A librdkafka group of two, while brokers crash under it, coordinators too: BOOTSTRAP TOPIC STOP-FILE.
+"""A librdkafka group of two that runs while brokers and coordinators crash. Arguments: BOOTSTRAP
+TOPIC STOP-FILE.
 
-A producer feeds the topic until the file exists, and the group tells every so often how many different records it has
-seen (`ACKED n`). In the end it has seen every record, none out of order between two rebalances, and its last commits
-stand at the ends of the partitions.
+A producer runs until the stop file exists, and the group periodically prints the number of
+distinct records seen (`ACKED n`). It must see every record, in order between rebalances, and its
+final commits must equal the end offsets.
 """
 
 import os
@@ -41,7 +42,7 @@ class Member(threading.Thread):
             if offsets:
                 self.consumer.commit(offsets=offsets, asynchronous=False)
         except ck.KafkaException as error:
-            # Whoever comes next reads again from the last commit: at least once.
+            # The next owner resumes from the last commit (at-least-once).
             print(f"{self.name}: commit: {error}", file=sys.stderr)
 
     def run(self):

@@ -1,11 +1,15 @@
-"""librdkafka clients whose history is checked: BOOTSTRAP TOPIC STOP-FILE ENDS-FILE HISTORY-FILE TRANSACTIONAL SEED.
+"""librdkafka clients that record a history for anomaly checking.
 
-Two idempotent producers, and TRANSACTIONAL transactional ones, send values, each once, until the stop file exists. Meanwhile one
-consumer reads uncommitted and one committed what they assign to themselves, and now and then go back; and two groups of two,
-one of the classic and one of the consumer protocol (KIP-848), reading committed, commit. Everything that is sent, heard and polled is a line of the history file
-(`klamm_tests::history`). What goes on is told every so often: `ACKED n`, `COMMITTED n` (transactions), `POLLED uncommitted
-committed classic consumer`. When all producers have ended (`QUIET`), the ends file appears, which holds each partition's end
-offset; every kind of reader goes on to there, and a last one reads everything from the beginning.
+Arguments: BOOTSTRAP TOPIC STOP-FILE ENDS-FILE HISTORY-FILE TRANSACTIONAL SEED.
+
+Two idempotent producers and TRANSACTIONAL transactional producers send unique values until the
+stop file exists. A read_uncommitted and a read_committed consumer use manual assignment and
+occasionally seek back. Two read_committed groups of two, one classic and one with the consumer
+protocol (KIP-848), commit offsets. Every send, result and poll is a line in the history file
+(`klamm_tests::history`). Progress is printed periodically: `ACKED n`, `COMMITTED n`
+(transactions) and `POLLED uncommitted committed classic consumer`. After all producers stop
+(`QUIET`), the ends file appears with each partition's end offset. Every kind of consumer reads
+up to those offsets, and a final consumer reads everything from the beginning.
 """
 
 import faulthandler
@@ -24,16 +28,16 @@ from common import WAIT_S, check, main, wait_for
 PATIENCE = 150.0
 STALL_S = 30
 DEBUG = os.environ.get("KLAMM_CLIENT_DEBUG")  # what librdkafka tells of itself: eos,protocol
-# What these say is certain: the record is not in the log. Of any other error nobody knows, "purged in queue" included: the queue also
-# holds what was sent and waits to be sent again.
+# These errors mean that the record is definitely not in the log. Any other error is indeterminate,
+# even "purged in queue", because the queue also holds sent records that await a retry.
 NEVER_SENT = (ck.KafkaError.MSG_SIZE_TOO_LARGE,)
 
 
 class Book:
-    """The history: one line a thing, in the order in which they happened to this program."""
+    """The history file: one line per event, in the order this program observed them."""
 
     def __init__(self, path):
-        # It is open for as long as the program runs.
+        # The file stays open until the program exits.
         self.file = open(path, "w", encoding="ascii")  # noqa: SIM115
         self.lock = threading.Lock()
 
@@ -48,7 +52,7 @@ class Book:
 
 
 class Stage:
-    """What all threads share."""
+    """State shared by all threads."""
 
     def __init__(self):
         self.bootstrap, self.topic, self.stop, self.ends_file, history = sys.argv[1:6]
@@ -76,7 +80,9 @@ class Stage:
 
 
 def is_fatal(error):
-    """Whether librdkafka gave up. Told in the midst of a delivery report, it comes out of whatever Python was doing there."""
+    """Returns whether librdkafka raised the error. During a delivery report, it may be the cause of
+    another exception.
+    """
     return isinstance(error, ck.KafkaException) or isinstance(error.__cause__, ck.KafkaException)
 
 
@@ -95,8 +101,11 @@ class Worker(threading.Thread):
 
 
 class Log(logging.Handler):
-    """What librdkafka tells of a producer. When requests of one partition are answered out of order, it bumps the epoch for all of them, and
-    sends what waits to be sent again as if for the first time: it may be there already."""
+    """Watches a producer's librdkafka log.
+
+    When responses for one partition arrive out of order, librdkafka bumps the epoch for all
+    partitions and resends pending retries as new records, which may already be in the log.
+    """
 
     def __init__(self, book, who):
         super().__init__()
@@ -110,7 +119,9 @@ class Log(logging.Handler):
 
 
 class Producer(Worker):
-    """A producer, and those that take its place when it can go on no more. Its values are `index` million and so on."""
+    """A producer worker, which replaces its client after a fatal error. Its values start at `index`
+    million.
+    """
 
     def __init__(self, stage, index, transactional):
         super().__init__(stage, f"{'t' if transactional else 'p'}{index}")
@@ -118,7 +129,7 @@ class Producer(Worker):
         self.next_value, self.life, self.transactions = (index + 1) * 1_000_000, 0, 0
 
     def open(self):
-        """Another life begins."""
+        """Starts a new incarnation of the producer."""
         self.life += 1
         self.who = f"{self.name}.{self.life}"
         config = self.stage.config(client_id=self.who, acks="all", enable_idempotence=True, linger_ms=2,
@@ -158,15 +169,16 @@ class Producer(Worker):
             except (ck.KafkaException, SystemError) as error:
                 if not is_fatal(error):
                     raise
-                # Kafka's own answer brings one about when an abort follows a commit whose markers are not written
-                # yet, before the new transaction has a partition: INVALID_TXN_STATE, which librdkafka does not outlive.
+                # Kafka itself causes a fatal error if an abort follows a commit whose markers are
+                # not yet written, before the new transaction has a partition. It returns
+                # INVALID_TXN_STATE, from which librdkafka does not recover.
                 print(f"{self.who} ends: {error}", file=sys.stderr, flush=True)
                 time.sleep(0.1)
             self.settle()
             self.producer = None
 
     def settle(self):
-        """What is still under way is told about before the next life begins."""
+        """Records the results of in-flight sends before the next incarnation starts."""
         self.producer.purge()
         end = time.monotonic() + PATIENCE
         while len(self.producer) > 0:
@@ -176,11 +188,11 @@ class Producer(Worker):
             except (ck.KafkaException, SystemError) as error:
                 if not is_fatal(error):
                     raise
-                # It is told once more.
+                # The fatal error is raised again.
                 print(f"{self.who}: {error}", file=sys.stderr, flush=True)
 
     def live(self):
-        # Any call tells of a fatal error by raising it.
+        # Any call raises a pending fatal error.
         while not self.stage.stopped():
             for _ in range(self.random.randrange(1, 4)):
                 self.send()
@@ -206,21 +218,22 @@ class Producer(Worker):
                     raise
                 print(f"{self.who} aborts: {error}", file=sys.stderr, flush=True)
                 self.end(transaction, False, failed=True)
-                # What waited to be sent once more was purged with the abort, and librdkafka gives its sequence to the next record: the broker
-                # takes that for the same one. A new life has a new epoch.
+                # The abort purged pending retries, and librdkafka reuses their sequence numbers, so
+                # the broker would treat the next record as a duplicate. A new incarnation gets a
+                # new epoch.
                 raise
             self.producer.poll(0.02)
 
     def end(self, transaction, commit, failed=False):
         book = self.stage.book
         if not failed:
-            # Before an abort as well: it must not purge what was sent and waits to be sent again.
+            # Flush before an abort too, so that it does not purge sent records that await a retry.
             self.producer.flush(30)
         book.write(self.who, "commit" if commit else "abort", transaction=transaction)
         try:
             insist(self.producer.commit_transaction if commit else self.producer.abort_transaction)
         except ck.KafkaException as error:
-            # A producer that can still abort has not committed.
+            # If the producer can still abort, the transaction was not committed.
             if not error.args[0].txn_requires_abort():
                 book.write(self.who, "ended", transaction=transaction, outcome="unknown")
             raise
@@ -229,7 +242,7 @@ class Producer(Worker):
 
 
 def insist(call):
-    """Calls what may be called again until it is answered for good."""
+    """Retries a retriable call until it has a definite result."""
     end = time.monotonic() + PATIENCE
     while True:
         try:
@@ -247,7 +260,7 @@ GROUPS = {
 
 
 class Consumer(Worker):
-    """A consumer; `group` is None for one that assigns itself everything, and now and then goes back."""
+    """A consumer. If `group` is None, it assigns itself all partitions and occasionally seeks back."""
 
     def __init__(self, stage, name, isolation, group=None, wanders=False):
         super().__init__(stage, name)
@@ -302,7 +315,7 @@ class Consumer(Worker):
             self.buffer = {}
 
     def moved(self, _consumer, partitions):
-        """Positions in these partitions begin anew; what was polled before belongs before that."""
+        """Records that the positions in these partitions were reset, after flushing earlier polls."""
         self.flush()
         for partition in partitions:
             self.at.pop(partition.partition, None)
@@ -316,7 +329,7 @@ class Consumer(Worker):
         try:
             self.consumer.seek(to)
         except ck.KafkaException as error:
-            # Where it was, it stays: which is a move too.
+            # The position is unchanged, which is also recorded as a move.
             print(f"{self.name}: seek: {error}", file=sys.stderr, flush=True)
 
     def commit(self):
@@ -324,20 +337,20 @@ class Consumer(Worker):
         try:
             self.consumer.commit(offsets=offsets, asynchronous=True)
         except ck.KafkaException as error:
-            # Whoever comes next reads again from the last commit: at least once.
+            # The next owner resumes from the last commit (at-least-once).
             print(f"{self.name}: commit: {error}", file=sys.stderr, flush=True)
 
     def finished(self):
         return self.stage.done.is_set()
 
     def reached(self):
-        """The partitions in which it came to the end."""
+        """Returns the partitions whose end offset this consumer has reached."""
         ends = self.stage.ends
         return {p for p, offset in list(self.came_to.items()) if ends is not None and offset >= ends[p]}
 
 
 class Last(Consumer):
-    """Reads everything once more, from the beginning to the ends."""
+    """Reads everything again, from the beginning to the end offsets."""
 
     def finished(self):
         if self.reached() != set(range(self.stage.partitions)):
@@ -372,7 +385,7 @@ def program(_bootstrap, _unique):
         if loose.count > polled[0] and strict.count > polled[1]:
             polled, since = (loose.count, strict.count), time.monotonic()
         if time.monotonic() - since > STALL_S:
-            # One of them waits: where?
+            # A thread is stalled, so dump the stack traces.
             faulthandler.dump_traceback()
             since = time.monotonic()
         print("ACKED", stage.acked, flush=True)

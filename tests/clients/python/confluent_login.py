@@ -1,6 +1,7 @@
-"""librdkafka and kafka-python log in: BOOTSTRAP USER PASSWORD [MECHANISM …].
+"""SASL authentication with librdkafka and kafka-python. Arguments: BOOTSTRAP USER PASSWORD
+[MECHANISM …].
 
-By each mechanism a record is written and read again, and a wrong password is refused.
+For each mechanism, a record is produced and consumed, and an invalid password must be rejected.
 """
 
 import sys

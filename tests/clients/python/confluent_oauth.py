@@ -1,6 +1,7 @@
-"""librdkafka and kafka-python log in with tokens: BOOTSTRAP [TOKEN].
+"""OAUTHBEARER authentication with librdkafka and kafka-python. Arguments: BOOTSTRAP [TOKEN].
 
-Without a TOKEN they make their own, which nobody has signed. A record is written by each, and a wrong token refused.
+Without TOKEN, the clients create unsigned tokens. Each produces a record, and an invalid token
+must be rejected.
 """
 
 import base64

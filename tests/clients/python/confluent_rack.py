@@ -1,7 +1,8 @@
-"""A librdkafka producer and a consumer with a rack (KIP-392): BOOTSTRAP TOPIC STOP-FILE [RACK].
+"""A librdkafka producer and a rack-aware consumer (KIP-392). Arguments: BOOTSTRAP TOPIC STOP-FILE
+[RACK].
 
-Numbered records go to the topic's one partition until the file exists, and the consumer tells every so often how many it has
-read (`READ n`). In the end it has read every one, in order.
+Numbered records are produced to the topic's only partition until the stop file exists. The
+consumer periodically prints its count (`READ n`), and must read every record in order.
 """
 
 import os

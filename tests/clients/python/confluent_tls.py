@@ -1,6 +1,7 @@
-"""librdkafka and kafka-python speak TLS: BOOTSTRAP CA CERTIFICATE KEY, the last three being PEM files.
+"""Mutual TLS with librdkafka and kafka-python. Arguments: BOOTSTRAP CA CERTIFICATE KEY (PEM files).
 
-Each shows its certificate and writes a record; librdkafka reads both. Without a certificate nobody is let in.
+Each client presents its certificate and produces a record, and librdkafka consumes both. A
+client without a certificate must be rejected.
 """
 
 import sys

@@ -1,7 +1,9 @@
-"""Consume, transform and produce in transactions (KIP-447) with librdkafka, while brokers crash (see transactions.py).
+"""Transactional consume-transform-produce (KIP-447) with librdkafka, while brokers crash (see
+transactions.py).
 
-librdkafka may send offsets for ever, whatever timeout it is given: when it has heard that the group's coordinator is gone, it asks for
-the next one only after another broker has come or gone. A worker replaces its producer then.
+librdkafka can block forever while sending offsets, regardless of the timeout: after losing the
+group coordinator, it looks for a new one only when another broker goes up or down. The worker
+then replaces its producer.
 """
 
 import concurrent.futures
@@ -25,7 +27,7 @@ def transactional(bootstrap, transactional_id):
 
 
 def insist(step):
-    """Does `step` again for as long as librdkafka says that this helps."""
+    """Retries `step` for as long as librdkafka reports a retriable error."""
     end = time.monotonic() + WAIT_S
     while True:
         try:
@@ -68,7 +70,7 @@ class Worker(Copier):
         self.consumer.close()
 
     def copy_batch(self, producer, batch):
-        """Whether the batch was committed."""
+        """Returns whether the batch was committed."""
         deliberate = self.deliberate()
         producer.begin_transaction()
         positions = {}
@@ -76,7 +78,7 @@ class Worker(Copier):
             producer.produce(self.copy, value=message.value(), partition=message.partition())
             positions[message.partition()] = message.offset() + 1
         if deliberate:
-            # Else librdkafka would drop what it has not sent yet.
+            # Flush first, or the abort would drop the unsent records.
             producer.flush(30)
         if deliberate != "before":
             offsets = [ck.TopicPartition(self.topic, p, offset) for p, offset in positions.items()]
@@ -89,7 +91,9 @@ class Worker(Copier):
         return True
 
     def recovered(self, producer, failure):
-        """The producer without its failed transaction, or another one where it has failed for good: it may hear so from the abort."""
+        """Aborts the failed transaction and returns the producer, or a new one after a fatal error,
+        which the abort may raise.
+        """
         self.tell(failure.args[0])
         if not failure.args[0].fatal():
             try:
@@ -106,18 +110,20 @@ class Worker(Copier):
         return transactional(self.bootstrap, self.name)
 
     def rewind(self):
-        """Goes back to what is committed: what was read since is to be read again."""
+        """Seeks back to the committed offsets, so that uncommitted records are read again."""
         owned = self.consumer.assignment()
         for found in self.committed(owned):
             offset = found.offset if found.offset >= 0 else ck.OFFSET_BEGINNING
             try:
                 self.consumer.seek(ck.TopicPartition(found.topic, found.partition, offset))
             except ck.KafkaException as error:
-                # The partition has been given up in the meantime.
+                # The partition was revoked in the meantime.
                 self.tell(f"seek: {error}")
 
     def committed(self, partitions):
-        """What is committed, once there is a coordinator to say it: librdkafka calls none of its refusals retriable."""
+        """Returns the committed offsets. Retries until a coordinator is available, as librdkafka
+        marks no such error retriable.
+        """
         end = time.monotonic() + WAIT_S
         while True:
             try:
@@ -147,7 +153,7 @@ class Reader(Helper):
 
 
 def zombie(bootstrap, copy):
-    """A producer that another one of the same id has replaced can do nothing any more."""
+    """Checks that a producer is fenced by another with the same transactional ID."""
     old = transactional(bootstrap, "zombie")
     old.begin_transaction()
     old.produce(copy, value=b"-1", partition=0)

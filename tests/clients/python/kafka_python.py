@@ -41,7 +41,9 @@ def produce(bootstrap, topic, records, numbers, codec):
 
 
 class Consumer(Member, kafka.ConsumerRebalanceListener):
-    """Commits by itself, also before each rebalance: a listener may not block, so it could not."""
+    """A member that uses auto-commit, which also runs before each rebalance. A listener cannot
+    commit, as it must not block.
+    """
 
     def __init__(self, name, checker, bootstrap, topic, group):
         super().__init__(name, checker)
@@ -57,9 +59,10 @@ class Consumer(Member, kafka.ConsumerRebalanceListener):
             enable_auto_commit=True, auto_commit_interval_ms=1000, heartbeat_interval_ms=300,
             session_timeout_ms=20_000, client_id=self.name, fetch_max_wait_ms=100, metrics_enabled=False, **SETTINGS)
         self.consumer.subscribe([self.topic], listener=self)
-        # A leader that joins before it knows the topic it subscribed to joins again as soon as it does. 3.0.12 forgets
-        # such a rejoin when `poll` gives up while it is under way: `need_rejoin` compares two snapshots of the metadata,
-        # which the rejoin itself makes equal. Nobody then takes its result, and the member neither beats nor joins.
+        # A leader that joins before it has metadata for its topic rejoins once it does. 3.0.12
+        # loses that rejoin if `poll` times out during it: `need_rejoin` compares two metadata
+        # snapshots, which the rejoin itself makes equal. The result is then never processed, and
+        # the member neither heartbeats nor rejoins.
         wait_for("the topic", lambda: len(self.consumer.partitions_for_topic(self.topic)) == PARTITIONS)
 
     def on_partitions_revoked(self, revoked):

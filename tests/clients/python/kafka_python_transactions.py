@@ -1,10 +1,12 @@
-"""Consume, transform and produce in transactions (KIP-447) with kafka-python, while brokers crash (see transactions.py).
+"""Transactional consume-transform-produce (KIP-447) with kafka-python, while brokers crash (see
+transactions.py).
 
-kafka-python 3.0.12 has two faults in its own house, which Apache Kafka would see as well; because of them a worker replaces its
-producer whenever a transaction failed, or a step of it takes too long. A request to a coordinator that refuses the connection is
-dropped (`Sender._maybe_send_pending_request` retries it only while no node is chosen), and whoever waits for its answer waits for
-ever; and an abort leaves the offsets of a failed TxnOffsetCommit behind for the next transaction, though another member may own
-those partitions by then.
+kafka-python 3.0.12 has two bugs that would also occur with Apache Kafka, so a worker replaces
+its producer whenever a transaction fails or a step times out. First, a request is dropped if the
+connection to the coordinator fails (`Sender._maybe_send_pending_request` retries only while no
+node is chosen), and the caller waits forever. Second, an abort carries the offsets of a failed
+TxnOffsetCommit over to the next transaction, although another member may own those partitions by
+then.
 """
 
 import concurrent.futures
@@ -25,7 +27,7 @@ PATIENT = {"reconnect_backoff_max_ms": 500, "request_timeout_ms": 5000, "metrics
 
 
 def step(body):
-    """Does what has no deadline of its own, with one."""
+    """Runs a call that has no timeout of its own with a timeout."""
     try:
         return within(STEP_S, body)
     except concurrent.futures.TimeoutError:
@@ -33,7 +35,9 @@ def step(body):
 
 
 def transactional(bootstrap, transactional_id):
-    """A producer that may begin a transaction. One whose initialisation failed is of no use any more."""
+    """Returns an initialized transactional producer. A producer whose initialization failed is
+    replaced.
+    """
     end = time.monotonic() + WAIT_S
     while True:
         producer = KafkaProducer(bootstrap_servers=bootstrap, transactional_id=transactional_id, linger_ms=5, acks="all",
@@ -66,11 +70,12 @@ class Worker(Copier):
             enable_auto_commit=False, heartbeat_interval_ms=300, session_timeout_ms=10_000, max_poll_records=100,
             isolation_level="read_committed", fetch_max_wait_ms=100, **PATIENT)
         self.consumer.subscribe([self.topic])
-        # A leader that learns of its topic late joins again, which 3.0.12 may forget (see kafka_python.py).
+        # A leader that gets its topic's metadata late must rejoin, which 3.0.12 may lose (see
+        # kafka_python.py).
         wait_for("the topic", lambda: self.consumer.partitions_for_topic(self.topic))
         producer = transactional(self.bootstrap, self.name)
         while not self.leaving.is_set():
-            # Long enough for a rebalance: what `poll` gives up may be forgotten.
+            # Long enough for a rebalance, because one that `poll` abandons may be lost.
             batch = self.consumer.poll(timeout_ms=2000)
             if not batch:
                 continue
@@ -89,7 +94,7 @@ class Worker(Copier):
         self.consumer.close()
 
     def copy_batch(self, producer, batch):
-        """Whether the batch was committed."""
+        """Returns whether the batch was committed."""
         deliberate = self.deliberate()
         producer.begin_transaction()
         futures = [producer.send(self.copy, value=message.value, partition=tp.partition)
@@ -107,7 +112,7 @@ class Worker(Copier):
         return True
 
     def rewind(self):
-        """Goes back to what is committed: what was read since is to be read again."""
+        """Seeks back to the committed offsets, so that uncommitted records are read again."""
         for tp in self.consumer.assignment():
             offset = self.committed(tp)
             if offset is None:
@@ -141,7 +146,7 @@ class Reader(Helper):
 
 
 def zombie(bootstrap, copy):
-    """A producer that another one of the same id has replaced can do nothing any more."""
+    """Checks that a producer is fenced by another with the same transactional ID."""
     old = transactional(bootstrap, "zombie")
     old.begin_transaction()
     old.send(copy, value=b"-1", partition=0).get(30)

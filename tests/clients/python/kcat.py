@@ -1,7 +1,8 @@
-"""kcat (Debian's package, on an old librdkafka): driven as a program, line by line.
+"""kcat (Debian's package, with an old librdkafka), driven through its standard input and output.
 
-It cannot make topics, so confluent-kafka makes and removes the one it uses. It sends one set of headers and no
-timestamps of ours, so a record carries its number in its value, and timestamps are looked up as the broker tells them.
+kcat cannot create topics, so confluent-kafka creates and deletes the topic. kcat sends fixed
+headers and its own timestamps, so each record's number is in its value, and lookups use the
+timestamps that the broker returns.
 """
 
 import json
@@ -51,7 +52,8 @@ def kcat(bootstrap, *arguments, text=None, deadline=WAIT_S):
 
 def produce(bootstrap, topic, records, numbers, codec):
     text = b"".join(records.key(n) + b"\t" + records.value(n) + b"\n" for n in numbers)
-    # Older librdkafka: no idempotence together with its default of a million requests in flight.
+    # In older librdkafka, idempotence is incompatible with the default of a million in-flight
+    # requests.
     kcat(bootstrap, "-P", "-t", topic, "-z", codec, "-K", "\t", "-H", f"codec={codec}", "-H", "again=1", "-H", "again=2",
          "-X", "enable.idempotence=true", "-X", "linger.ms=5", text=text)
 
@@ -74,7 +76,7 @@ class Consumer(Member):
         threading.Thread(target=self.follow, daemon=True).start()
 
     def follow(self):
-        """kcat tells of its assignments on stderr."""
+        """Parses the assignments that kcat logs to stderr."""
         for line in self.kcat.stderr:
             text = line.decode()
             if "rebalanced" in text:
@@ -132,7 +134,8 @@ def program(bootstrap, unique):
             if numbers:
                 produce(bootstrap, topic, records, numbers, codec)
 
-    # A kcat that is told to stop drops the record in its hand, which it then commits: two leave when there is none.
+    # On shutdown, kcat drops the record it is processing but still commits it, so two members leave
+    # while idle.
     half = records.total // 2
     produce_between(0, half)
     checker = Checker(records, in_order=False)

@@ -1,6 +1,7 @@
-"""librdkafka and kafka-python load what `klamm serve --secure` has written: BOOTSTRAP FILES.
+"""librdkafka and kafka-python load the settings written by `klamm serve --secure`. Arguments:
+BOOTSTRAP FILES.
 
-FILES is what the names of a user's files begin with.
+FILES is the path prefix of a user's configuration files.
 """
 
 import json

@@ -1,10 +1,11 @@
-"""What the transactional programs share: BOOTSTRAP TOPIC STOP-FILE.
+"""Shared helpers of the transactional programs. Arguments: BOOTSTRAP TOPIC STOP-FILE.
 
-A feeder numbers records into the topic until the file exists. Two workers, members of one group and each with a transactional
-id of its own, copy them to TOPIC-copy; a batch's copies and its offsets are one transaction. Every so many a worker aborts one of
-its own accord, with its copies in the log, and copies the batch again. A reader of committed records tells every so often how
-many different copies it has seen (`ACKED n`). In the end it has seen every number once, in order within its partition, and nothing
-of what was aborted; and a producer whose transactional id another one takes over is fenced.
+A feeder produces numbered records until the stop file exists. Two workers in one group, each
+with its own transactional ID, copy them to TOPIC-copy, with each batch and its offsets in one
+transaction. A worker periodically aborts a transaction whose records are already in the log, and
+copies the batch again. A read_committed consumer periodically prints the number of distinct
+copies (`ACKED n`). It must see every number exactly once, in partition order, and no aborted
+record. Finally, a producer whose transactional ID is taken over must be fenced.
 """
 
 import concurrent.futures
@@ -20,7 +21,9 @@ ABORT_EVERY = 9
 
 
 def within(seconds, step):
-    """Does what may never end, in a thread that is left behind then. Whoever waits for it hears a `concurrent.futures.TimeoutError`."""
+    """Runs a call that may hang in a thread. On timeout, abandons it and raises
+    `concurrent.futures.TimeoutError`.
+    """
     result = concurrent.futures.Future()
 
     def run():
@@ -34,7 +37,7 @@ def within(seconds, step):
 
 
 class Helper(threading.Thread):
-    """A thread whose failure the main thread hears of. `work` returns when `leaving` is set."""
+    """A thread whose failure is reported to the main thread. `work` returns when `leaving` is set."""
 
     def __init__(self, name):
         super().__init__(name=name, daemon=True)
@@ -48,14 +51,18 @@ class Helper(threading.Thread):
 
 
 class Copier(Helper):
-    """A worker. A client's program fills in `work`, which asks `deliberate` of each batch whether to abort it."""
+    """A worker. Subclasses implement `work`, which calls `deliberate` to decide whether to abort
+    each batch.
+    """
 
     def __init__(self, number):
         super().__init__(f"worker-{number}")
         self.batches = self.deliberately = self.aborted = self.replaced = 0
 
     def deliberate(self):
-        """None for a batch to commit, else whether to abort it after its offsets were sent or before."""
+        """Returns None to commit the batch, or else whether to abort before or after sending its
+        offsets.
+        """
         self.batches += 1
         if self.batches % ABORT_EVERY:
             return None
@@ -67,7 +74,7 @@ class Copier(Helper):
 
 
 class Order:
-    """Sees what is committed, in order and once."""
+    """Checks that committed records arrive in order and exactly once."""
 
     def __init__(self, partitions):
         self.partitions, self.count = partitions, 0
@@ -82,7 +89,9 @@ class Order:
 
 
 def copy_exactly_once(feed, end, workers, reader, order, zombie):
-    """`feed(numbers)` produces, `end()` waits for what was fed and fails if any of it did."""
+    """Runs the test. `feed(numbers)` produces, and `end()` waits for delivery and fails on any
+    error.
+    """
     for thread in [*workers, reader]:
         thread.start()
 

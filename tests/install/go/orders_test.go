@@ -1,4 +1,4 @@
-// Package orders has the first test of somebody who has just added klamm to a module.
+// Package orders has the first test that a new user writes after adding klamm to a module.
 package orders
 
 import (

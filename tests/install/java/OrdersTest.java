@@ -5,7 +5,7 @@ import klamm.Klamm;
 import klamm.KlammTest;
 import org.junit.jupiter.api.Test;
 
-/** The first test of somebody who has just added klamm to a project. */
+/** The first test that a new user writes after adding klamm to a project. */
 @KlammTest(topics = "orders:6:3")
 class OrdersTest {
   @Test

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The project of somebody who has just added klamm to it. `-Dklamm.repository` says where the jars are. -->
+<!-- A new project that uses klamm. `-Dklamm.repository` points to the jars. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>shop</groupId>
@@ -31,7 +31,7 @@
   </dependencies>
   <build>
     <plugins>
-      <!-- Older ones, which Maven 3.8 takes by itself, know no release. -->
+      <!-- The older versions that Maven 3.8 uses by default do not support the release option. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>

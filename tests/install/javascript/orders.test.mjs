@@ -1,4 +1,4 @@
-// The first test of somebody who has just installed klamm.
+// The first test that a new user writes after installing klamm.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "klamm";

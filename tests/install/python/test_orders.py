@@ -1,4 +1,4 @@
-"""The first test of somebody who has just installed klamm."""
+"""The first test that a new user writes after installing klamm."""
 
 import pytest
 

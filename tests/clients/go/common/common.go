@@ -1,5 +1,5 @@
-// Package common is what the Go programs share: the records (the same in every language, see ../../README.md), the
-// checker, the choreography of a group, and the deadline.
+// Package common has the shared helpers of the Go programs: the test records (the same in every language, see
+// ../../README.md), the checker, the group rebalance test and the deadline.
 package common
 
 import (
@@ -23,13 +23,13 @@ const (
 	wait       = 100 * time.Second
 )
 
-// Header is a record header, in any client.
+// Header is a client-independent record header.
 type Header struct {
 	Key   string
 	Value []byte
 }
 
-// Record is a record as it came back, in any client.
+// Record is a client-independent consumed record.
 type Record struct {
 	Partition  int32
 	Offset     int64
@@ -38,7 +38,7 @@ type Record struct {
 	Headers    []Header
 }
 
-// Records makes record number n.
+// Records generates the test records by number.
 type Records struct {
 	Codecs []string
 	Base   int64
@@ -78,7 +78,7 @@ func (r *Records) Headers(n int) []Header {
 
 func (r *Records) Timestamp(n int) int64 { return r.Base + int64(n) }
 
-// Number is the ordinal that a record carries.
+// Number returns a record's sequence number.
 func Number(record Record) int {
 	for _, header := range record.Headers {
 		if header.Key == "seq" {
@@ -90,7 +90,7 @@ func Number(record Record) int {
 	panic(fmt.Sprintf("%d-%d has no header seq", record.Partition, record.Offset))
 }
 
-// Checker wants every record once, byte for byte, in order within its key and without a gap within its partition.
+// Checker checks that every record arrives exactly once, byte for byte, in key order and without offset gaps.
 type Checker struct {
 	records   *Records
 	First     int
@@ -152,7 +152,7 @@ func (c *Checker) Complete() bool { return c.Count() == c.Expected }
 
 func (c *Checker) NumberAt(partition int32, offset int64) int { return c.where[partition][offset] }
 
-// OffsetAt is the first offset of a partition whose record is n or later.
+// OffsetAt returns the first offset in a partition whose record number is at least n.
 func (c *Checker) OffsetAt(partition int32, n int) int64 {
 	first := int64(-1)
 	for offset, m := range c.where[partition] {
@@ -169,7 +169,7 @@ type Member interface {
 	Leave()
 }
 
-// Dance is a group of three that grows to four and shrinks to two while the records flow.
+// Dance grows a group from three members to four, then shrinks it to two, while records are consumed.
 func Dance(start func(i int) Member, checker *Checker, stable func()) {
 	members := []Member{start(0), start(1), start(2)}
 	settled := func(sizes ...int) func() bool {
@@ -201,7 +201,7 @@ func Dance(start func(i int) Member, checker *Checker, stable func()) {
 
 var name, started = "", time.Now()
 
-// Main runs the program in its own deadline and prints the one line.
+// Main runs the program with a deadline and prints the result line.
 func Main(program string, body func(bootstrap, unique string) string) {
 	name = program
 	deadline := 200
@@ -224,7 +224,7 @@ func fail(why string) {
 // Seeds splits a bootstrap address.
 func Seeds(bootstrap string) []string { return strings.Split(bootstrap, ",") }
 
-// Check ends the program with the message unless the condition holds.
+// Check exits with the message if the condition is false.
 func Check(condition bool, format string, arguments ...any) {
 	if !condition {
 		fail(fmt.Sprintf(format, arguments...))
@@ -234,7 +234,7 @@ func Check(condition bool, format string, arguments ...any) {
 // Must ends the program on an error.
 func Must(err error, what string) { Check(err == nil, "%s: %v", what, err) }
 
-// Await polls a condition until it holds.
+// Await polls a condition until it is true.
 func Await(what string, condition func() bool) {
 	for end := time.Now().Add(wait); !condition(); time.Sleep(10 * time.Millisecond) {
 		Check(time.Now().Before(end), "waited %s in vain for %s", wait, what)

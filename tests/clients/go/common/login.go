@@ -7,14 +7,14 @@ import (
 	"os"
 )
 
-// Login is how a program reaches a secured cluster. On an open one, it is empty.
+// Login holds the TLS and SASL settings for a secured cluster. It is empty for an unsecured one.
 type Login struct {
 	User, Password string
 	TLS            *tls.Config
 }
 
-// ReadLogin reads what `klamm serve --secure` has written. Its Go files are for programs that are built with them, so this
-// is the one with librdkafka's names.
+// ReadLogin reads the librdkafka settings written by `klamm serve --secure`. The generated Go files would
+// have to be compiled in, so they are not used.
 func ReadLogin() Login {
 	files := os.Getenv("KLAMM_CLIENT_SETTINGS")
 	if files == "" {

@@ -1,4 +1,5 @@
-// franz-go logs in with a delegation token: BOOTSTRAP ID HMAC. A record is written to the topic t and read again.
+// franz-go authenticates with a delegation token, produces a record to topic t and consumes it. Arguments:
+// BOOTSTRAP ID HMAC.
 package main
 
 import (

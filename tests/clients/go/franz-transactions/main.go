@@ -1,11 +1,11 @@
-// Consume, transform and produce in transactions (KIP-447) with franz-go's GroupTransactSession, while brokers crash:
-// BOOTSTRAP TOPIC STOP-FILE.
+// Transactional consume-transform-produce (KIP-447) with franz-go's GroupTransactSession, while brokers
+// crash. Arguments: BOOTSTRAP TOPIC STOP-FILE.
 //
-// A feeder numbers records into the topic until the file exists. Two sessions of one group, each with a transactional id of its
-// own, copy them to TOPIC-copy. Every so many a session aborts a transaction of its own accord, with its copies in the log, and
-// copies the batch again. A reader of committed records tells every so often how many copies it has seen (`ACKED n`). In the end
-// it has seen every number once, in order within its partition; and a producer whose transactional id another one takes over is
-// fenced.
+// A feeder produces numbered records until the stop file exists. Two sessions in one group, each with its own
+// transactional ID, copy them to TOPIC-copy. A session periodically aborts a transaction whose records are
+// already in the log, and copies the batch again. A read_committed consumer periodically prints its count
+// (`ACKED n`). It must see every number exactly once, in partition order. Finally, a producer whose
+// transactional ID is taken over must be fenced.
 package main
 
 import (
@@ -95,7 +95,7 @@ func run(bootstrap, _ string) string {
 	return fmt.Sprintf("records=%d deliberately=%d aborted=%d", n, deliberately.Load(), aborted.Load())
 }
 
-// work copies until it is told to leave; a session that cannot go on is replaced, as franz-go asks for.
+// work copies records until shutdown. It replaces a session after a fatal error, as franz-go requires.
 func work(bootstrap, topic, copies, name string) {
 	for !leaving.Load() {
 		session, err := kgo.NewGroupTransactSession(options(bootstrap, kgo.TransactionalID(name), kgo.ClientID(name),
@@ -134,12 +134,12 @@ func copyBatch(session *kgo.GroupTransactSession, copies string) error {
 		session.Produce(context.Background(), &kgo.Record{Topic: copies, Partition: record.Partition, Value: record.Value}, promise.Promise())
 	})
 	if batches.Add(1)%abortEvery == 0 {
-		// Else the client would drop what it has not sent yet.
+		// Flush first, or the abort would drop the unsent records.
 		if err := session.Client().Flush(limit()); err != nil {
 			return err
 		}
 		deliberately.Add(1)
-		// It goes back to what is committed by itself.
+		// The session rewinds to the committed offsets automatically.
 		_, err := session.End(limit(), kgo.TryAbort)
 		return err
 	}
@@ -150,7 +150,7 @@ func copyBatch(session *kgo.GroupTransactSession, copies string) error {
 	return err
 }
 
-// read sees what is committed, in order and once.
+// read checks that committed records arrive in order and exactly once.
 func read(bootstrap, copies string, partitions int) {
 	next := make([]int, partitions)
 	for p := range next {
@@ -170,7 +170,7 @@ func read(bootstrap, copies string, partitions int) {
 	}
 }
 
-// zombie shows that a producer that another one of the same id has replaced can do nothing any more.
+// zombie checks that a producer is fenced by another with the same transactional ID.
 func zombie(bootstrap, copies string) {
 	open := func() *kgo.Client {
 		client, err := kgo.NewClient(options(bootstrap, kgo.TransactionalID("zombie"), kgo.TransactionTimeout(30*time.Second))...)

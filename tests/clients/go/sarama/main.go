@@ -123,7 +123,7 @@ func (m *member) Setup(session sarama.ConsumerGroupSession) error {
 	return nil
 }
 
-// Cleanup commits what was processed; the group waits for it before it hands the partitions on.
+// Cleanup commits the processed offsets. The group waits for it before reassigning the partitions.
 func (m *member) Cleanup(session sarama.ConsumerGroupSession) error {
 	session.Commit()
 	m.owned.Store(0)

@@ -5,7 +5,7 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// conversation is what sarama leaves to its users: SCRAM, by the library that its own examples take.
+// conversation implements SCRAM, which sarama leaves to its users, with the library from sarama's examples.
 type conversation struct{ *scram.ClientConversation }
 
 func newConversation() sarama.SCRAMClient { return &conversation{} }

@@ -1,4 +1,4 @@
-//! What the Rust programs share.
+//! Shared helpers of the Rust client programs.
 
 pub mod records;
 
@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use rdkafka::config::ClientConfig;
 use records::Outcome;
 
-/// Runs `program(bootstrap, unique)`, which gives back what to report, under a deadline; prints the
-/// one line; exits.
+/// Runs `program(bootstrap, unique)` with a deadline, prints the result line with its return value,
+/// and exits.
 pub fn main(name: &'static str, program: fn(&str, &str) -> Outcome<String>) {
     let started = Instant::now();
     let seconds =
@@ -26,8 +26,8 @@ pub fn main(name: &'static str, program: fn(&str, &str) -> Outcome<String>) {
     }
 }
 
-/// How a client reaches the cluster. For a secured one that is what `klamm serve --secure` has
-/// written.
+/// Returns the client configuration. For a secured cluster, it is read from the files of
+/// `klamm serve --secure`.
 pub fn settings(bootstrap: &str) -> Outcome<ClientConfig> {
     let mut config = ClientConfig::new();
     if let Ok(files) = std::env::var("KLAMM_CLIENT_SETTINGS") {

@@ -1,5 +1,5 @@
-//! Record number n, and the checker of what comes back. The same records in every language: see
-//! ../../README.md.
+//! Generates the test records and verifies consumed ones. The records are the same in every
+//! language: see ../../README.md.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -13,13 +13,13 @@ const WAIT: Duration = Duration::from_secs(100);
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 pub type Outcome<T = ()> = Result<T, Failure>;
 
-/// Fails with a message unless a condition holds.
+/// Returns an error with the message if the condition is false.
 #[macro_export]
 macro_rules! check {
     ($condition:expr, $($message:tt)*) => { if !$condition { return Err(format!($($message)*).into()); } };
 }
 
-/// Polls `condition` until it gives a value.
+/// Polls `condition` until it returns a value.
 pub fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Outcome<Option<T>>) -> Outcome<T> {
     let end = Instant::now() + WAIT;
     loop {
@@ -82,8 +82,8 @@ pub fn number(message: &BorrowedMessage<'_>) -> Outcome<usize> {
     Ok(std::str::from_utf8(seq.ok_or("a record without a number")?)?.parse()?)
 }
 
-/// Every record once, byte for byte, in order within its key and without a gap within its
-/// partition.
+/// Checks that every record arrives exactly once, byte for byte, in key order and without offset
+/// gaps.
 #[derive(Default)]
 pub struct Checker {
     pub first: usize,
@@ -134,7 +134,7 @@ impl Checker {
         self.seen.len()
     }
 
-    /// The first offset of a partition whose record is `n` or later.
+    /// Returns the first offset in a partition whose record number is at least `n`.
     pub fn offset_at(&self, partition: i32, n: usize) -> Option<i64> {
         self.place
             .range((partition, 0)..(partition + 1, 0))

@@ -76,7 +76,7 @@ fn produce(bootstrap: &str, topic: &str, records: &Records, codec: &str, from: u
     Ok(())
 }
 
-/// What a member and its callbacks know.
+/// State shared between a member and its callbacks.
 struct State {
     owned: Mutex<Vec<i32>>,
     positions: Mutex<BTreeMap<i32, i64>>,
@@ -121,7 +121,7 @@ struct Member {
     thread: JoinHandle<Outcome>,
 }
 
-/// What every member of one group shares.
+/// State shared by all members of a group.
 #[derive(Clone)]
 struct Group {
     bootstrap: String,
@@ -174,7 +174,7 @@ impl Member {
     }
 }
 
-/// Takes out a member whose thread has ended, to report its error.
+/// Removes a member whose thread has ended, to report its error.
 fn watch(members: &mut Vec<Member>) -> Outcome {
     match members.iter().position(|member| member.thread.is_finished()) {
         Some(ended) => members.remove(ended).leave().and(Err("a member ended by itself".into())),
@@ -182,7 +182,7 @@ fn watch(members: &mut Vec<Member>) -> Outcome {
     }
 }
 
-/// Three members, then four, then two, while the records flow.
+/// Grows the group from three members to four, then shrinks it to two, while records are consumed.
 fn dance(group: &Group) -> Outcome {
     let mut members = vec![group.start("m0")?, group.start("m1")?, group.start("m2")?];
     let expected = group.checker.lock().unwrap().expected;

@@ -1,4 +1,4 @@
-//! The same cluster for callers that block: plain `#[test]` functions, clients without `async`.
+//! The blocking API, for plain `#[test]` functions and synchronous clients.
 
 use std::ops::Deref;
 use std::time::Duration;
@@ -11,11 +11,13 @@ use klamm_world::World;
 use crate::cluster::{self, BrokerId};
 use crate::error::Error;
 
-/// A running cluster, from [`Builder::start_blocking`](crate::Builder::start_blocking). Dropping
-/// it frees everything it holds.
+/// A running cluster with blocking methods, returned by
+/// [`Builder::start_blocking`](crate::Builder::start_blocking). Dropping it frees all its
+/// resources.
 ///
-/// The methods that wait are here. All others are those of [`klamm::Cluster`](cluster::Cluster):
-/// `bootstrap_servers`, `partition`, `faults`, `clock` and so on.
+/// This type defines only the methods that block. It dereferences to
+/// [`klamm::Cluster`](cluster::Cluster) for the others, such as `bootstrap_servers`, `partition`,
+/// `faults` and `clock`.
 ///
 /// ```
 /// use klamm::Cluster;
@@ -23,7 +25,7 @@ use crate::error::Error;
 /// # fn main() -> Result<(), klamm::Error> {
 /// let cluster = Cluster::builder().start_blocking()?;
 /// cluster.create_topic("orders", 6, 3)?;
-/// // Any Kafka client connects to `cluster.bootstrap_servers()`.
+/// // Connect any Kafka client to `cluster.bootstrap_servers()`.
 /// cluster.broker(1)?.stop()?;
 /// cluster.wait_until(|world| world.partition("orders", 0).is_some_and(|it| it.isr.len() == 2))?;
 /// # Ok(())
@@ -43,7 +45,7 @@ impl Deref for Cluster {
 }
 
 impl Cluster {
-    /// Describes a cluster.
+    /// Returns a builder with the default configuration.
     pub fn builder() -> crate::Builder {
         cluster::Cluster::builder()
     }
@@ -52,35 +54,40 @@ impl Cluster {
         Self { inner }
     }
 
-    /// One of its brokers.
+    /// Returns the broker with this id.
     ///
     /// # Errors
-    /// [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::NoBroker`] if the broker does not exist, or [`Error::Node`] instead if the
+    /// cluster's broker ids do not start at 1.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         Ok(Broker { inner: self.inner.broker(id)? })
     }
 
-    /// One of its controllers. Their ids are 100, 101 and 102.
+    /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
     ///
     /// # Errors
-    /// [`Error::NoController`].
+    ///
+    /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         Ok(Controller { inner: self.inner.controller(id)? })
     }
 
-    /// Blocks until `condition` is true: it is asked now, and again after everything that happens,
-    /// without polling.
+    /// Blocks until `condition` returns `true`. The condition is evaluated immediately and after
+    /// every change to the cluster, without polling.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
         block_on(self.inner.wait_until(condition))
     }
 
-    /// As [`Cluster::wait_until`], with another deadline in real time.
+    /// Like [`Cluster::wait_until`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// [`Error::Timeout`].
+    ///
+    /// Returns [`Error::Timeout`] if the timeout expires.
     pub fn wait_until_for(
         &self,
         deadline: Duration,
@@ -89,11 +96,12 @@ impl Cluster {
         block_on(self.inner.wait_until_for(deadline, condition))
     }
 
-    /// Creates a topic, with its number of partitions and of replicas. When this returns, each
-    /// partition has a leader, and its in-sync replicas know of it.
+    /// Creates a topic with the given number of partitions and replication factor. Returns once
+    /// every partition has a leader and its in-sync replicas know that leader.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::create_topic`].
+    ///
+    /// See [`cluster::Cluster::create_topic`].
     pub fn create_topic(
         &self,
         name: impl Into<String>,
@@ -103,26 +111,29 @@ impl Cluster {
         block_on(self.inner.create_topic(name, partitions, replication))
     }
 
-    /// As [`Cluster::create_topic`], with configs.
+    /// Like [`Cluster::create_topic`], with topic configs.
     ///
     /// # Errors
-    /// As [`Cluster::create_topic`].
+    ///
+    /// See [`Cluster::create_topic`].
     pub fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
         block_on(self.inner.create_topic_spec(topic))
     }
 
-    /// Gives a user another password for SCRAM.
+    /// Changes a user's SCRAM password.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::alter_user`].
+    ///
+    /// See [`cluster::Cluster::alter_user`].
     pub fn alter_user(&self, name: impl Into<String>, password: impl Into<String>) -> Result<(), Error> {
         block_on(self.inner.alter_user(name, password))
     }
 
-    /// Deletes a user's passwords for SCRAM.
+    /// Deletes a user's SCRAM credentials.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::delete_user`].
+    ///
+    /// See [`cluster::Cluster::delete_user`].
     pub fn delete_user(&self, name: &str) -> Result<(), Error> {
         block_on(self.inner.delete_user(name))
     }
@@ -130,7 +141,8 @@ impl Cluster {
     /// Creates an ACL.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::create_acl`].
+    ///
+    /// See [`cluster::Cluster::create_acl`].
     pub fn create_acl(&self, acl: &Acl) -> Result<(), Error> {
         block_on(self.inner.create_acl(acl))
     }
@@ -138,12 +150,14 @@ impl Cluster {
     /// Deletes an ACL.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::delete_acl`].
+    ///
+    /// See [`cluster::Cluster::delete_acl`].
     pub fn delete_acl(&self, acl: &Acl) -> Result<(), Error> {
         block_on(self.inner.delete_acl(acl))
     }
 
-    /// Blocks until another broker than `old` leads a partition and knows it; returns that broker.
+    /// Blocks until a broker other than `old` is the partition's leader and has applied the leader
+    /// change. Returns the new leader.
     ///
     /// ```
     /// use std::time::Duration;
@@ -152,7 +166,7 @@ impl Cluster {
     /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
     /// let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
     /// cluster.broker(leader)?.crash()?;
-    /// // Its session ends after nine seconds: no need to wait for that.
+    /// // Skip the wait for the broker's 9 s session timeout.
     /// cluster.clock().advance(Duration::from_secs(12));
     /// let next = cluster.wait_for_new_leader("orders", 0, leader)?;
     /// assert_ne!(next, leader);
@@ -161,7 +175,8 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// As [`cluster::Cluster::wait_for_new_leader`].
+    ///
+    /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader(
         &self,
         topic: &str,
@@ -171,10 +186,11 @@ impl Cluster {
         block_on(self.inner.wait_for_new_leader(topic, partition, old))
     }
 
-    /// As [`Cluster::wait_for_new_leader`], with another deadline in real time.
+    /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::wait_for_new_leader`].
+    ///
+    /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader_for(
         &self,
         deadline: Duration,
@@ -185,18 +201,18 @@ impl Cluster {
         block_on(self.inner.wait_for_new_leader_for(deadline, topic, partition, old))
     }
 
-    /// Ends the recording, if there is one; its file is complete then. The cluster goes on.
+    /// Ends the recording, if there is one, and completes its file. The cluster keeps running.
     pub fn end_recording(&self) {
         block_on(self.inner.end_recording());
     }
 
-    /// Stops every broker in order, then frees everything.
+    /// Shuts down every broker gracefully, then frees the cluster's resources.
     pub fn stop(self) {
         block_on(self.inner.stop());
     }
 }
 
-/// One broker of a running cluster.
+/// A broker of a running cluster, with blocking methods.
 #[derive(Debug, Clone)]
 pub struct Broker<'a> {
     inner: cluster::Broker<'a>,
@@ -211,43 +227,49 @@ impl<'a> Deref for Broker<'a> {
 }
 
 impl Broker<'_> {
-    /// Stops it in order: it hands its leaderships over first.
+    /// Shuts the broker down gracefully. It hands over its leaderships first (controlled shutdown).
     ///
     /// # Errors
-    /// When the cluster is dead; here and below.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn stop(&self) -> Result<(), Error> {
         block_on(self.inner.stop())
     }
 
-    /// Kills its process: nothing is handed over, what it had written stays.
+    /// Kills the broker's process without a leadership handover. All written data survives.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn crash(&self) -> Result<(), Error> {
         block_on(self.inner.crash())
     }
 
-    /// Cuts its power: what it had flushed stays.
+    /// Simulates a power loss on the broker. Only flushed data is guaranteed to survive.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn power_loss(&self) -> Result<(), Error> {
         block_on(self.inner.power_loss())
     }
 
-    /// Starts it again, on its old disk and port; stops it in order first if it runs. Its port is
-    /// open when this returns, but it closes every connection until the controller has unfenced
-    /// it. After a crash that is when the session of its earlier life is over
-    /// (`broker.session.timeout.ms`).
+    /// Restarts the broker with its existing disk and port. A running broker is shut down
+    /// gracefully first.
+    ///
+    /// The port is open when this returns, but the broker closes every connection until the
+    /// controller has unfenced it. After a crash, that happens once the session of its previous
+    /// incarnation has expired (`broker.session.timeout.ms`).
     ///
     /// # Errors
-    /// When it does not start.
+    ///
+    /// Returns an error if the broker fails to start.
     pub fn restart(&self) -> Result<(), Error> {
         block_on(self.inner.restart())
     }
 }
 
-/// One controller of a running cluster.
+/// A controller of a running cluster, with blocking methods.
 #[derive(Debug, Clone)]
 pub struct Controller<'a> {
     inner: cluster::Controller<'a>,
@@ -262,34 +284,40 @@ impl<'a> Deref for Controller<'a> {
 }
 
 impl Controller<'_> {
-    /// Stops it in order: one that leads the quorum lets another take over first.
+    /// Shuts the controller down gracefully. If it is the quorum leader, it hands over the
+    /// leadership first.
     ///
     /// # Errors
-    /// When the cluster is dead; here and below.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn stop(&self) -> Result<(), Error> {
         block_on(self.inner.stop())
     }
 
-    /// Kills its process: what it had written stays.
+    /// Kills the controller's process. All written data survives.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn crash(&self) -> Result<(), Error> {
         block_on(self.inner.crash())
     }
 
-    /// Cuts its power: what it had flushed stays.
+    /// Simulates a power loss on the controller. Only flushed data is guaranteed to survive.
     ///
     /// # Errors
-    /// When the cluster is dead.
+    ///
+    /// Returns an error if the cluster is no longer running.
     pub fn power_loss(&self) -> Result<(), Error> {
         block_on(self.inner.power_loss())
     }
 
-    /// Starts it again, on its old disk; stops it in order first if it runs.
+    /// Restarts the controller with its existing disk. A running controller is shut down gracefully
+    /// first.
     ///
     /// # Errors
-    /// When it does not start.
+    ///
+    /// Returns an error if the controller fails to start.
     pub fn restart(&self) -> Result<(), Error> {
         block_on(self.inner.restart())
     }

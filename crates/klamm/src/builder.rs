@@ -1,4 +1,4 @@
-//! How a cluster is described before it starts.
+//! Cluster configuration and startup.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::error::Error;
 use crate::live::Live;
 use crate::report::Report;
 
-/// Describes a cluster, and starts it.
+/// A builder that configures and starts a cluster.
 ///
 /// ```
 /// use klamm::{Cluster, TopicSpec};
@@ -34,9 +34,9 @@ use crate::report::Report;
 #[must_use]
 pub struct Builder {
     settings: ServerSettings,
-    /// What the settings are to have whatever the properties say.
+    /// Topology settings, which override the server properties.
     shape: Shape,
-    /// A `server.properties`.
+    /// The path of a `server.properties` file.
     properties: Option<PathBuf>,
     secure: Option<SecurityProtocol>,
     report: Option<bool>,
@@ -44,61 +44,71 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// How many brokers; their ids are 1, 2, 3 … unless [`Builder::first_broker_id`] says
-    /// otherwise. Three unless said otherwise.
+    /// Sets the number of brokers. The default is 3.
+    ///
+    /// Broker ids count up from 1, or from [`Builder::first_broker_id`].
     pub const fn brokers(mut self, brokers: u16) -> Self {
         self.settings.brokers = brokers;
         self
     }
 
-    /// The first broker's id, from 0 on; the others count on from there. 1 unless said otherwise.
+    /// Sets the id of the first broker, which must be at least 0. The other brokers get consecutive
+    /// ids. The default is 1.
     pub const fn first_broker_id(mut self, id: i32) -> Self {
         self.shape.first_broker_id = Some(id);
         self
     }
 
-    /// How many controllers; their ids are 100, 101, 102, or the first after the brokers' where a
-    /// broker has one of these. One unless said otherwise.
+    /// Sets the number of controllers, which must be 1 or 3. The default is 1.
+    ///
+    /// Controller ids are 100, 101 and 102. If a broker has one of these ids, the controllers get
+    /// the first ids after the brokers'.
     pub const fn controllers(mut self, controllers: u16) -> Self {
         self.settings.controllers = controllers;
         self
     }
 
-    /// A topic to create at the start, with its number of partitions and of replicas.
+    /// Adds a topic to create at startup, with the given number of partitions and replication
+    /// factor.
     pub fn topic(self, name: impl Into<String>, partitions: i32, replication: i16) -> Self {
         self.topic_spec(TopicSpec::new(name, partitions, replication))
     }
 
-    /// A topic to create at the start, with its configs.
+    /// Adds a topic with configs to create at startup.
     pub fn topic_spec(mut self, topic: TopicSpec) -> Self {
         self.settings.topics.push(topic);
         self
     }
 
-    /// The log directories of each broker, as `log.dirs` has them: paths within the broker's own
-    /// disk, such as `/disk1`.
+    /// Sets each broker's log directories (`log.dirs`). The paths are within the broker's own
+    /// disk, for example `/disk1`.
     pub fn log_dirs<D: AsRef<str>>(self, dirs: impl IntoIterator<Item = D>) -> Self {
         let dirs: Vec<String> = dirs.into_iter().map(|dir| dir.as_ref().to_owned()).collect();
         self.config("log.dirs", dirs.join(","))
     }
 
-    /// A Kafka `server.properties` to start with, as it is. What else the builder is told wins
-    /// over it. Its `node.id` and `listeners` are the first broker's. Properties without effect
-    /// are named in a warning (`tracing`).
+    /// Loads an unmodified Kafka `server.properties` file.
+    ///
+    /// Other builder settings override the file. Its `node.id` and `listeners` apply to the first
+    /// broker. Properties that have no effect are logged as a `tracing` warning.
     pub fn properties(mut self, file: impl Into<PathBuf>) -> Self {
         self.properties = Some(file.into());
         self
     }
 
-    /// A server property of every broker, by Kafka's name. A name that Kafka does not know fails
-    /// the start, with the nearest one it does.
+    /// Sets a server property on every broker, using Kafka's name for it.
+    ///
+    /// If Kafka has no such property, startup fails with an error that suggests the closest name.
     pub fn config(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.settings.config.insert(key.into(), value.into());
         self
     }
 
-    /// What is spoken between clients and brokers. For TLS the cluster has an authority of its own,
-    /// which [`Builder::data_dir`] keeps. [`Cluster::client_config`] has what clients need.
+    /// Sets the security protocol between clients and brokers.
+    ///
+    /// For TLS, the cluster generates its own certificate authority, which is persisted if
+    /// [`Builder::data_dir`] is set. [`Cluster::client_config`] returns the matching client
+    /// configuration.
     ///
     /// ```
     /// use klamm::{Cluster, SecurityProtocol};
@@ -115,17 +125,20 @@ impl Builder {
     /// # }
     /// ```
     ///
-    /// With [`SecurityProtocol::Ssl`] users show who they are by certificates, as `User:CN=alice`.
-    /// Where none is named there is one, `client`, and nobody is asked for a certificate.
+    /// With [`SecurityProtocol::Ssl`], users authenticate with client certificates (mutual TLS) and
+    /// have principals such as `User:CN=alice`. If no user is configured, there is a single user
+    /// named `client`, and brokers do not request a client certificate.
     ///
-    /// TLS needs the feature `tls`. Without it the start fails.
+    /// TLS requires the `tls` feature. Without it, startup fails.
     pub const fn secure(mut self, protocol: SecurityProtocol) -> Self {
         self.secure = Some(protocol);
         self
     }
 
-    /// A user who can log in. Clients have to then, with `SASL_PLAINTEXT` unless
-    /// [`Builder::secure`] says otherwise: [`Cluster::client_config`] says how.
+    /// Adds a user and requires clients to authenticate.
+    ///
+    /// The security protocol is `SASL_PLAINTEXT` unless [`Builder::secure`] sets another.
+    /// [`Cluster::client_config`] returns the user's client configuration.
     ///
     /// ```
     /// # fn main() -> Result<(), klamm::Error> {
@@ -140,118 +153,125 @@ impl Builder {
         self
     }
 
-    /// The release of Kafka to be, such as `3.6`: its APIs, features, defaults and rules. The
-    /// newest unless said otherwise. A release that klamm has no profile of fails the start, with
-    /// the nearest one it has.
+    /// Sets the Kafka release to emulate, such as `3.6`, including its APIs, features, defaults and
+    /// behavior. The default is the latest release.
+    ///
+    /// If klamm has no profile for the release, startup fails with an error that suggests the
+    /// closest supported one.
     pub fn kafka_version(mut self, version: impl Into<String>) -> Self {
         self.settings.kafka_version = Some(version.into());
         self
     }
 
-    /// A single rule of replication or control to have otherwise than the release has it:
-    /// `elr=off`, or `truncate_to_hw` for that old rule. A name that is no switch fails the start,
-    /// with the nearest one.
+    /// Turns one legacy replication or controller behavior on or off, regardless of the Kafka
+    /// release. For example, `elr=off` disables eligible leader replicas, and `truncate_to_hw`
+    /// enables the old truncation to the high watermark.
+    ///
+    /// If the name is unknown, startup fails with an error that suggests the closest name.
     pub fn era(mut self, switch: impl Into<String>) -> Self {
         self.settings.eras.push(switch.into());
         self
     }
 
-    /// The brokers' racks, in order.
+    /// Sets the brokers' racks, in order of broker id.
     pub fn racks<R: Into<String>>(mut self, racks: impl IntoIterator<Item = R>) -> Self {
         self.shape.racks = racks.into_iter().map(Into::into).collect();
         self
     }
 
-    /// Keeps the logs in a directory, as Kafka lays them out. They are in memory unless said
-    /// otherwise.
+    /// Stores the logs in a directory, in Kafka's file layout. By default, logs are kept in memory.
     pub fn data_dir(mut self, path: impl Into<PathBuf>) -> Self {
         self.settings.data_dir = Some(path.into());
         self
     }
 
-    /// Records the run into a file, for [`klamm_server::replay_world`].
+    /// Records the run to a file, which [`klamm_server::replay_world`] can replay.
     pub fn record(mut self, path: impl Into<PathBuf>) -> Self {
         self.settings.record = Some(path.into());
         self
     }
 
-    /// Whether a test that panics while it has this cluster leaves a page with all that happened to
-    /// it, at the moment of the panic: `klamm-report/NAME.html`, where `NAME` is the test's. For
-    /// that the cluster keeps what clients send in memory, up to 32 MiB.
+    /// Enables or disables the failure report.
     ///
-    /// Unless said here, `KLAMM_REPORT` decides with `1` or `0`, and then `CI`: where that is set,
-    /// there are reports. `KLAMM_REPORT_DIR` names another folder.
+    /// If the test panics while it owns this cluster, klamm writes the cluster's history up to the
+    /// panic to `klamm-report/NAME.html`, where `NAME` is the test's name. To do so, the cluster
+    /// keeps up to 32 MiB of client requests in memory.
+    ///
+    /// If this method is not called, the environment variable `KLAMM_REPORT` (`1` or `0`) decides.
+    /// If that is unset, reports are enabled when `CI` is set. `KLAMM_REPORT_DIR` changes the
+    /// output directory.
     pub const fn report(mut self, report: bool) -> Self {
         self.report = Some(report);
         self
     }
 
-    /// The first broker's port, the others follow it. Each takes any free port unless said
-    /// otherwise.
+    /// Sets the first broker's port. The other brokers use the following ports. By default, each
+    /// broker binds any free port.
     pub const fn port(mut self, port: u16) -> Self {
         self.shape.port = Some(port);
         self
     }
 
-    /// The first controller's port, the others follow it. Each takes any free port unless said
-    /// otherwise.
+    /// Sets the first controller's port. The other controllers use the following ports. By default,
+    /// each controller binds any free port.
     pub const fn controller_port(mut self, port: u16) -> Self {
         self.settings.controller_port = port;
         self
     }
 
-    /// The address to listen on; 127.0.0.1 unless said otherwise.
+    /// Sets the address to listen on. The default is 127.0.0.1.
     pub fn host(mut self, host: impl Into<String>) -> Self {
         self.shape.host = Some(host.into());
         self
     }
 
-    /// The host that clients are told to connect to; the address listened on unless said
-    /// otherwise.
+    /// Sets the host that brokers advertise to clients. The default is the listen address.
     pub fn advertise(mut self, host: impl Into<String>) -> Self {
         self.shape.advertise = Some(host.into());
         self
     }
 
-    /// How long a message from one node to another takes. No time unless said otherwise.
+    /// Sets the network latency between nodes. The default is zero.
     pub const fn latency(mut self, latency: Duration) -> Self {
         self.settings.link = LinkSettings { latency, jitter: self.settings.link.jitter };
         self
     }
 
-    /// How much longer a message may take, drawn evenly.
+    /// Sets the maximum random delay that is added to the latency of each message. The delay is
+    /// uniformly distributed.
     pub const fn jitter(mut self, jitter: Duration) -> Self {
         self.settings.link = LinkSettings { latency: self.settings.link.latency, jitter };
         self
     }
 
-    /// The root of every random choice that the cluster makes. Another one each time unless said
-    /// otherwise.
+    /// Sets the seed for all of the cluster's random choices. By default, each cluster gets a
+    /// different seed.
     pub const fn seed(mut self, seed: u64) -> Self {
         self.settings.seed = Some(seed);
         self
     }
 
-    /// Keeps the newest `events` trace events, for [`World::trace`](klamm_world::World::trace).
+    /// Retains the latest `events` trace events for [`World::trace`](klamm_world::World::trace).
     pub const fn trace(mut self, events: usize) -> Self {
         self.settings.trace_capacity = events;
         self
     }
 
-    /// Fails the test when the cluster is dropped and one of its faults never fired: such a fault
-    /// has tested nothing. The panic names each of them, and the line that injected it. It is
-    /// [`Faults::assert_all_fired`](crate::Faults::assert_all_fired) without the need to remember
-    /// it.
+    /// Panics when the cluster is dropped if any injected fault never fired, because such a fault
+    /// tested nothing.
     ///
-    /// A test that panics already fails for its own reason only. One that ends early with `?` has
-    /// no panic yet: then this one hides the error.
+    /// The panic message lists each of these faults with the source line that injected it. This is
+    /// the automatic form of [`Faults::assert_all_fired`](crate::Faults::assert_all_fired).
+    ///
+    /// The check is skipped if the test is already panicking. It still runs if the test returns
+    /// early with `?`, and its panic then hides the returned error.
     ///
     /// ```
     /// use klamm::Cluster;
     ///
     /// # fn main() -> Result<(), klamm::Error> {
     /// let cluster = Cluster::builder().topic("orders", 1, 3).faults_must_fire().start_blocking()?;
-    /// let pause = cluster.broker(1)?.pause()?; // fires at once
+    /// let pause = cluster.broker(1)?.pause()?; // fires immediately
     /// pause.heal();
     /// # Ok(())
     /// # }
@@ -261,33 +281,36 @@ impl Builder {
         self
     }
 
-    /// How long the start may take until every broker and topic is ready; 30 seconds unless said
-    /// otherwise.
+    /// Sets how long startup waits for all brokers and topics to be ready. The default is 30
+    /// seconds.
     pub const fn start_timeout(mut self, timeout: Duration) -> Self {
         self.settings.start_timeout = timeout;
         self
     }
 
-    /// Starts the cluster. It is ready when this returns: its brokers are unfenced, its topics
-    /// have leaders.
+    /// Starts the cluster. Returns once all brokers are unfenced and all topics have leaders.
     ///
     /// # Errors
-    /// When the description is wrong, a port is taken, or the cluster does not come up.
+    ///
+    /// Returns an error if the configuration is invalid, a port is in use, or the cluster does not
+    /// become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
         let (settings, live) = self.prepare()?;
         Ok(Cluster::new(live(Server::start_async(settings).await?)))
     }
 
-    /// As [`Builder::start`], for callers that block.
+    /// Like [`Builder::start`], but blocks and returns a cluster with blocking methods.
     ///
     /// # Errors
-    /// As [`Builder::start`].
+    ///
+    /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (settings, live) = self.prepare()?;
         Ok(blocking::Cluster::new(Cluster::new(live(Server::start(settings)?))))
     }
 
-    /// What the server is started with, and what becomes of it then.
+    /// Returns the server settings, and a closure that wraps the started server in a
+    /// `ServerHandle`.
     fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> Live), StartError> {
         let faults_must_fire = self.faults_must_fire;
         let reports = klamm_failure::is_wanted(self.report);
@@ -297,7 +320,7 @@ impl Builder {
         Ok((settings, move |server| Live::new(server, clients, report, faults_must_fire)))
     }
 
-    /// What the server is started with, and how each user connects.
+    /// Resolves the server settings and each user's client configuration.
     fn settings(self) -> Result<(ServerSettings, Vec<Client>), StartError> {
         let mut settings = self.settings;
         let mut properties = match &self.properties {

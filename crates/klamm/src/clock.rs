@@ -1,10 +1,10 @@
-//! The cluster's time, in its owner's hands.
+//! Control over the cluster's time.
 
 use std::time::Duration;
 
 use klamm_server::Server;
 
-/// A cluster's clock. It shows real time since the start, until its owner says otherwise.
+/// A cluster's clock. It follows real time from startup until it is paused, scaled or advanced.
 ///
 /// ```
 /// use std::time::Duration;
@@ -14,11 +14,11 @@ use klamm_server::Server;
 /// let clock = cluster.clock();
 /// clock.pause();
 /// let before = clock.elapsed();
-/// // A week passes in milliseconds, with everything that is due in it.
+/// // Advancing by a week takes milliseconds, and fires every timer that is due.
 /// clock.advance(Duration::from_secs(7 * 24 * 3_600));
 /// assert_eq!(clock.elapsed() - before, Duration::from_secs(7 * 24 * 3_600));
 /// clock.resume();
-/// // From here on, ten seconds of the cluster pass in one real second.
+/// // From now on, the cluster's time runs ten times as fast as real time.
 /// clock.scale(10.0);
 /// # Ok(())
 /// # }
@@ -29,37 +29,42 @@ pub struct Clock<'a> {
 }
 
 impl Clock<'_> {
-    /// The cluster's time since its start.
+    /// Returns the cluster time elapsed since startup.
     pub fn elapsed(&self) -> Duration {
         self.server.elapsed()
     }
 
-    /// Stops the cluster's time. Requests are still served, but nothing expires and no message
-    /// with latency arrives.
+    /// Pauses the cluster's time. Requests are still served, but no timeout expires, and messages
+    /// with latency are not delivered.
     pub fn pause(&self) {
         self.server.pause_clock();
     }
 
-    /// Lets the cluster's time pass again.
+    /// Resumes the cluster's time.
     pub fn resume(&self) {
         self.server.resume_clock();
     }
 
-    /// Lets the cluster's time pass `scale` times as fast as real time, or as fast as this machine
-    /// can live through it. Stretches in which nothing would happen are passed over, as by
-    /// [`Clock::advance`].
+    /// Runs the cluster's time at `scale` times the speed of real time, or as fast as this machine
+    /// can simulate it. Idle periods are skipped, as in [`Clock::advance`].
     ///
     /// # Panics
-    /// When `scale` is negative, infinite or not a number.
+    ///
+    /// Panics if `scale` is negative, infinite or NaN.
     pub fn scale(&self, scale: f64) {
-        assert!(scale.is_finite() && scale >= 0.0, "a clock's scale is 0 or more, not {scale}");
+        assert!(
+            scale.is_finite() && scale >= 0.0,
+            "clock scale must be a finite number of at least 0, got {scale}"
+        );
         self.server.scale_clock(scale);
     }
 
-    /// Lets `by` of the cluster's time pass at once, also while it is paused. Whatever is due in
-    /// it happens, each thing at its own time. Stretches in which nothing would happen but what
-    /// always does (fetches without an answer, heartbeats, checks that find nothing) are passed
-    /// over at once, and the trace says so: a week of retention and expiry takes milliseconds.
+    /// Advances the cluster's time by `by` immediately, even while the clock is paused. Every timer
+    /// in that period fires at its scheduled time.
+    ///
+    /// Idle periods, which contain only routine activity such as empty fetches, heartbeats and
+    /// checks that find nothing, are skipped, and the trace records the skip. A week of retention
+    /// and expiry therefore takes milliseconds.
     pub fn advance(&self, by: Duration) {
         self.server.advance_clock(by);
     }

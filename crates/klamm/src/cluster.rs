@@ -86,7 +86,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoBroker`] if the broker does not exist.
+    /// Returns [`Error::NoBroker`] if the broker does not exist, or [`Error::Node`] instead if the
+    /// cluster's broker ids do not start at 1.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
         let brokers = self.live.brokers();
@@ -144,8 +145,8 @@ impl Cluster {
     /// Returns the value of a metric by its Kafka name, such as `UnderReplicatedPartitions`,
     /// optionally with tags, such as `MessagesInPerSec,topic=orders`.
     ///
-    /// The value is the sum over all nodes, or the average for ratios and times. `docs/reference/metrics.md`
-    /// lists all metrics.
+    /// The value is the sum over all nodes, or the average for ratios and times.
+    /// `docs/reference/metrics.md` lists all metrics.
     ///
     /// # Errors
     ///

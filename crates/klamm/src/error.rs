@@ -1,75 +1,75 @@
-//! What can go wrong for a test's author.
+//! The crate's error type.
 
 use std::time::Duration;
 
 use klamm_server::{NodeError, StartError};
 use klamm_world::CannotFork;
 
-/// What can go wrong for a test's author.
+/// An error from starting, controlling or inspecting a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The cluster did not start, or a topic was not created.
+    /// The cluster failed to start, or a topic could not be created.
     #[error(transparent)]
     Start(#[from] StartError),
-    /// A node could not be commanded.
+    /// A node could not be stopped or started.
     #[error(transparent)]
     Node(#[from] NodeError),
     /// The cluster cannot be forked.
     #[error(transparent)]
     CannotFork(#[from] CannotFork),
-    /// The trace is not what was expected; the text says what it is.
+    /// A trace assertion failed. The message shows what happened instead.
     #[error("{0}")]
     Trace(String),
-    /// A fault cannot be.
+    /// The fault is invalid and was not injected.
     #[error(transparent)]
     Fault(#[from] klamm_world::FaultError),
-    /// There is no such metric.
+    /// The metric does not exist.
     #[error(transparent)]
     Metric(#[from] klamm_world::MetricError),
-    /// There is no such breakpoint.
+    /// The breakpoint name is unknown.
     #[error("{message}")]
     NoBreakpoint {
-        /// What was asked for, and what there is.
+        /// A message with the given name and the valid names.
         message: String,
     },
-    /// There is no such broker.
-    #[error("there is no broker {broker}; the brokers are 1 to {last}")]
+    /// The broker does not exist.
+    #[error("broker {broker} does not exist; the brokers are 1 to {last}")]
     NoBroker {
-        /// The broker asked for.
+        /// The requested broker id.
         broker: i32,
-        /// The last one there is.
+        /// The highest broker id in the cluster.
         last: i32,
     },
-    /// There is no such controller.
-    #[error("there is no controller {controller}; the controllers are {}", list(.all))]
+    /// The controller does not exist.
+    #[error("controller {controller} does not exist; the controllers are {}", list(.all))]
     NoController {
-        /// The controller asked for.
+        /// The requested controller id.
         controller: i32,
-        /// Those that there are.
+        /// The ids of the cluster's controllers.
         all: Vec<i32>,
     },
-    /// Nobody of this name can log in.
-    #[error("there is no user {user}; name those who can log in with Builder::user")]
+    /// The user does not exist.
+    #[error("user {user} does not exist; add users with Builder::user")]
     NoUser {
-        /// The user asked for.
+        /// The requested user name.
         user: String,
     },
-    /// There is no such partition.
-    #[error("there is no partition {topic}-{partition}; {hint}")]
+    /// The partition does not exist.
+    #[error("partition {topic}-{partition} does not exist; {hint}")]
     NoPartition {
-        /// The topic asked for.
+        /// The requested topic.
         topic: String,
-        /// The partition asked for.
+        /// The requested partition index.
         partition: i32,
-        /// What there is.
+        /// A description of the existing topics or partitions.
         hint: String,
     },
-    /// A condition did not come true in time.
-    #[error("the condition did not come true within {after:?}; the cluster is\n{state}")]
+    /// A wait timed out.
+    #[error("timed out after {after:?} waiting for the condition; cluster state:\n{state}")]
     Timeout {
-        /// How long it was waited for, in real time.
+        /// The timeout, in real time.
         after: Duration,
-        /// The cluster's state at the end.
+        /// The cluster's state when the timeout expired.
         state: String,
     },
 }

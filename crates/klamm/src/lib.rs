@@ -1,4 +1,4 @@
-//! A Kafka cluster that lives inside a test.
+//! An in-process, Kafka-compatible cluster for integration tests, with fault injection.
 //!
 //! ```
 //! use std::time::Duration;
@@ -10,39 +10,47 @@
 //!     .topic("orders", 6, 3)
 //!     .config("min.insync.replicas", "2")
 //!     .start_blocking()?;
-//! // Any Kafka client connects to `cluster.bootstrap_servers()`.
+//! // Connect any Kafka client to `cluster.bootstrap_servers()`.
 //! let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
 //! cluster.broker(leader)?.crash()?;
-//! // The controller notices when the broker's session ends, after nine seconds: no need to wait.
+//! // The controller detects the crash when the 9 s session timeout expires. Skip the wait.
 //! cluster.clock().advance(Duration::from_secs(12));
 //! cluster.wait_for_new_leader("orders", 0, leader)?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! | to | there is |
+//! # API overview
+//!
+//! | Task | API |
 //! |---|---|
-//! | start a cluster | [`Cluster::builder`], [`Builder::start`], [`Builder::start_blocking`] |
-//! | create a topic | [`Builder::topic`], [`Cluster::create_topic`] |
-//! | change users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
-//! | stop, crash, restart a broker | [`Cluster::broker`] |
-//! | break requests, disks, clocks | [`Cluster::faults`], [`Cluster::node`] |
-//! | break the network | [`Cluster::network`] |
-//! | hold a broker at a named point | [`Cluster::breakpoint`] |
-//! | let time pass | [`Cluster::clock`] |
-//! | wait for something | [`Cluster::wait_until`], [`Cluster::wait_for_new_leader`] |
-//! | look at partitions and replicas | [`Cluster::partition`], [`Cluster::snapshot`] |
-//! | look at everything | [`Cluster::look`] |
-//! | ask what was decided, and why | [`Cluster::happened`], [`Cluster::trace`] |
+//! | Start a cluster | [`Cluster::builder`], [`Builder::start`], [`Builder::start_blocking`] |
+//! | Create a topic | [`Builder::topic`], [`Cluster::create_topic`] |
+//! | Manage users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
+//! | Stop, crash or restart a broker | [`Cluster::broker`] |
+//! | Inject request, disk and clock faults | [`Cluster::faults`], [`Cluster::node`] |
+//! | Inject network faults | [`Cluster::network`] |
+//! | Hold a broker at a breakpoint | [`Cluster::breakpoint`] |
+//! | Pause, advance or speed up time | [`Cluster::clock`] |
+//! | Wait for a condition | [`Cluster::wait_until`], [`Cluster::wait_for_new_leader`] |
+//! | Inspect partitions and replicas | [`Cluster::partition`], [`Cluster::snapshot`] |
+//! | Inspect any other state | [`Cluster::look`] |
+//! | Assert on trace events | [`Cluster::happened`], [`Cluster::trace`] |
 //!
-//! [`Builder::start`] gives a [`Cluster`] whose methods await, on any runtime.
-//! [`Builder::start_blocking`] gives one whose methods block ([`blocking::Cluster`]).
+//! # Async and blocking tests
 //!
-//! A test that panics while it has a cluster leaves a page with what happened to it, where
-//! [`Builder::report`] or the environment says so.
+//! [`Builder::start`] returns a [`Cluster`] with async methods, which work on any runtime.
+//! [`Builder::start_blocking`] returns a [`blocking::Cluster`], whose methods block instead.
 //!
-//! All clusters of a process share a few threads, which are not the test's. Dropping a cluster
-//! frees its ports, tasks and memory.
+//! # Failure reports
+//!
+//! If a test panics while it owns a cluster, klamm can write an HTML report of the cluster's
+//! history. Enable reports with [`Builder::report`] or with an environment variable.
+//!
+//! # Threads and cleanup
+//!
+//! All clusters in a process share a few background threads and do not run on the test's thread.
+//! Dropping a cluster frees its ports, tasks and memory.
 
 pub mod blocking;
 mod builder;

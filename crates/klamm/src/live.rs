@@ -1,4 +1,4 @@
-//! The server behind a cluster, and what it keeps for the test that owns it.
+//! The running server behind a cluster, and the state kept for the test that owns it.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -10,11 +10,11 @@ use parking_lot::Mutex;
 
 use crate::report::Report;
 
-/// A running server, and the line of the test that injected each fault.
+/// A running server, with the source location at which each fault was injected.
 #[derive(Debug)]
 pub(crate) struct Live {
     pub(crate) server: Server,
-    /// How each user connects.
+    /// Each user's client configuration.
     pub(crate) clients: Vec<Client>,
     report: Option<Report>,
     /// Whether a fault that never fired fails the test when the cluster is dropped.
@@ -39,7 +39,7 @@ impl Live {
         Ok(id)
     }
 
-    /// Panics when a fault never fired, and names each.
+    /// Panics with a list of the faults that never fired, if there are any.
     #[track_caller]
     pub(crate) fn assert_all_fired(&self) {
         if let Some(inert) = self.inert_faults() {
@@ -47,7 +47,7 @@ impl Live {
         }
     }
 
-    /// The faults that never fired, if there are any.
+    /// Returns a message that lists the faults that never fired, or `None` if all have fired.
     fn inert_faults(&self) -> Option<String> {
         let inert = self.server.look(World::inert_faults);
         let injected = self.injected.lock();
@@ -73,7 +73,7 @@ impl Deref for Live {
 
 impl Drop for Live {
     fn drop(&mut self) {
-        // A test that fails already is not to be aborted by a second panic.
+        // A second panic would abort a test that is already failing.
         if std::thread::panicking() {
             self.report(None);
         } else if self.faults_must_fire

@@ -1,5 +1,5 @@
-//! What a failing test leaves: a page with the life of its cluster, which stands where the test
-//! failed.
+//! The failure report: an HTML file that replays the cluster's history and opens at the moment when
+//! the test failed.
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -9,27 +9,28 @@ use klamm_node::{EventKind, TraceEvent};
 use klamm_page::{Missing, Start};
 use klamm_server::{NotKept, Server};
 
-/// How many events a report has that has nothing better.
+/// The maximum number of events in a text-only report.
 const EVENTS: usize = 200;
 
-/// The report of a cluster, should its test fail.
+/// The report to write for a cluster if its test fails.
 #[derive(Debug)]
 pub(crate) struct Report(klamm_failure::Report);
 
 impl Report {
-    /// The report of a cluster that this thread starts.
+    /// Creates the report for a cluster started by the current thread's test.
     pub(crate) fn of_this_test() -> Self {
         Self(klamm_failure::Report::of_this_test())
     }
 
-    /// Writes it, and says where it is. Whatever goes wrong, the test fails for its own reason
-    /// only. `said` is why it fails, where that is no panic yet.
+    /// Writes the report and prints its path. Errors are only printed, so that they do not hide the
+    /// test's own failure. `failure_message` is the reason for the failure if the test has not
+    /// panicked yet.
     pub(crate) fn write(&self, server: &Server, said: Option<String>) {
         let said = said.or_else(last_panic);
-        // A second panic that leaves a drop ends the process.
+        // A second panic that unwinds out of a destructor aborts the process.
         let _ = catch_unwind(AssertUnwindSafe(|| match self.save(server, said.as_deref()) {
             Ok(line) => eprintln!("klamm: {line}"),
-            Err(error) => eprintln!("klamm: there is no report of this cluster: {error}"),
+            Err(error) => eprintln!("klamm: failed to write the cluster report: {error}"),
         }));
     }
 
@@ -38,13 +39,13 @@ impl Report {
             Ok(recording) => recording,
             Err(why) => {
                 let file = self.0.file("html", self.in_words(server, said, why).as_bytes())?;
-                return Ok(format!("how the cluster ended is told in {}", file.display()));
+                return Ok(format!("the cluster's final state was written to {}", file.display()));
             }
         };
         match klamm_page::page(&Start::Recorded { name: self.0.test(), recording: &recording, said }) {
             Ok(page) => {
                 let file = self.0.file("html", page.as_bytes())?;
-                Ok(format!("what happened to the cluster is in {}, for any browser", file.display()))
+                Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
             }
             Err(missing) => {
                 let file = self.0.file("klamm", &recording)?;
@@ -52,16 +53,19 @@ impl Report {
                     Missing::NotInside => String::new(),
                     _ => format!(" ({missing})"),
                 };
-                Ok(format!("to see what happened to the cluster: klamm view {}{why}", file.display()))
+                Ok(format!("to view the cluster's history, run: klamm view {}{why}", file.display()))
             }
         }
     }
 
-    /// What is known without a recording.
+    /// Renders a text-only report, for when no recording is available.
     fn in_words(&self, server: &Server, said: Option<&str>, why: NotKept) -> String {
         let why = match why {
             NotKept::TooLarge => {
-                format!("{why}; Cluster::builder().record(FILE) records one of any length, for klamm replay")
+                format!(
+                    "{why}; use Cluster::builder().record(FILE) to record a run of any length for \
+                     klamm replay"
+                )
             }
             _ => why.to_string(),
         };
@@ -72,10 +76,10 @@ impl Report {
         let told: String =
             newest.iter().map(|event| format!("{} {}\n", event.at, event.sentence())).collect();
         let texts = [
-            ("The test failed with", said.unwrap_or_default()),
-            ("The cluster at that moment", &state),
-            ("What it had decided last, but for what comes with every record", &told),
-            ("Why there is no more to see", &why),
+            ("Test failure", said.unwrap_or_default()),
+            ("Cluster state at the time of the failure", &state),
+            ("Latest events, excluding appends and high watermark updates", &told),
+            ("Why this report has no replay", &why),
         ];
         let texts: Vec<_> = texts.into_iter().filter(|(_, text)| !text.is_empty()).collect();
         klamm_page::plain(self.0.test(), &texts)

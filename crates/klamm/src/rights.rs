@@ -1,4 +1,4 @@
-//! Users and ACLs that change while the cluster runs.
+//! Changes to users and ACLs while the cluster is running.
 
 use klamm_metadata::Acl;
 use klamm_server::User;
@@ -7,23 +7,25 @@ use crate::cluster::Cluster;
 use crate::error::Error;
 
 impl Cluster {
-    /// Gives a user another password, as `kafka-configs` does: it is what SCRAM goes by from now
-    /// on. Clients that are logged in stay so until they have to log in again. PLAIN goes by the
-    /// passwords that the cluster began with.
+    /// Changes a user's SCRAM password, as `kafka-configs` does.
+    ///
+    /// Authenticated connections are not affected until they re-authenticate. SASL/PLAIN keeps
+    /// using the passwords that the cluster was started with.
     ///
     /// ```
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> Result<(), klamm::Error> {
     /// let cluster = klamm::Cluster::builder().user("alice", "first").start().await?;
-    /// // Here a client logs in as alice.
+    /// // Connect a client as alice here.
     /// cluster.alter_user("alice", "second").await?;
-    /// // It must go on. When its connection breaks, it is refused.
+    /// // The client keeps working, but fails to authenticate when it reconnects.
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
-    /// When Kafka's rules refuse the name or the password.
+    ///
+    /// Returns an error if the name or the password is invalid by Kafka's rules.
     pub async fn alter_user(
         &self,
         name: impl Into<String>,
@@ -33,15 +35,17 @@ impl Cluster {
         Ok(self.server().alter_user(&user).await?)
     }
 
-    /// Deletes a user's passwords for SCRAM. Who is logged in stays so until the session ends.
+    /// Deletes a user's SCRAM credentials. Authenticated connections are not affected until their
+    /// sessions end.
     ///
     /// # Errors
-    /// When there is no such user.
+    ///
+    /// Returns an error if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
         Ok(self.server().delete_user(name).await?)
     }
 
-    /// Creates an ACL, which counts for every request from now on.
+    /// Creates an ACL, which applies to all subsequent requests.
     ///
     /// ```
     /// use klamm::{Acl, AclOperation, ResourceType};
@@ -56,14 +60,15 @@ impl Cluster {
     ///     .await?;
     /// let may_write = Acl::allow("alice", AclOperation::Write, ResourceType::Topic, "orders");
     /// cluster.create_acl(&may_write).await?;
-    /// // Here a client begins a transaction as alice.
+    /// // Begin a transaction as alice here.
     /// cluster.delete_acl(&may_write).await?;
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
-    /// In a cluster without `authorizer.class.name`.
+    ///
+    /// Returns an error if the cluster has no authorizer (`authorizer.class.name`).
     pub async fn create_acl(&self, acl: &Acl) -> Result<(), Error> {
         Ok(self.server().create_acl(acl).await?)
     }
@@ -71,7 +76,8 @@ impl Cluster {
     /// Deletes an ACL.
     ///
     /// # Errors
-    /// When there is none such.
+    ///
+    /// Returns an error if the ACL does not exist.
     pub async fn delete_acl(&self, acl: &Acl) -> Result<(), Error> {
         Ok(self.server().delete_acl(acl).await?)
     }

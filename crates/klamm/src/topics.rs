@@ -1,4 +1,4 @@
-//! Topics that are created while the cluster runs.
+//! Topic creation while the cluster is running.
 
 use std::time::Duration;
 
@@ -7,13 +7,14 @@ use klamm_server::TopicSpec;
 use crate::cluster::Cluster;
 use crate::error::Error;
 
-/// How long a new topic may take, in real time.
+/// The timeout for a new topic to become ready, in real time.
 const DEADLINE: Duration = Duration::from_secs(30);
 
 impl Cluster {
-    /// Creates a topic, with its number of partitions and of replicas. When this returns, each
-    /// partition has a leader, and its in-sync replicas know of it. Topics that a test needs from
-    /// the start are shorter with [`Builder::topic`](crate::Builder::topic).
+    /// Creates a topic with the given number of partitions and replication factor. Returns once
+    /// every partition has a leader and its in-sync replicas know that leader.
+    ///
+    /// To create a topic at startup, use [`Builder::topic`](crate::Builder::topic).
     ///
     /// ```
     /// # #[tokio::main(flavor = "current_thread")]
@@ -26,8 +27,9 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// [`Error::Start`] when Kafka's rules refuse the topic, or when it is not ready after 30
-    /// seconds of real time. The message says what would be right.
+    ///
+    /// Returns [`Error::Start`] if the topic is invalid by Kafka's rules, or is not ready after 30
+    /// seconds of real time. The message describes the valid values.
     pub async fn create_topic(
         &self,
         name: impl Into<String>,
@@ -37,7 +39,7 @@ impl Cluster {
         self.create_topic_spec(TopicSpec::new(name, partitions, replication)).await
     }
 
-    /// As [`Cluster::create_topic`], with configs.
+    /// Like [`Cluster::create_topic`], with topic configs.
     ///
     /// ```
     /// use klamm::TopicSpec;
@@ -52,7 +54,8 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// As [`Cluster::create_topic`].
+    ///
+    /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
         Ok(self.server().create_topic(&topic, DEADLINE).await?)
     }

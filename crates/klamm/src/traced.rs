@@ -1,4 +1,4 @@
-//! Assertions on what a cluster decided.
+//! Assertions on a cluster's trace.
 
 use klamm_node::{Trace, TraceEvent, TracePattern};
 use klamm_server::TraceStream;
@@ -6,10 +6,10 @@ use klamm_server::TraceStream;
 use crate::cluster::Cluster;
 use crate::error::Error;
 
-/// How many events an error shows.
+/// The number of recent events to include in an error message.
 const SHOWN: usize = 12;
 
-/// Assertions on the trace: what the cluster decided, and why.
+/// Assertions on the trace, which records the cluster's decisions and their causes.
 ///
 /// ```
 /// use std::time::Duration;
@@ -19,7 +19,7 @@ const SHOWN: usize = 12;
 /// let cluster = Cluster::builder().topic("orders", 1, 3).trace(100_000).start_blocking()?;
 /// let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
 /// cluster.broker(leader)?.crash()?;
-/// // Its session ends after nine seconds: no need to wait for that.
+/// // Skip the wait for the broker's 9 s session timeout.
 /// cluster.clock().advance(Duration::from_secs(12));
 ///
 /// let crash = TracePattern::kind(EventKind::NodeStopped).node(leader);
@@ -31,53 +31,58 @@ const SHOWN: usize = 12;
 /// # }
 /// ```
 impl Cluster {
-    /// Listens to the trace from now on: an iterator that blocks, or `recv().await`. It needs no
-    /// events to be kept.
+    /// Subscribes to trace events from now on. Read the stream as a blocking iterator or with
+    /// `recv().await`. This works even if the cluster retains no events.
     pub fn trace(&self) -> TraceStream {
         self.server().trace()
     }
 
-    /// The first kept event that is meant. [`Builder::trace`](crate::Builder::trace) says how many
-    /// are kept.
+    /// Returns the first retained event that matches `pattern`.
+    /// [`Builder::trace`](crate::Builder::trace) sets how many events are retained.
     ///
     /// # Errors
-    /// [`Error::Trace`] when there is none, with the newest events that are about the same.
+    ///
+    /// Returns [`Error::Trace`], with the latest events, if no event matches.
     pub fn happened(&self, pattern: &TracePattern) -> Result<TraceEvent, Error> {
         self.look(|world| happened(world.trace(), pattern))
     }
 
-    /// Whether the first event that `first` means came before the first one that `then` means.
+    /// Checks that the first event that matches `first` precedes the first event that matches
+    /// `then`.
     ///
     /// # Errors
-    /// [`Error::Trace`] when one of them is not there, or the order is another.
+    ///
+    /// Returns [`Error::Trace`] if either pattern has no match, or if the events are not in that
+    /// order.
     pub fn happened_before(&self, first: &TracePattern, then: &TracePattern) -> Result<(), Error> {
         self.look(|world| {
             let (first_event, then_event) = (happened(world.trace(), first)?, happened(world.trace(), then)?);
             if first_event.id < then_event.id {
                 return Ok(());
             }
-            Err(Error::Trace(format!("{first} did not come before {then}:\n{then_event}\n{first_event}")))
+            Err(Error::Trace(format!("{first} did not happen before {then}:\n{then_event}\n{first_event}")))
         })
     }
 
-    /// Whether nothing that is meant ever happened.
+    /// Checks that no event matches `pattern`.
     ///
     /// # Errors
-    /// [`Error::Trace`] when it did, with what led to it; and when the oldest events are not kept
-    /// any more, so that it cannot be known.
+    ///
+    /// Returns [`Error::Trace`] if an event matches, with the events that caused it. Also returns
+    /// it if the oldest events are no longer retained, because the check is then inconclusive.
     pub fn never(&self, pattern: &TracePattern) -> Result<(), Error> {
         self.look(|world| {
             let trace = world.trace();
             is_kept(trace)?;
             if let Some(event) = trace.events().find(|event| pattern.matches(event)) {
                 let why = lines(trace.why(event.id).into_iter().rev());
-                return Err(Error::Trace(format!("{pattern} happened; what led to it:\n{why}")));
+                return Err(Error::Trace(format!("{pattern} happened; caused by:\n{why}")));
             }
             let lost = trace.recorded() - trace.events().len() as u64;
             if lost > 0 {
                 return Err(Error::Trace(format!(
-                    "nobody knows whether {pattern} happened: the oldest {lost} events are not kept; keep more with \
-                     Cluster::builder().trace(…)"
+                    "cannot determine whether {pattern} happened: the oldest {lost} events were \
+                     discarded; retain more with Cluster::builder().trace(…)"
                 )));
             }
             Ok(())
@@ -92,13 +97,14 @@ fn happened(trace: &Trace, pattern: &TracePattern) -> Result<TraceEvent, Error> 
     }
     let newest: Vec<_> = trace.events().rev().take(SHOWN).collect();
     let newest = lines(newest.into_iter().rev());
-    Err(Error::Trace(format!("{pattern} did not happen; the newest events are\n{newest}")))
+    Err(Error::Trace(format!("{pattern} did not happen; the latest events are:\n{newest}")))
 }
 
 fn is_kept(trace: &Trace) -> Result<(), Error> {
     if trace.events().len() == 0 {
         return Err(Error::Trace(
-            "the cluster keeps no trace events; keep some with Cluster::builder().trace(100_000)".to_owned(),
+            "the cluster retains no trace events; enable them with Cluster::builder().trace(100_000)"
+                .to_owned(),
         ));
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! Holding a node at a named point.
+//! Breakpoints, which hold a node at a named point.
 
 use std::time::Duration;
 
@@ -11,12 +11,12 @@ use crate::cluster::BrokerId;
 use crate::error::Error;
 use crate::live::Live;
 
-/// How long [`ArmedBreakpoint::reached`] waits.
+/// The timeout of [`ArmedBreakpoint::reached`].
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
 
-/// A breakpoint that is not armed yet.
+/// A builder for a breakpoint. It has no effect until it is armed.
 #[derive(Debug, Clone)]
-#[must_use = "arm it"]
+#[must_use = "a breakpoint has no effect until arm() is called"]
 pub struct BreakpointBuilder<'a> {
     live: &'a Live,
     breakpoint: Result<Breakpoint, String>,
@@ -28,25 +28,27 @@ impl<'a> BreakpointBuilder<'a> {
         Self { live, breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()) }
     }
 
-    /// On this node only.
+    /// Restricts the breakpoint to this node.
     pub fn node(self, node: impl Into<BrokerId>) -> Self {
         self.with(|breakpoint| breakpoint.node(node.into().node()))
     }
 
-    /// For this partition only.
+    /// Restricts the breakpoint to this partition.
     pub fn partition(self, topic: &str, partition: i32) -> Self {
         self.with(|breakpoint| breakpoint.partition(crate::topic_partition(topic, partition)))
     }
 
-    /// The `n`th arrival; 1 is the first.
+    /// Triggers the breakpoint only on the `n`th hit, counted from 1.
     pub fn nth(self, n: u32) -> Self {
         self.with(|breakpoint| breakpoint.nth(n))
     }
 
-    /// Arms it.
+    /// Arms the breakpoint.
     ///
     /// # Errors
-    /// [`Error::NoBreakpoint`] with the names that there are, [`Error::Fault`].
+    ///
+    /// Returns [`Error::NoBreakpoint`], which lists the valid names, if the name is unknown.
+    /// Returns [`Error::Fault`] if the breakpoint is otherwise invalid.
     #[track_caller]
     pub fn arm(self) -> Result<ArmedBreakpoint<'a>, Error> {
         let breakpoint = self.breakpoint.map_err(|message| Error::NoBreakpoint { message })?;
@@ -58,28 +60,29 @@ impl<'a> BreakpointBuilder<'a> {
     }
 }
 
-/// A breakpoint that is armed. What it holds stays held when this is dropped.
+/// An armed breakpoint. Dropping it does not release the operations that it holds.
 #[derive(Debug, Clone, Copy)]
-#[must_use = "what it holds is held until it is released"]
+#[must_use = "the breakpoint holds operations until release() is called"]
 pub struct ArmedBreakpoint<'a> {
     fault: FaultHandle<'a>,
 }
 
 impl<'a> ArmedBreakpoint<'a> {
-    /// The fault that it is.
+    /// Returns the breakpoint's underlying fault.
     pub const fn fault(self) -> FaultHandle<'a> {
         self.fault
     }
 
-    /// How many continuations it holds.
+    /// Returns the number of operations that the breakpoint is currently holding.
     pub fn held(self) -> usize {
         self.fault.held()
     }
 
-    /// Waits until it holds something.
+    /// Waits until the breakpoint holds at least one operation.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn reached(self) -> Result<(), Error> {
         let (live, id) = (self.fault.live, self.fault.id);
         let holds = |world: &klamm_world::World| world.fault(id).is_some_and(|status| status.held > 0);
@@ -90,15 +93,16 @@ impl<'a> ArmedBreakpoint<'a> {
         })
     }
 
-    /// Blocks until it holds something.
+    /// Blocks until the breakpoint holds at least one operation.
     ///
     /// # Errors
-    /// As [`ArmedBreakpoint::reached`].
+    ///
+    /// See [`ArmedBreakpoint::reached`].
     pub fn reached_blocking(self) -> Result<(), Error> {
         block_on(self.reached())
     }
 
-    /// Lets go what it holds, and holds nothing more.
+    /// Releases the held operations and disarms the breakpoint.
     pub fn release(self) {
         self.fault.heal();
     }

@@ -219,8 +219,8 @@ impl Cluster {
         Node { live: self.live(), id: klamm_node::NodeId(id) }
     }
 
-    /// Starts configuring a breakpoint, which holds a node at a named point. `docs/guides/faults.md` lists
-    /// the names.
+    /// Starts configuring a breakpoint, which holds a node at a named point.
+    /// `docs/guides/faults.md` lists the names.
     ///
     /// ```
     /// # fn main() -> Result<(), klamm::Error> {

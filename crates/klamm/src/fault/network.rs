@@ -1,4 +1,4 @@
-//! The network, in its owner's hands.
+//! Network faults.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use super::{FaultHandle, inject};
 use crate::error::Error;
 use crate::live::Live;
 
-/// The network between a cluster's nodes, and between them and their clients. A peer is a node's
-/// id, or [`Peer::Clients`], or [`Peer::Anyone`].
+/// The network between a cluster's nodes, and between nodes and clients. A peer is a node id,
+/// [`Peer::Clients`] or [`Peer::Anyone`].
 ///
 /// ```
 /// use std::time::Duration;
@@ -26,28 +26,32 @@ use crate::live::Live;
 /// # }
 /// ```
 ///
-/// Every method's only error is [`Error::Fault`]: a node that there is not, or a link from a node
-/// to itself.
+/// # Errors
+///
+/// The methods that inject a fault return [`Error::Fault`] if a node does not exist, or if both
+/// ends of a link are the same node.
 #[derive(Debug, Clone, Copy)]
 pub struct Network<'a> {
     pub(super) live: &'a Live,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> Network<'a> {
-    /// Cuts the link between two peers. Connections stay open: messages wait, and calls time out.
+    /// Cuts the link between two peers. Connections stay open, messages are held until the fault is
+    /// healed, and requests time out.
     #[track_caller]
     pub fn cut(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, NetworkFault::cut(Link::between(a, b)))
     }
 
-    /// As [`Network::cut`], in one direction.
+    /// Like [`Network::cut`], but only in the direction from `from` to `to`.
     #[track_caller]
     pub fn cut_one_way(self, from: impl Into<Peer>, to: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, NetworkFault::cut(Link::one_way(from, to)))
     }
 
-    /// Loses some messages between two peers for good.
+    /// Drops the given kinds of messages between two peers. They are not delivered when the fault
+    /// is healed.
     #[track_caller]
     pub fn lose(
         self,
@@ -58,14 +62,15 @@ impl<'a> Network<'a> {
         inject(self.live, NetworkFault::Cut { link: Link::between(a, b), messages, fate: Fate::Lost })
     }
 
-    /// Lets nothing from one group to another. Who is in no group reaches everyone.
+    /// Partitions the network so that no messages are delivered between the groups. A peer that is
+    /// in no group can reach all others.
     #[track_caller]
     pub fn partition<P: Into<Peer> + Clone>(self, groups: &[&[P]]) -> Result<FaultHandle<'a>, Error> {
         let groups = groups.iter().map(|group| group.iter().cloned().map(Into::into).collect()).collect();
         inject(self.live, NetworkFault::Partition { groups, fate: Fate::Held })
     }
 
-    /// Makes messages between two peers take longer.
+    /// Adds a fixed delay to each message between two peers.
     #[track_caller]
     pub fn latency(
         self,
@@ -76,7 +81,7 @@ impl<'a> Network<'a> {
         inject(self.live, NetworkFault::Latency { link: Link::between(a, b), by })
     }
 
-    /// Makes messages between two peers take longer by times that are drawn.
+    /// Adds a random delay of at most `up_to` to each message between two peers.
     #[track_caller]
     pub fn jitter(
         self,
@@ -87,7 +92,7 @@ impl<'a> Network<'a> {
         inject(self.live, NetworkFault::Jitter { link: Link::between(a, b), up_to })
     }
 
-    /// Lets so many bytes through in a second, in each direction.
+    /// Limits the bandwidth between two peers to `bytes_per_second` in each direction.
     #[track_caller]
     pub fn bandwidth(
         self,
@@ -98,13 +103,13 @@ impl<'a> Network<'a> {
         inject(self.live, NetworkFault::Bandwidth { link: Link::between(a, b), bytes_per_second })
     }
 
-    /// Breaks every connection between two peers, once.
+    /// Resets all connections between two peers, once.
     #[track_caller]
     pub fn reset(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, NetworkFault::Reset { link: Link::between(a, b) })
     }
 
-    /// Ends every fault of the network.
+    /// Heals all network faults.
     pub fn heal(self) {
         let armed = self.live.look(klamm_world::World::faults);
         for status in armed {

@@ -1,4 +1,4 @@
-//! Faults of one broker or controller, and of its disk.
+//! Node and disk faults.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::cluster::Broker;
 use crate::error::Error;
 use crate::live::Live;
 
-/// A broker or controller, for its faults.
+/// A broker or controller as the target of node and disk faults.
 ///
 /// ```
 /// use std::time::Duration;
@@ -26,122 +26,129 @@ use crate::live::Live;
 /// # }
 /// ```
 ///
-/// Every method's only error is [`Error::Fault`]: a node that there is not, or that cannot be made
-/// to do this now.
+/// # Errors
+///
+/// Every method returns [`Error::Fault`] if the node does not exist, or if the fault does not apply
+/// to the node in its current state.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
     pub(super) live: &'a Live,
     pub(super) id: NodeId,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> Node<'a> {
-    /// Stops its process, as `SIGSTOP` does: its connections stay open, its timers do not fire,
-    /// and what comes waits.
+    /// Pauses the node's process, like `SIGSTOP`. Its connections stay open, its timers do not
+    /// fire, and incoming messages queue up.
     #[track_caller]
     pub fn pause(self) -> Result<FaultHandle<'a>, Error> {
         self.fault(NodeFault::Pause)
     }
 
-    /// Lets its process go on.
+    /// Resumes the node's paused process.
     pub fn resume(self) -> Result<(), Error> {
         self.fault(NodeFault::Resume).map(drop)
     }
 
-    /// Kills its process.
+    /// Kills the node's process.
     pub fn crash(self) -> Result<(), Error> {
         self.fault(NodeFault::Crash).map(drop)
     }
 
-    /// Cuts its machine's power.
+    /// Simulates a power loss on the node's machine.
     pub fn power_loss(self) -> Result<(), Error> {
         self.fault(NodeFault::PowerLoss).map(drop)
     }
 
-    /// Starts it again.
+    /// Starts the node again.
     pub fn start(self) -> Result<(), Error> {
         self.fault(NodeFault::Start).map(drop)
     }
 
-    /// Makes each of its steps take longer.
+    /// Adds a delay to each of the node's processing steps.
     #[track_caller]
     pub fn slow(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.fault(NodeFault::Slow { by })
     }
 
-    /// Sets its wall clock so many milliseconds further, or back. Healing sets it right.
+    /// Offsets the node's wall clock by `millis` milliseconds, which can be negative. Healing the
+    /// fault removes the offset.
     #[track_caller]
     pub fn wall_clock(self, millis: i64) -> Result<FaultHandle<'a>, Error> {
         self.fault(NodeFault::WallClock { millis })
     }
 
-    /// Lets its monotonic clock jump ahead.
+    /// Moves the node's monotonic clock forward.
     pub fn monotonic_clock(self, by: Duration) -> Result<(), Error> {
         self.fault(NodeFault::MonotonicClock { by }).map(drop)
     }
 
-    /// Makes both its clocks run faster by so many millionths, or slower.
+    /// Makes both of the node's clocks drift by `ppm` parts per million. A negative value slows
+    /// them down.
     #[track_caller]
     pub fn drift(self, ppm: i32) -> Result<FaultHandle<'a>, Error> {
         self.fault(NodeFault::Drift { ppm })
     }
 
-    /// Does something to its disk.
+    /// Injects a fault into the node's disk.
     #[track_caller]
     pub fn disk(self, fault: DiskFault) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, Fault::Disk { node: self.id, fault })
     }
 
-    /// Does something to it, in the words that scenarios and the simulator use too.
+    /// Injects any node fault, using the fault type that scenarios and the simulator also use.
     #[track_caller]
     pub fn fault(self, fault: NodeFault) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, Fault::Node { node: self.id, fault })
     }
 }
 
-#[expect(clippy::missing_errors_doc, reason = "as for Node")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on Node")]
 impl<'a> Broker<'a> {
-    /// Its faults, as any node's.
+    /// Returns the broker as a `Node`, which offers all node faults.
     pub const fn node(&self) -> Node<'a> {
         Node { live: self.live(), id: NodeId(self.id()) }
     }
 
-    /// Stops its process, as `SIGSTOP` does: a zombie once it is resumed.
+    /// Pauses the broker's process, like `SIGSTOP`. When it is resumed, it acts on stale state, as
+    /// a zombie.
     #[track_caller]
     pub fn pause(&self) -> Result<FaultHandle<'a>, Error> {
         self.node().pause()
     }
 
-    /// Lets its process go on.
+    /// Resumes the broker's paused process.
     pub fn resume(&self) -> Result<(), Error> {
         self.node().resume()
     }
 
-    /// Makes each of its steps take longer.
+    /// Adds a delay to each of the broker's processing steps.
     #[track_caller]
     pub fn slow(&self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.node().slow(by)
     }
 
-    /// Sets its wall clock so many milliseconds further, or back.
+    /// Offsets the broker's wall clock by `millis` milliseconds, which can be negative.
     #[track_caller]
     pub fn skew(&self, millis: i64) -> Result<FaultHandle<'a>, Error> {
         self.node().wall_clock(millis)
     }
 
-    /// The controller fences it until healed.
+    /// Makes the controller fence the broker until the fault is healed.
     #[track_caller]
     pub fn fence(&self) -> Result<FaultHandle<'a>, Error> {
         self.node().fault(NodeFault::Fence)
     }
 
-    /// The controller finds its session expired, once.
+    /// Makes the controller expire the broker's session, once.
     pub fn expire_session(&self) -> Result<(), Error> {
         self.node().fault(NodeFault::ExpireSession).map(drop)
     }
 
-    /// Clients that connect to it are shown a wrong certificate, until healed. It must have one
-    /// that klamm made: [`Builder::secure`](crate::Builder::secure).
+    /// Makes the broker present an invalid TLS certificate to clients until the fault is healed.
+    ///
+    /// The broker must use a certificate generated by klamm. See
+    /// [`Builder::secure`](crate::Builder::secure).
     ///
     /// ```
     /// use klamm::{Cluster, SecurityProtocol, WrongCertificate};
@@ -151,7 +158,7 @@ impl<'a> Broker<'a> {
     /// # {
     /// let cluster = Cluster::builder().secure(SecurityProtocol::Ssl).start_blocking()?;
     /// let wrong = cluster.broker(1)?.wrong_certificate(WrongCertificate::UnknownAuthority)?;
-    /// // Here your service connects, and says what is wrong.
+    /// // Connect your service here, and check that it reports the certificate error.
     /// wrong.heal();
     /// # }
     /// # Ok(())
@@ -162,7 +169,7 @@ impl<'a> Broker<'a> {
         self.node().fault(NodeFault::Certificate { wrong })
     }
 
-    /// Does something to its disk.
+    /// Injects a fault into the broker's disk.
     #[track_caller]
     pub fn disk(&self, fault: DiskFault) -> Result<FaultHandle<'a>, Error> {
         self.node().disk(fault)

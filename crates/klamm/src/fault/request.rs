@@ -1,4 +1,4 @@
-//! Faults of requests, as a sentence: which requests, then what happens to them.
+//! The builder for request faults: filters first, then an action.
 
 use std::time::Duration;
 
@@ -10,145 +10,149 @@ use crate::cluster::BrokerId;
 use crate::error::Error;
 use crate::live::Live;
 
-/// Which requests, so far; ends with what happens to them.
+/// A builder for a request fault. Add filters to select requests, then call an action method to
+/// inject the fault. A request must match every filter.
 ///
-/// Each of the last words injects the fault. Its only error is [`Error::Fault`]: a node or an API
-/// that there is not.
+/// # Errors
+///
+/// The action methods return [`Error::Fault`] if the rule refers to a node or an API that does not
+/// exist.
 #[derive(Debug, Clone)]
-#[must_use = "say what happens to the requests, with error(), drop_answer() and so on"]
+#[must_use = "a rule has no effect until an action is called, such as error() or drop_response()"]
 pub struct RequestRule<'a> {
     pub(super) live: &'a Live,
     pub(super) on: RequestMatch,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> RequestRule<'a> {
-    /// With this `client.id`.
+    /// Matches only requests with this `client.id`.
     pub fn client_id(self, client_id: &str) -> Self {
         self.with(|on| on.client_id(crate::text(client_id)))
     }
 
-    /// From clients only.
+    /// Matches only requests from clients.
     pub fn from_clients(self) -> Self {
         self.with(RequestMatch::from_clients)
     }
 
-    /// From brokers and controllers only.
+    /// Matches only requests from brokers and controllers.
     pub fn from_nodes(self) -> Self {
         self.with(RequestMatch::from_nodes)
     }
 
-    /// From this broker or controller.
+    /// Matches only requests from this broker or controller.
     pub fn from_node(self, node: impl Into<BrokerId>) -> Self {
         self.with(|on| on.from_node(node.into().node()))
     }
 
-    /// To this broker or controller.
+    /// Matches only requests to this broker or controller.
     pub fn to(self, node: impl Into<BrokerId>) -> Self {
         self.with(|on| on.to(node.into().node()))
     }
 
-    /// About this topic, among others.
+    /// Matches only requests that include this topic.
     pub fn topic(self, topic: &str) -> Self {
         self.with(|on| on.topic(crate::text(topic)))
     }
 
-    /// About this partition, among others.
+    /// Matches only requests that include this partition.
     pub fn partition(self, topic: &str, partition: i32) -> Self {
         self.with(|on| on.partition(crate::text(topic), partition))
     }
 
-    /// Only the `n`th that fits; 1 is the first.
+    /// Fires only on the `n`th matching request, counted from 1.
     pub fn nth(self, n: u32) -> Self {
         self.with(|on| on.nth(n))
     }
 
-    /// Only the first `count` that fit.
+    /// Fires only on the first `count` matching requests.
     pub fn first(self, count: u32) -> Self {
         self.with(|on| on.first(count))
     }
 
-    /// Each with this chance.
+    /// Fires on each matching request with a probability of `percent` percent.
     pub fn chance_percent(self, percent: u32) -> Self {
         self.with(|on| on.chance(Chance::percent(percent)))
     }
 
-    /// They are not handled, but answered with an error.
+    /// Responds to the request with this error, without handling it.
     #[track_caller]
     pub fn error(self, error: ErrorCode) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Error(error))
     }
 
-    /// They reach their node so much later.
+    /// Delays the request by `by` before it reaches the node.
     #[track_caller]
     pub fn delay(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Delay(by))
     }
 
-    /// They are handled at once, and answered so much later.
+    /// Handles the request immediately, but delays the response by `by`.
     #[track_caller]
     pub fn delay_answer(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::DelayAnswer(by))
     }
 
-    /// They are lost: their connection goes silent.
+    /// Drops the request without handling it. The connection stays open but goes silent.
     #[track_caller]
     pub fn drop_request(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Drop)
     }
 
-    /// They are handled, and their answers are lost: their connection goes silent. A lost
-    /// acknowledgement.
+    /// Handles the request but drops the response, which simulates a lost acknowledgement. The
+    /// connection stays open but goes silent.
     #[track_caller]
     pub fn drop_answer(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::DropAnswer)
     }
 
-    /// They reach their node when the fault is healed.
+    /// Holds the request until the fault is healed.
     #[track_caller]
     pub fn hold(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Hold)
     }
 
-    /// They are handled, and answered when the fault is healed.
+    /// Handles the request, but holds the response until the fault is healed.
     #[track_caller]
     pub fn hold_answer(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::HoldAnswer)
     }
 
-    /// They are not handled, and their connection is closed.
+    /// Closes the connection without handling the request.
     #[track_caller]
     pub fn close_before(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::CloseBefore)
     }
 
-    /// They are handled, and their connection is closed instead of an answer.
+    /// Handles the request, then closes the connection instead of responding.
     #[track_caller]
     pub fn close_after(self) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::CloseAfter)
     }
 
-    /// They are handled, and only so many bytes of the answer's frame are sent before the
-    /// connection is closed.
+    /// Handles the request, sends only the first `bytes` bytes of the response frame, then closes
+    /// the connection.
     #[track_caller]
     pub fn truncate_answer(self, bytes: u32) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Truncate { bytes })
     }
 
-    /// They are handled, and all bits of one byte of the answer are flipped: of those behind
-    /// length and correlation id.
+    /// Handles the request, but flips all bits of one byte of the response. `byte` is the position
+    /// after the length prefix and correlation id.
     #[track_caller]
     pub fn corrupt_answer(self, byte: u32) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Corrupt { byte, mask: 0 })
     }
 
-    /// They are handled, and the answer says that the client was throttled for so long.
+    /// Handles the request and throttles the client for `by`, which the response reports in
+    /// `throttle_time_ms`.
     #[track_caller]
     pub fn throttle(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Throttle(by))
     }
 
-    /// Something happens to them, in the words that scenarios and the simulator use too.
+    /// Applies any action, using the action type that scenarios and the simulator also use.
     #[track_caller]
     pub fn then(self, action: RequestAction) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, self.on.then(action))

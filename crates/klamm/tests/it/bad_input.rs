@@ -1,5 +1,5 @@
-//! What a broker does with clients that do wrong, and that a good client beside them notices
-//! nothing.
+//! Tests how a broker handles misbehaving clients, and that they do not affect a well-behaved
+//! client.
 
 use std::io::{Read, Write};
 use std::ops::Range;
@@ -14,7 +14,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request};
 use crate::client::{Client, batch, fetch, produce, produced};
 use crate::cluster::leader;
 
-/// A cluster of one broker, and its address.
+/// Starts a single-broker cluster and returns it with the broker's address.
 fn cluster() -> (klamm::blocking::Cluster, String) {
     let cluster = Cluster::builder()
         .brokers(1)
@@ -26,13 +26,13 @@ fn cluster() -> (klamm::blocking::Cluster, String) {
     (cluster, address)
 }
 
-/// Repeats a good client's everyday while `bad` misbehaves.
+/// Runs `bad` against a new cluster, and checks that a well-behaved client works before and after.
 fn beside_a_good_client(bad: impl FnOnce(&str)) {
     let (cluster, address) = cluster();
     beside(&cluster, Client::connect(&address), || bad(&address));
 }
 
-/// As [`beside_a_good_client`], of a cluster with a topic `t`.
+/// Like [`beside_a_good_client`], for an existing cluster with a topic `t`.
 pub(crate) fn beside(cluster: &klamm::blocking::Cluster, mut good: Client, bad: impl FnOnce()) {
     let mut everyday = |value: &str| {
         let offset = good.produce("t", 0, &[value], -1).unwrap();
@@ -48,12 +48,12 @@ pub(crate) fn beside(cluster: &klamm::blocking::Cluster, mut good: Client, bad: 
 
 pub(crate) fn closes(address: &str, bytes: &[u8]) {
     let mut client = Client::connect(address);
-    // The broker may have closed before everything is written.
+    // The broker may close the connection before all bytes are written.
     let _ = client.stream.write_all(bytes);
     assert!(client.is_closed(), "{bytes:?}");
 }
 
-/// A small generator, so that a failure can be repeated.
+/// A seeded xorshift generator, so that failures are reproducible.
 struct Random(u64);
 
 impl Random {
@@ -128,14 +128,14 @@ fn bit_flipped_and_random_frames_never_harm() {
         for _ in 0..300 {
             let mut frame = whole.to_vec();
             for _ in 0..=random.next() % 3 {
-                // The length stays, so that the frame is taken as one.
+                // Keep the length prefix, so that the bytes are still read as one frame.
                 let at = 4 + (random.next() as usize) % (frame.len() - 4);
                 frame[at] ^= 1 << (random.next() % 8);
             }
             let mut client = Client::connect(address);
             client.stream.write_all(&frame).unwrap();
             client.half_close();
-            // Whatever comes, it comes to an end.
+            // The broker must close the connection, whatever it responds.
             client.stream.read_to_end(&mut Vec::new()).unwrap_or_default();
         }
         for _ in 0..300 {
@@ -156,10 +156,10 @@ fn bit_flipped_and_random_frames_never_harm() {
 #[test]
 fn absurd_array_lengths_allocate_nothing() {
     beside_a_good_client(|address| {
-        // Metadata v1 with 2,147,483,647 topics, and v12 with as many in compact form.
+        // Metadata v1 with 2,147,483,647 topics, and v12 with a compact array of similar length.
         closes(address, b"\0\0\0\x0e\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff");
         closes(address, b"\0\0\0\x10\0\x03\0\x0c\0\0\0\x01\xff\xff\0\xff\xff\xff\xff\x0f");
-        // Produce v9 with as many.
+        // Produce v9 with the same compact array length.
         closes(
             address,
             b"\0\0\0\x18\0\0\0\x09\0\0\0\x01\xff\xff\0\0\xff\xff\0\0\0\x01\xff\xff\xff\xff\x0f\0",
@@ -181,7 +181,7 @@ fn a_wrong_crc_is_told_and_the_connection_goes_on() {
     });
 }
 
-/// A frame of a few kilobytes, and hundreds of megabytes to read.
+/// A frame of a few kilobytes decompresses to hundreds of megabytes.
 #[test]
 fn nobody_waits_while_compressed_bombs_are_read() {
     beside_a_good_client(|address| {
@@ -201,8 +201,8 @@ fn nobody_waits_while_compressed_bombs_are_compressed_anew() {
     }
 }
 
-/// Sends compressed zeros to some partitions, in one request. Gives back what became of them, when
-/// nobody beside it waited for long.
+/// Sends compressed zeros to several partitions in one request, and asserts that another client is
+/// not blocked meanwhile. Returns the error code of each partition.
 fn drop_bombs(address: &str, partitions: Range<i32>, size: usize) -> Vec<i16> {
     let zeros = vec![0; size];
     let mut bomb = BatchBuilder::new().compression(Compression::Zstd, None);
@@ -216,7 +216,7 @@ fn drop_bombs(address: &str, partitions: Range<i32>, size: usize) -> Vec<i16> {
 
     let sent = Instant::now();
     let mut client = Client::connect(address);
-    // Beside other tests it may take long, but not for ever.
+    // Use a generous timeout, because other tests run in parallel.
     client.stream.set_read_timeout(Some(Duration::from_secs(120))).unwrap();
     let bomber = std::thread::spawn(move || client.ask(ApiKey::Produce, 9, &request));
     let (mut good, mut longest) = (Client::connect(address), Duration::ZERO);
@@ -270,8 +270,8 @@ fn a_slow_reader_holds_up_nobody_and_fills_no_memory() {
         let mut slow = Client::connect(address);
         let big = "x".repeat(500_000);
         slow.produce("t", 0, &[&big], -1).unwrap();
-        // Asks for gigabytes and reads nothing. The broker stops listening to it, so it cannot
-        // even ask for all.
+        // Requests gigabytes and reads nothing. The broker stops reading from the connection, so
+        // not all requests can be sent.
         slow.stream.set_write_timeout(Some(Duration::from_millis(300))).unwrap();
         let mut asked = 0;
         for _ in 0..200_000 {
@@ -281,7 +281,7 @@ fn a_slow_reader_holds_up_nobody_and_fills_no_memory() {
             }
             asked += 1;
         }
-        assert!(asked < 200_000, "the broker read on");
+        assert!(asked < 200_000, "the broker kept reading requests");
     });
 }
 
@@ -309,12 +309,19 @@ fn a_connection_that_waits_for_an_answer_is_idle_too() {
     let address = cluster.broker(1).unwrap().address().to_owned();
     let mut client = Client::connect(&address);
     client.send(ApiKey::Fetch, 12, &fetch("t", 0, 0, 100));
-    assert!(matches!(client.receive(), ResponseKind::Fetch(_)), "a shorter wait is answered");
+    assert!(
+        matches!(client.receive(), ResponseKind::Fetch(_)),
+        "a fetch shorter than the idle timeout gets a response"
+    );
 
     let asked = Instant::now();
     client.send(ApiKey::Fetch, 12, &fetch("t", 0, 0, 10_000));
     assert!(client.is_closed());
-    assert!((IDLE..IDLE * 30).contains(&asked.elapsed()), "it was closed after {:?}", asked.elapsed());
+    assert!(
+        (IDLE..IDLE * 30).contains(&asked.elapsed()),
+        "the connection was closed after {:?}",
+        asked.elapsed()
+    );
 }
 
 #[test]
@@ -346,7 +353,7 @@ fn a_quorum_of_two_and_a_controller_that_is_not_there() {
     assert!(error.ends_with("a cluster has 1 or 3 controllers, not 2"), "{error}");
     let (cluster, _) = cluster();
     let error = cluster.controller(101).unwrap_err().to_string();
-    assert_eq!(error, "there is no controller 101; the controllers are 100");
+    assert_eq!(error, "controller 101 does not exist; the controllers are 100");
 }
 
 #[test]
@@ -355,7 +362,8 @@ fn what_was_answered_before_the_connection_is_closed_still_arrives() {
         let mut client = Client::connect(address);
         let asked =
             client.frame(ApiKey::ApiVersions, 0, &Request::ApiVersions(ApiVersionsRequest::default()));
-        // With acks=0 closing is how the client is told; both requests come in one read.
+        // With acks=0, the broker reports an error by closing the connection. Both requests arrive
+        // in one read.
         let wrong = client.frame(ApiKey::Produce, 9, &produce("t", 99, batch(&["x"]), 0));
         client.stream.write_all(&[&asked[..], &wrong[..]].concat()).unwrap();
         assert!(matches!(client.receive(), ResponseKind::ApiVersions(_)));

@@ -1,4 +1,4 @@
-//! A client that says exactly what a test wants it to say.
+//! A minimal client that sends exactly the requests that a test specifies.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
@@ -15,7 +15,7 @@ use klamm_wire::messages::{
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, RecordBatch, Request, StrBytes};
 
-/// How long a test waits for an answer before it fails.
+/// The time after which a test fails if it has received no response.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Client {
@@ -36,7 +36,7 @@ impl Client {
         Ok(Self { stream, next: 1, asked: std::collections::VecDeque::new() })
     }
 
-    /// The frame of a request, and notes that its answer is awaited.
+    /// Encodes a request frame and records the request as in flight.
     pub(crate) fn frame(&mut self, api_key: ApiKey, api_version: i16, request: &Request) -> Bytes {
         let correlation_id = self.next;
         self.next += 1;
@@ -50,9 +50,9 @@ impl Client {
         self.stream.write_all(&frame).unwrap();
     }
 
-    /// The answer to the oldest request that is not answered.
+    /// Reads the response to the oldest in-flight request.
     pub(crate) fn receive(&mut self) -> ResponseKind {
-        let (expected, key, version) = self.asked.pop_front().expect("something was asked");
+        let (expected, key, version) = self.asked.pop_front().expect("a request is in flight");
         let frame = self.receive_frame().unwrap();
         let (correlation_id, response) = decode_response(key, version, frame).unwrap();
         assert_eq!(correlation_id, expected);
@@ -72,13 +72,14 @@ impl Client {
         self.receive()
     }
 
-    /// Whether the broker has closed the connection (and said nothing more).
+    /// Returns `true` once the broker has closed the connection. Panics if the broker sends more
+    /// data.
     pub(crate) fn is_closed(&mut self) -> bool {
         match self.stream.read(&mut [0]) {
             Ok(0) => true,
-            Ok(_) => panic!("the broker said something"),
+            Ok(_) => panic!("the broker sent unexpected data"),
             Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => true,
-            Err(error) => panic!("neither closed nor answered: {error}"),
+            Err(error) => panic!("the broker neither closed the connection nor responded: {error}"),
         }
     }
 
@@ -99,7 +100,7 @@ impl Client {
         assert!(!response.api_keys.is_empty());
     }
 
-    /// Produces one batch; its base offset, or the error code.
+    /// Produces one batch. Returns its base offset or the error code.
     pub(crate) fn produce(
         &mut self,
         topic: &str,
@@ -112,7 +113,7 @@ impl Client {
         produced(&response)
     }
 
-    /// Every value from `offset` on, as one Fetch brings them.
+    /// Returns the values that one Fetch request at `offset` returns.
     pub(crate) fn fetch(&mut self, topic: &str, partition: i32, offset: i64) -> Vec<String> {
         let ResponseKind::Fetch(response) =
             self.ask(ApiKey::Fetch, 12, &fetch(topic, partition, offset, 500))
@@ -128,7 +129,7 @@ fn name(topic: &str) -> TopicName {
 }
 
 pub(crate) fn batch(values: &[&str]) -> Bytes {
-    // Of today: retention takes what is a week old.
+    // Use the current time, because retention deletes records that are a week old.
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as i64;
     let mut batch = BatchBuilder::new();
     for value in values {

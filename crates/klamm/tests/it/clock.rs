@@ -1,4 +1,4 @@
-//! The cluster's time.
+//! Tests pausing, advancing and scaling the cluster's clock.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn a_paused_clock_stands_still_and_a_long_poll_waits_until_it_is_moved() {
     clock.pause();
     let at = clock.elapsed();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
-    // Ten minutes, if the clock ran.
+    // This fetch would wait ten minutes if the clock were running.
     client.send(ApiKey::Fetch, 12, &fetch("t", 0, 0, 600_000));
     Client::connect(&leader(&cluster, "t", 0)).api_versions();
     assert_eq!(clock.elapsed(), at);
@@ -41,7 +41,7 @@ fn an_hour_passes_in_no_time_and_the_cluster_is_well_after_it() {
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["later"], -1).unwrap();
 }
 
-/// Costs a fraction of a second, where ten million messages would take an hour.
+/// Takes a fraction of a second. Simulating all ten million messages would take an hour.
 #[test]
 fn after_a_week_old_records_are_gone() {
     let cluster = Cluster::builder().topic("t", 1, 3).trace(10_000).start_blocking().unwrap();
@@ -71,12 +71,12 @@ fn a_scaled_clock_runs_ahead() {
     assert!(cluster.look(|world| world.is_ready()));
 }
 
-/// Time that is lived through slower than it passes must not pile up: whoever shares a thread with
-/// this cluster would wait for ever.
+/// If the machine cannot keep up with the scaled clock, the backlog must not grow. Otherwise, tasks
+/// that share a thread with this cluster would starve.
 #[test]
 fn a_clock_that_is_too_fast_for_the_machine_holds_up_nobody() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
-    // Never fires, and none of the time is idle while it might.
+    // This fault never fires, but idle time is not skipped while it is armed.
     let _ = cluster.faults().on(ApiKey::DeleteTopics).first(1).close_after().unwrap();
     cluster.clock().scale(1e6);
     let mut before = cluster.clock().elapsed();

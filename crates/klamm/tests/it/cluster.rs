@@ -1,4 +1,4 @@
-//! The Rust API.
+//! Tests the Rust API.
 
 use std::io::Write as _;
 use std::net::TcpListener;
@@ -10,13 +10,13 @@ use klamm_wire::messages::ResponseKind;
 
 use crate::client::{Client, batch, fetch, fetched, produce, produced};
 
-/// The address of a partition's leader.
+/// Returns the address of a partition's leader.
 pub(crate) fn leader(cluster: &Cluster, topic: &str, partition: i32) -> String {
     let leader = cluster.partition(topic, partition).unwrap().leader.unwrap();
     cluster.broker(leader).unwrap().address().to_owned()
 }
 
-/// Session and lag timeouts that pass in no time.
+/// Speeds up the clock so that session and replica lag timeouts expire quickly.
 pub(crate) fn fast(cluster: &Cluster) {
     cluster.clock().scale(200.0);
 }
@@ -33,7 +33,7 @@ fn a_record_comes_back_from_three_replicas() {
     assert_eq!(client.produce("orders", 2, &["a", "b"], -1), Ok(0));
     assert_eq!(client.produce("orders", 2, &["c"], -1), Ok(2));
     assert_eq!(client.fetch("orders", 2, 0), ["a", "b", "c"]);
-    assert_eq!(client.fetch("orders", 2, 1), ["a", "b", "c"], "a batch comes whole");
+    assert_eq!(client.fetch("orders", 2, 1), ["a", "b", "c"], "a fetch returns whole batches");
 
     let partition = cluster.partition("orders", 2).unwrap();
     assert_eq!(partition.isr.len(), 3);
@@ -52,7 +52,7 @@ fn the_leader_crashes_another_leads_and_nothing_is_lost() {
 
     fast(&cluster);
     cluster.broker(first).unwrap().crash().unwrap();
-    assert!(Client::try_connect(cluster.broker(first).unwrap().address()).is_err(), "nobody listens");
+    assert!(Client::try_connect(cluster.broker(first).unwrap().address()).is_err(), "the port is closed");
     cluster
         .wait_until(|world| world.partition("t", 0).is_some_and(|p| p.leader.is_some_and(|l| l != first)))
         .unwrap();
@@ -86,7 +86,7 @@ fn a_broker_that_stops_in_order_hands_over_first() {
 fn the_new_leader_of_a_partition_is_waited_for_in_one_call() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let first = cluster.partition("t", 0).unwrap().leader.unwrap();
-    // It hands its leadership over before this returns.
+    // The broker hands over its leadership before `stop` returns.
     cluster.broker(first).unwrap().stop().unwrap();
     let second = cluster.wait_for_new_leader("t", 0, first).unwrap();
     assert_ne!(second, first);
@@ -97,8 +97,8 @@ fn the_new_leader_of_a_partition_is_waited_for_in_one_call() {
     let early = cluster.wait_for_new_leader_for(Duration::from_millis(20), "t", 0, second);
     let message = early.unwrap_err().to_string();
     let begin = format!(
-        "the condition did not come true within 20ms; the cluster is\n\
-         without another leader of t-0 than {second}:\nbroker 1: "
+        "timed out after 20ms waiting for the condition; cluster state:\nt-0 has no leader other than \
+         {second}\nbroker 1: "
     );
     assert!(message.starts_with(&begin), "{message}");
     assert!(message.contains(&format!("\nt-0: leader {second} epoch 1 ")), "{message}");
@@ -112,13 +112,13 @@ fn the_new_leader_of_a_partition_is_waited_for_in_one_call() {
 fn nobody_waits_for_a_new_leader_of_what_is_not_there() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let error = |topic, old: i32| cluster.wait_for_new_leader(topic, 0, old).unwrap_err().to_string();
-    assert_eq!(error("u", 1), "there is no partition u-0; the topics are t");
-    assert_eq!(error("t", 4), "there is no broker 4; the brokers are 1 to 3");
+    assert_eq!(error("u", 1), "partition u-0 does not exist; the topics are t");
+    assert_eq!(error("t", 4), "broker 4 does not exist; the brokers are 1 to 3");
 }
 
 #[test]
 fn from_start_to_the_first_acknowledged_record_takes_milliseconds() {
-    // The shared runtime starts once a process.
+    // Warm up the shared runtime, which starts once per process.
     drop(Cluster::builder().brokers(1).start_blocking().unwrap());
     let mut times: Vec<_> = (0..9)
         .map(|_| {
@@ -129,7 +129,7 @@ fn from_start_to_the_first_acknowledged_record_takes_milliseconds() {
         })
         .collect();
     times.sort();
-    // An unoptimised build on a busy machine is far from the measured figure; this only catches
+    // A debug build on a busy machine is far slower than the benchmark, so this bound only detects
     // waiting for a timer.
     assert!(times[0] < Duration::from_millis(400), "{times:?}");
 }
@@ -153,8 +153,8 @@ async fn a_blocking_client_on_the_callers_runtime_does_not_block_the_cluster() {
 fn a_connection_that_carries_a_lot_is_answered_like_any_other() {
     let cluster = Cluster::builder().brokers(3).topic("t", 3, 3).start_blocking().unwrap();
     let value = "x".repeat(100_000);
-    // Each partition has a leader of its own, and not all leaders can be on the thread that takes
-    // what carries a lot.
+    // Each partition has a different leader, so at least one leader is not on the thread that takes
+    // over high-throughput connections.
     for partition in 0..3 {
         let mut client = Client::connect(&leader(&cluster, "t", partition));
         let mut writing = client.stream.try_clone().unwrap();
@@ -168,7 +168,7 @@ fn a_connection_that_carries_a_lot_is_answered_like_any_other() {
                 assert_eq!(produced(&response), Ok(offset));
             }
         });
-        // It sleeps until somebody else's request has an answer for it.
+        // The fetch waits until another client's produce request completes it.
         client.send(ApiKey::Fetch, 12, &fetch("t", partition, 100, 15_000));
         let mut other = Client::connect(&leader(&cluster, "t", partition));
         assert_eq!(other.produce("t", partition, &["woken"], -1), Ok(100));
@@ -185,7 +185,7 @@ fn dropping_a_cluster_frees_its_ports() {
     drop(cluster);
     assert!(idle.is_closed());
     for address in addresses {
-        assert!(TcpListener::bind(&address).is_ok(), "{address} is still taken");
+        assert!(TcpListener::bind(&address).is_ok(), "{address} is still in use");
     }
 }
 
@@ -213,8 +213,8 @@ fn a_stopped_brokers_port_is_kept_for_it() {
         cluster.broker(2).unwrap().crash().unwrap();
         assert!(Client::try_connect(&address).is_err());
         cluster.broker(2).unwrap().restart().unwrap();
-        // It listens, and serves nobody until the session of its earlier life is over
-        // (`broker.session.timeout.ms`).
+        // The broker listens, but serves no clients until the session of its previous incarnation
+        // expires (`broker.session.timeout.ms`).
         Client::try_connect(&address).unwrap();
     }
     cluster.clock().advance(Duration::from_secs(10));
@@ -246,8 +246,8 @@ fn a_data_directory_is_taken_up_where_it_was_left() {
 #[test]
 fn a_cluster_that_was_killed_is_there_again_at_once() {
     let dir = tempfile::tempdir().unwrap();
-    // Less than `broker.session.timeout.ms`, for which the controller keeps the sessions of those
-    // who were killed.
+    // The timeout is shorter than `broker.session.timeout.ms`, for which the controller keeps the
+    // sessions of crashed brokers.
     let build =
         || Cluster::builder().data_dir(dir.path()).start_timeout(Duration::from_secs(8)).start_blocking();
     let cluster = build().unwrap();
@@ -261,7 +261,10 @@ fn a_cluster_that_was_killed_is_there_again_at_once() {
     let begun = cluster.look(|world| world.settings().wall_epoch.millis());
     let shown = Duration::from_millis(u64::try_from(begun).unwrap()) + cluster.clock().elapsed();
     let real = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
-    assert!(shown.abs_diff(real) < Duration::from_secs(3), "it has caught up with the present");
+    assert!(
+        shown.abs_diff(real) < Duration::from_secs(3),
+        "the cluster's wall clock has caught up with real time"
+    );
 }
 
 #[test]
@@ -287,15 +290,15 @@ fn mistakes_are_told_with_a_hint() {
     assert!(message.contains("retention.ms"), "{message}");
 
     let cluster = Cluster::builder().brokers(1).topic("t", 2, 1).start_blocking().unwrap();
-    assert_eq!(cluster.broker(4).unwrap_err().to_string(), "there is no broker 4; the brokers are 1 to 1");
+    assert_eq!(cluster.broker(4).unwrap_err().to_string(), "broker 4 does not exist; the brokers are 1 to 1");
     assert_eq!(
         cluster.partition("t", 2).unwrap_err().to_string(),
-        "there is no partition t-2; the topic has partitions 0 to 1"
+        "partition t-2 does not exist; the topic has partitions 0 to 1"
     );
     assert_eq!(
         cluster.partition("u", 0).unwrap_err().to_string(),
-        "there is no partition u-0; the topics are t"
+        "partition u-0 does not exist; the topics are t"
     );
     let error = cluster.wait_until_for(Duration::from_millis(5), |_| false).unwrap_err().to_string();
-    assert!(error.contains("did not come true within 5ms") && error.contains("t-0: leader 1"), "{error}");
+    assert!(error.contains("timed out after 5ms") && error.contains("t-0: leader 1"), "{error}");
 }

@@ -1,4 +1,4 @@
-//! Clients that ask controllers.
+//! Tests clients that connect to controllers directly.
 
 use std::io::ErrorKind;
 use std::time::Duration;
@@ -25,7 +25,7 @@ fn describe(client: &mut Client) -> DescribeClusterResponse {
     }
 }
 
-/// The error and the message with which a controller answers who wants a topic.
+/// Sends CreateTopics to a controller. Returns the error code and message.
 fn create(address: &str, topic: &str) -> (i16, Option<String>) {
     let topic = CreatableTopic::default()
         .with_name(TopicName(topic.to_owned().into()))
@@ -78,7 +78,7 @@ fn what_only_nodes_ask_each_other_ends_a_connection() {
     client.send(ApiKey::Vote, 0, &VoteRequest::default().into());
     assert!(client.is_closed());
     let epoch = cluster.controller(100).unwrap().quorum().unwrap().epoch;
-    assert_eq!(epoch, 1, "nobody stood for election");
+    assert_eq!(epoch, 1, "no new election was started");
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn a_controllers_connections_share_its_fate() {
 
     controller.crash().unwrap();
     assert!(client.is_closed());
-    assert!(Client::try_connect(&address).is_err(), "nobody listens");
+    assert!(Client::try_connect(&address).is_err(), "the port is closed");
     controller.restart().unwrap();
     assert_eq!(controller.address(), address);
     describe(&mut Client::connect(&address));
@@ -123,5 +123,5 @@ fn a_controller_that_comes_later_listens_too() {
         assert_eq!(describe(&mut Client::connect(address)).brokers.len(), 2);
     }
     cluster.controller(103).unwrap().crash().unwrap();
-    assert!(Client::try_connect(&addresses[1]).is_err(), "nobody listens");
+    assert!(Client::try_connect(&addresses[1]).is_err(), "the port is closed");
 }

@@ -1,4 +1,4 @@
-//! A cluster that is started again on what an earlier one has written.
+//! Tests restarting a cluster from an existing data directory.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -16,7 +16,7 @@ use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use crate::client::Client;
 use crate::cluster::leader;
 
-/// A connection to the coordinator of the group `g`, once there is one.
+/// Waits for the coordinator of group `g` and connects to it.
 fn coordinator(cluster: &Cluster) -> Client {
     let request = FindCoordinatorRequest::default().with_key("g".into());
     let any = cluster.broker(1).unwrap().address().to_owned();
@@ -27,11 +27,11 @@ fn coordinator(cluster: &Cluster) -> Client {
         if answer.error_code == 0 {
             return Client::connect(&format!("{}:{}", &*answer.host, answer.port));
         }
-        assert!(Instant::now() < deadline, "there is no coordinator: {}", answer.error_code);
+        assert!(Instant::now() < deadline, "no coordinator was found: error code {}", answer.error_code);
     }
 }
 
-/// The only member of the group `g`, which a broker forgets after six seconds of silence.
+/// Joins group `g` as its only member, with a session timeout of 6 seconds.
 fn join(client: &mut Client) -> JoinGroupResponse {
     let group = || GroupId("g".into());
     let protocol = JoinGroupRequestProtocol::default().with_name("range".into());
@@ -56,7 +56,7 @@ fn join(client: &mut Client) -> JoinGroupResponse {
     joined
 }
 
-/// What the coordinator says to a member's heartbeat, once it has loaded the group.
+/// Sends a heartbeat, retrying while the coordinator is loading, and returns the error code.
 fn heartbeat(client: &mut Client, member: &JoinGroupResponse) -> ErrorCode {
     let request = HeartbeatRequest::default()
         .with_group_id(GroupId("g".into()))
@@ -94,11 +94,15 @@ fn members_of_groups_stay_through_a_restart() {
 
         let cluster = build();
         assert!(cluster.clock().elapsed() < Duration::from_secs(5), "{:?}", cluster.clock().elapsed());
-        assert_eq!(heartbeat(&mut coordinator(&cluster), &member), ErrorCode::None, "in order: {in_order}");
+        assert_eq!(
+            heartbeat(&mut coordinator(&cluster), &member),
+            ErrorCode::None,
+            "graceful shutdown: {in_order}"
+        );
     }
 }
 
-/// The directories in a node's log directory whose names begin so.
+/// Returns the names that start with `prefix` in a node's log directory.
 fn logs(data: &Path, node: i32, begin: &str) -> Vec<String> {
     let entries = std::fs::read_dir(data.join(format!("node-{node}/logs"))).unwrap();
     let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
@@ -120,10 +124,10 @@ fn a_log_that_the_metadata_does_not_know_is_set_aside() {
     assert_eq!(answer.responses[0].error_code, 0);
 
     cluster.broker(3).unwrap().restart().unwrap();
-    // The session of its earlier life must end first.
+    // The session of the previous incarnation must expire first.
     cluster.clock().advance(Duration::from_secs(10));
     cluster.wait_until(klamm::World::is_ready).unwrap();
-    // Files are renamed behind the cluster; a stop waits for them.
+    // Files are renamed by write-behind I/O. Dropping the cluster waits for it.
     drop(cluster);
     let found = logs(dir.path(), 3, "t-0");
     assert!(found.len() == 1 && found[0].ends_with("-stray"), "{found:?}");
@@ -144,7 +148,8 @@ fn one_cluster_at_a_time_has_a_data_directory() {
     start(2).unwrap();
 }
 
-/// The level of `share.version`, which a new cluster of Kafka 4.3 has at 1 and one of 4.4 at 2.
+/// Returns the finalized level of `share.version`. A new cluster has level 1 in Kafka 4.3 and level
+/// 2 in 4.4.
 fn share_version(cluster: &Cluster) -> i16 {
     let request = ApiVersionsRequest::default()
         .with_client_software_name("test".into())
@@ -153,10 +158,10 @@ fn share_version(cluster: &Cluster) -> i16 {
         Client::connect(cluster.broker(1).unwrap().address()).ask(ApiKey::ApiVersions, 3, &request.into());
     let ResponseKind::ApiVersions(answer) = answer else { panic!("{answer:?}") };
     let share = answer.finalized_features.iter().find(|feature| &*feature.name == "share.version");
-    share.expect("a cluster with share groups").max_version_level
+    share.expect("the cluster supports share groups").max_version_level
 }
 
-/// Has the level changed, as `kafka-features.sh` does.
+/// Sets the level of `share.version`, as `kafka-features.sh` does.
 fn set_share_version(cluster: &Cluster, level: i16) {
     const UPGRADE: i8 = 1;
     const SAFE_DOWNGRADE: i8 = 2;
@@ -172,7 +177,7 @@ fn set_share_version(cluster: &Cluster, level: i16) {
     assert_eq!(answer.error_code, 0, "{:?}", answer.error_message);
     let deadline = Instant::now() + Duration::from_secs(20);
     while share_version(cluster) != level {
-        assert!(Instant::now() < deadline, "the broker has not heard of it");
+        assert!(Instant::now() < deadline, "the broker did not apply the new feature level");
     }
 }
 
@@ -192,7 +197,7 @@ fn a_feature_keeps_its_level_until_somebody_changes_it() {
     set_share_version(&cluster, 2);
     drop(cluster);
 
-    // What is older does not know that level.
+    // The older release does not support that level.
     assert_eq!(share_version(&start("4.3").unwrap()), 1);
     assert_eq!(share_version(&start("4.4").unwrap()), 1);
 }

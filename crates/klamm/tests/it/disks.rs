@@ -1,4 +1,4 @@
-//! Faults of disks that are real: a data directory, and what lies in its files.
+//! Tests disk faults on a real data directory.
 
 use std::path::{Path, PathBuf};
 
@@ -18,7 +18,7 @@ fn log_of(partition: &str) -> DiskScope {
     DiskScope::Partition(TopicPartition::new(topic.to_owned(), index.parse().unwrap()))
 }
 
-/// The first segment of a partition under a node's folder, in whichever of its log directories.
+/// Returns the path of a partition's first segment, searching all of the node's log directories.
 fn segment(data: &Path, node: NodeId, partition: &str) -> PathBuf {
     let folders = std::fs::read_dir(data.join(format!("node-{node}"))).unwrap();
     let places = folders.map(|folder| folder.unwrap().path().join(partition));
@@ -26,7 +26,8 @@ fn segment(data: &Path, node: NodeId, partition: &str) -> PathBuf {
     found.unwrap_or_else(|| data.join(format!("node-{node}/{partition}/00000000000000000000.log")))
 }
 
-/// Whether a broker leads a partition of `t`, and knows it.
+/// Returns `true` if a broker is the leader of a partition of `t` and has applied the leader
+/// change.
 fn leads(world: &klamm::World, node: NodeId, index: i32) -> bool {
     world.partition("t", index).is_some_and(|partition| {
         let epoch = partition.logs.get(&node).map(|log| log.leader_epoch);
@@ -67,7 +68,8 @@ fn bits_that_flip_in_a_file_are_found_at_the_next_start_and_fetched_anew() {
         })
     };
     cluster.wait_until(whole).unwrap();
-    // It was cut before the rotten batch, and fetched the rest. The file has that a moment later.
+    // The follower truncated its log before the corrupt batch and fetched the rest. The file is
+    // written shortly after.
     cluster.wait_until(|_| std::fs::read(&rotten).unwrap() == before).unwrap();
     assert_eq!(client.fetch("t", 0, 0), ["a", "b", "c"]);
 }
@@ -84,12 +86,14 @@ fn a_log_directory_of_files_fails_alone() {
         .unwrap();
     let one = NodeId(1);
     let is_in = |folder: &str, index: i32| dir.path().join(format!("node-1/{folder}/t-{index}")).is_dir();
-    // They are made behind the answer to who wanted the topic.
+    // The directories are created asynchronously, after the CreateTopics response.
     cluster.wait_until(|_| (0..4).all(|index| is_in("d0", index) || is_in("d1", index))).unwrap();
     let of = |folder: &str| {
-        (0..4).find(|index| is_in(folder, *index)).expect("the directories of a broker fill evenly")
+        (0..4)
+            .find(|index| is_in(folder, *index))
+            .expect("partitions are spread evenly over the log directories")
     };
-    // The first directory has the metadata, and must not fail here.
+    // The first directory holds the metadata, so it must not be the one that fails.
     let (kept, lost) = (of("d0"), of("d1"));
     for index in [kept, lost] {
         if cluster.partition("t", index).unwrap().leader != Some(one) {
@@ -106,12 +110,12 @@ fn a_log_directory_of_files_fails_alone() {
     assert_eq!(client.produce("t", lost, &["b"], 1), Err(ErrorCode::KafkaStorageError.code()));
     assert!(fault.fired() > 0);
     cluster.wait_until(|world| leads(world, NodeId(2), lost)).unwrap();
-    assert!(cluster.broker(1).unwrap().is_up(), "the other directory works");
+    assert!(cluster.broker(1).unwrap().is_up(), "the other log directory is still online");
     assert_eq!(client.produce("t", kept, &["c"], 1), Ok(0));
     let mut other = Client::connect(cluster.broker(2).unwrap().address());
     assert_eq!(other.produce("t", lost, &["b"], 1), Ok(1));
 
-    // Mended, and started again, it comes back with what it had.
+    // After the fault is healed and the broker restarts, the directory comes back with its data.
     fault.heal();
     fast(&cluster);
     cluster.broker(1).unwrap().restart().unwrap();
@@ -121,13 +125,13 @@ fn a_log_directory_of_files_fails_alone() {
         })
     };
     cluster.wait_until(whole).unwrap();
-    // The files have it a moment later.
+    // The files are written shortly after.
     let file = |node| std::fs::read(segment(dir.path(), node, &format!("t-{lost}"))).unwrap();
     cluster.wait_until(|_| file(one) == file(NodeId(2))).unwrap();
 }
 
-/// New logs' directories are made behind the answer to who wanted the topic; nobody may ever write
-/// there.
+/// The directories of new logs are created asynchronously, after the CreateTopics response. A
+/// failure must be detected even if nothing is ever written to them.
 #[test]
 fn a_log_directory_in_which_no_log_can_be_made_fails_at_once() {
     let dir = tempfile::tempdir().unwrap();
@@ -152,15 +156,15 @@ fn a_log_directory_in_which_no_log_can_be_made_fails_at_once() {
     let ResponseKind::CreateTopics(answer) = answer else { panic!("{answer:?}") };
     assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
 
-    // The directories of a broker fill evenly.
+    // Partitions are spread evenly over a broker's log directories.
     let alone = |world: &klamm::World, index: &i32| {
         world.partition("t", *index).is_some_and(|partition| partition.isr == [NodeId(2)])
     };
     cluster.wait_until(|world| (0..4).filter(|index| alone(world, index)).count() == 2).unwrap();
-    assert!(cluster.broker(1).unwrap().is_up(), "the other directory works");
+    assert!(cluster.broker(1).unwrap().is_up(), "the other log directory is still online");
 }
 
-/// `preallocate`, changed while the topic is in use, is of effect from the next segment on.
+/// Enabling `preallocate` on an existing topic takes effect from the next segment.
 #[test]
 fn a_topic_that_gets_preallocate_takes_the_room_of_its_next_segment_at_once() {
     const ROOM: u64 = 1 << 20;
@@ -169,7 +173,7 @@ fn a_topic_that_gets_preallocate_takes_the_room_of_its_next_segment_at_once() {
         Cluster::builder().brokers(1).topic("t", 1, 1).data_dir(dir.path()).start_blocking().unwrap();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     let size = |offset: i64| {
-        // Its directory is there once something was written.
+        // The partition's directory exists after the first write.
         let file = segment(dir.path(), NodeId(1), "t-0").with_file_name(format!("{offset:020}.log"));
         std::fs::metadata(file).map(|file| file.len()).ok()
     };
@@ -187,7 +191,7 @@ fn a_topic_that_gets_preallocate_takes_the_room_of_its_next_segment_at_once() {
     };
     set("segment.bytes", &ROOM.to_string());
     set("preallocate", "true");
-    // Two thirds of a segment each: the second record is the first of the next.
+    // Each record fills two thirds of a segment, so the second record starts a new segment.
     let value = "v".repeat(700_000);
     assert_eq!(client.produce("t", 0, &[&value], -1), Ok(0));
     let one = size(0).unwrap();

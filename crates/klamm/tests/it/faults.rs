@@ -1,4 +1,4 @@
-//! Faults, in front of a client with a socket.
+//! Tests faults as seen by a client over a socket.
 
 use std::io::{ErrorKind, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -20,14 +20,14 @@ fn versions() -> Request {
     Request::ApiVersions(ApiVersionsRequest::default())
 }
 
-/// Everything that still comes over a connection until it is closed.
+/// Reads from the connection until it is closed.
 fn rest(client: &mut Client) -> Vec<u8> {
     let mut bytes = Vec::new();
     client.stream.read_to_end(&mut bytes).unwrap();
     bytes
 }
 
-/// Whether nothing comes for a while.
+/// Returns `true` if no data arrives within 200 ms.
 fn is_silent(client: &mut Client) -> bool {
     client.stream.set_read_timeout(Some(Duration::from_millis(200))).unwrap();
     let error = client.stream.read(&mut [0]).unwrap_err();
@@ -80,7 +80,7 @@ fn that_must_fire() -> klamm::blocking::Cluster {
     Cluster::builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap()
 }
 
-/// The message of a panic.
+/// Runs `f` and returns its panic message.
 fn panics(f: impl FnOnce()) -> String {
     let payload = catch_unwind(AssertUnwindSafe(f)).unwrap_err();
     payload
@@ -106,7 +106,7 @@ fn the_end_of_a_cluster_names_the_faults_that_never_fired_and_their_lines() {
         for line in [first, last] {
             assert!(message.contains(&format!(", injected at {}:{line}:", file!())), "{message}");
         }
-        assert!(std::net::TcpListener::bind(&address).is_ok(), "the cluster is gone nevertheless");
+        assert!(std::net::TcpListener::bind(&address).is_ok(), "the cluster is released despite the panic");
     }
 }
 
@@ -123,7 +123,7 @@ fn a_test_that_fails_already_fails_for_its_own_reason() {
 #[test]
 fn a_cluster_whose_faults_all_fired_ends_in_peace() {
     let cluster = that_must_fire();
-    // What happens once, and at once, has fired.
+    // Faults that take effect immediately count as fired.
     cluster.faults().set_isr("t", 0, &[1, 2, 3]).unwrap();
     cluster.node(100).monotonic_clock(Duration::from_millis(10)).unwrap();
     cluster.broker(2).unwrap().pause().unwrap().heal();
@@ -137,9 +137,9 @@ fn what_changes_nothing_is_accepted() {
     broker.crash().unwrap();
     broker.crash().unwrap();
     broker.power_loss().unwrap();
-    // As a fault it is refused.
+    // Injected as a fault, the same crash is rejected.
     assert!(matches!(cluster.node(2).crash(), Err(klamm::Error::Fault(_))));
-    // A topic may come later.
+    // The topic may be created later.
     let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_answer().unwrap();
     assert!(fault.is_armed());
 }
@@ -177,7 +177,11 @@ fn frames_are_cut_off_and_corrupted() {
     corrupt.send(ApiKey::ApiVersions, 3, &versions());
     let bytes = corrupt.receive_frame().unwrap();
     let differing: Vec<_> = (0..frame.len()).filter(|at| bytes[*at] != frame[*at]).collect();
-    assert_eq!((bytes.len(), differing), (frame.len(), vec![5]), "behind the correlation id");
+    assert_eq!(
+        (bytes.len(), differing),
+        (frame.len(), vec![5]),
+        "the position counts from the end of the correlation id"
+    );
     assert_eq!(bytes[5], frame[5] ^ 0xff);
     cluster.faults().assert_all_fired();
 }

@@ -1,4 +1,5 @@
-//! Clients that do not log in as they should, and that a good client beside them notices nothing.
+//! Tests clients that misbehave during SASL authentication, and that they do not affect a
+//! well-behaved client.
 
 use std::io::{Read, Write};
 
@@ -13,7 +14,7 @@ use crate::cluster::leader;
 /// `sasl.server.max.receive.size`
 const MOST: u32 = 524_288;
 
-/// Names PLAIN, and sends a token, in one go.
+/// Encodes a SaslHandshake request for PLAIN followed by a SaslAuthenticate request with `token`.
 fn log_in(client: &mut Client, token: &str) -> Vec<u8> {
     let handshake = SaslHandshakeRequest::default().with_mechanism("PLAIN".into());
     let token = SaslAuthenticateRequest::default().with_auth_bytes(token.as_bytes().to_vec().into());
@@ -22,7 +23,7 @@ fn log_in(client: &mut Client, token: &str) -> Vec<u8> {
     [handshake, token].concat()
 }
 
-/// What a login comes to that was sent.
+/// Reads both authentication responses and returns the SaslAuthenticate error code.
 fn outcome(client: &mut Client) -> i16 {
     let ResponseKind::SaslHandshake(chosen) = client.receive() else { panic!() };
     assert_eq!(chosen.error_code, 0);
@@ -30,7 +31,7 @@ fn outcome(client: &mut Client) -> i16 {
     answer.error_code
 }
 
-/// Lets `bad` misbehave beside a client that has logged in.
+/// Runs `bad`, and checks that an authenticated client works before and after.
 fn beside_alice(bad: impl FnOnce(&str)) {
     let cluster =
         Cluster::builder().brokers(1).topic("t", 1, 1).user("alice", "secret").start_blocking().unwrap();
@@ -50,7 +51,7 @@ fn half_a_login_ends_with_its_connection() {
             let mut client = Client::connect(address);
             client.stream.write_all(&whole[..len]).unwrap();
             client.half_close();
-            // The mechanism may be confirmed before.
+            // The handshake response may arrive before the connection closes.
             client.stream.read_to_end(&mut Vec::new()).unwrap();
         }
     });
@@ -66,7 +67,7 @@ fn nobody_sends_much_before_it_is_known() {
             let request = SaslHandshakeRequest::default().with_mechanism("PLAIN".into());
             client.ask(ApiKey::SaslHandshake, version, &Request::SaslHandshake(request));
             client.stream.write_all(&too_much).unwrap();
-            assert!(client.is_closed(), "a token after version {version}");
+            assert!(client.is_closed(), "oversized token after SaslHandshake v{version}");
         }
         let mut client = Client::connect(address);
         let long = "x".repeat(MOST as usize - 100);

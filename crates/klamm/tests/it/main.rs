@@ -1,5 +1,5 @@
-//! A cluster as its users meet it: over sockets, from Rust.
-#![expect(clippy::unwrap_used, reason = "a test may unwrap, and so may its helpers")]
+//! Integration tests of the Rust API, with clients connected over sockets.
+#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod bad_input;
 mod client;

@@ -1,4 +1,4 @@
-//! Many clusters in one process.
+//! Tests running many clusters in one process.
 
 use std::thread;
 

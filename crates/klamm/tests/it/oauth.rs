@@ -1,5 +1,5 @@
-//! Clients log in with tokens whose keys are in a file, or with an authority that may be slow or
-//! gone.
+//! Tests OAUTHBEARER authentication, with the JWKS in a file or at an HTTP endpoint that may be
+//! slow or unreachable.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener};
@@ -16,10 +16,10 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 
 use crate::client::Client;
 
-/// How long anything may take.
+/// The timeout for every wait.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// A key, by its name.
+/// A signing key and its key id.
 struct Key(&'static str, Ed25519KeyPair);
 
 impl Key {
@@ -34,7 +34,7 @@ impl Key {
         format!(r#"{{"keys":[{{"kty":"OKP","crv":"Ed25519","kid":"{id}","x":"{x}"}}]}}"#)
     }
 
-    /// A token that is good for a day.
+    /// Returns a signed JWT that is valid for a day.
     fn sign(&self) -> String {
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_secs();
         let header = format!(r#"{{"alg":"EdDSA","kid":"{}"}}"#, self.0);
@@ -72,7 +72,7 @@ fn log_in(cluster: &Cluster, token: &str) -> bool {
     let ResponseKind::SaslAuthenticate(answer) =
         client.ask(ApiKey::SaslAuthenticate, 2, &Request::SaslAuthenticate(request))
     else {
-        panic!("another answer")
+        panic!("unexpected response type")
     };
     if !answer.auth_bytes.is_empty() {
         return false;
@@ -84,12 +84,12 @@ fn log_in(cluster: &Cluster, token: &str) -> bool {
 fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !condition() {
-        assert!(begun.elapsed() < PATIENCE, "waited in vain for {what}");
+        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
 
-/// An authority at an address. It answers with what it is told to, and counts the questions.
+/// A mock JWKS endpoint. It responds with a configurable body and counts its requests.
 struct Authority {
     address: SocketAddr,
     answer: Arc<Mutex<String>>,
@@ -132,7 +132,7 @@ fn keys_may_be_in_a_file_that_changes() {
     assert!(log_in(&cluster, &old.sign()) && !log_in(&cluster, &new.sign()));
     std::fs::write(&file, new.set()).unwrap();
     assert!(log_in(&cluster, &new.sign()) && !log_in(&cluster, &old.sign()));
-    // What makes no sense changes nothing.
+    // An invalid file is ignored.
     std::fs::write(&file, "{}").unwrap();
     assert!(log_in(&cluster, &new.sign()));
 }
@@ -145,30 +145,30 @@ fn an_authority_is_asked_again_for_a_key_that_nobody_knows() {
     assert!(log_in(&cluster, &old.sign()));
     assert_eq!(authority.asked.load(Ordering::Relaxed), 1);
     *authority.answer.lock().unwrap() = new.set();
-    assert!(!log_in(&cluster, &new.sign()), "the authority is asked, but nobody waits for it");
+    assert!(!log_in(&cluster, &new.sign()), "the refresh starts, but authentication does not wait for it");
     until("the new key", || log_in(&cluster, &new.sign()));
     assert_eq!(authority.asked.load(Ordering::Relaxed), 2);
 
-    // A key is good until the keys are read anew, which they are every hour.
+    // A key stays valid until the next JWKS refresh, which happens every hour.
     *authority.answer.lock().unwrap() = old.set();
     assert!(log_in(&cluster, &new.sign()));
     cluster.clock().advance(Duration::from_secs(3601));
-    until("an hour to be over", || !log_in(&cluster, &new.sign()));
+    until("the hourly refresh", || !log_in(&cluster, &new.sign()));
     assert!(log_in(&cluster, &old.sign()));
 }
 
 #[test]
 fn a_cluster_goes_on_without_its_authority() {
     let key = Key::new("one");
-    // Nobody listens there, until the authority comes.
+    // Nothing listens on this address until the endpoint is opened below.
     let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let cluster = start(&format!("http://{address}/keys")).unwrap();
     assert!(!log_in(&cluster, &key.sign()));
     cluster.create_topic("t", 1, 1).unwrap();
     let _authority = Authority::open(&address.to_string(), &key.set());
-    until("the authority to be found", || log_in(&cluster, &key.sign()));
+    until("the JWKS to be fetched", || log_in(&cluster, &key.sign()));
 
-    // One that takes the question and says nothing.
+    // An endpoint that accepts the connection but never responds.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let begun = Instant::now();
     let cluster = start(&format!("http://{}/keys", silent.local_addr().unwrap())).unwrap();
@@ -206,7 +206,7 @@ fn a_token_that_is_too_large_ends_the_connection() {
     client.ask(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
     let request = SaslAuthenticateRequest::default().with_auth_bytes(vec![b'a'; 600_000].into());
     let frame = client.frame(ApiKey::SaslAuthenticate, 2, &Request::SaslAuthenticate(request));
-    // The broker may have closed before everything is written.
+    // The broker may close the connection before all bytes are written.
     let _ = client.stream.write_all(&frame);
     assert!(client.is_closed());
 }

@@ -1,4 +1,4 @@
-//! A live run, and the same run from its recording.
+//! Tests that replaying a recording reproduces the live run.
 
 use klamm::Cluster;
 use klamm_server::replay_world;
@@ -11,7 +11,7 @@ fn a_recorded_run_replays_to_the_state_it_ended_in() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("run");
     let builder = Cluster::builder().topic("t", 3, 3).record(&file).trace(10_000);
-    // The balancer could move a leader between the look for it and the request.
+    // Automatic leader rebalancing could move a leader between the lookup and the request.
     let cluster = builder.config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
     fast(&cluster);
     for round in 0..5 {
@@ -32,7 +32,7 @@ fn a_recorded_run_replays_to_the_state_it_ended_in() {
             .wait_until(|world| (0..3).all(|p| world.partition("t", p).is_some_and(|p| p.is_settled())))
             .unwrap();
     }
-    // Nothing may happen between the recording's end and the look at the live state.
+    // Nothing may happen between the end of the recording and the read of the live state.
     cluster.clock().pause();
     cluster.end_recording();
     let live = cluster.look(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
@@ -85,7 +85,7 @@ fn a_recorded_run_with_faults_replays_exactly() {
         .unwrap();
     let leads = cluster.partition("t", 0).unwrap().leader.unwrap();
     let [follower, other] = [1, 2, 3].into_iter().filter(|id| *id != leads.0).collect::<Vec<_>>()[..] else {
-        panic!("three brokers")
+        panic!("expected three brokers")
     };
     let _ = cluster.network().jitter(leads, other, Duration::from_millis(3)).unwrap();
     let _ = cluster.network().latency(Peer::Clients, leads, Duration::from_millis(1)).unwrap();
@@ -101,7 +101,7 @@ fn a_recorded_run_with_faults_replays_exactly() {
     assert!(results.contains(&true) && results.contains(&false), "{results:?}");
     held.reached_blocking().unwrap();
     let _ = cluster.broker(follower).unwrap().pause().unwrap();
-    // Refused, which is part of the run too.
+    // This fault is rejected, and the rejection is recorded too.
     assert!(cluster.broker(follower).unwrap().pause().is_err());
     cluster.faults().heal_all();
     cluster.wait_until(|world| world.partition("t", 0).is_some_and(|p| p.is_settled())).unwrap();
@@ -131,7 +131,7 @@ fn a_run_on_files_with_three_controllers_replays_too() {
     let active = cluster.active_controller().unwrap();
     cluster.controller(active).unwrap().crash().unwrap();
     cluster.wait_until(|world| world.active_controller().is_some_and(|now| now != active)).unwrap();
-    // The new controller can decide: it fences a broker.
+    // The new active controller works: it fences a broker.
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
     cluster.broker(down).unwrap().power_loss().unwrap();
     let moved = |world: &klamm::World| {
@@ -143,7 +143,7 @@ fn a_run_on_files_with_three_controllers_replays_too() {
     cluster.wait_until(|world| world.is_ready()).unwrap();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["after"], -1).unwrap();
     cluster.clock().pause();
-    // Fsyncs end though the clock stands still, and what follows from them is part of the run.
+    // Fsyncs complete even while the clock is paused, and their effects are part of the run.
     let durable =
         |view: &klamm::QuorumView| view.flushed == view.log_end && view.high_watermark == view.log_end;
     cluster.wait_until(|world| world.quorum().values().all(durable)).unwrap();

@@ -1,5 +1,5 @@
-//! What a test leaves that fails while it has a cluster. Some tests fail on purpose when others run
-//! them, each in a process of its own.
+//! Tests the report that a failing test writes. Some tests here are fixtures: they fail on purpose
+//! when another test runs them in a subprocess.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -12,18 +12,18 @@ use tempfile::TempDir;
 use crate::client::Client;
 use crate::cluster::leader;
 
-/// What stands in the studio where it begins.
+/// The placeholder in the web UI's HTML that is replaced with the start data.
 const START: &str = r#"<script type="application/json" id="start">null</script>"#;
 
-/// Says that a test is to fail.
+/// The environment variable that makes a fixture test fail.
 const FAILS: &str = "KLAMM_TEST_FAILS";
 
 fn is_to_fail() -> bool {
     std::env::var_os(FAILS).is_some()
 }
 
-/// Has a test of this file fail, its reports in a new folder. Returns that, and what the test
-/// printed.
+/// Runs a fixture test from this file in a subprocess so that it fails. Returns its temporary
+/// working directory and its output.
 fn fail(test: &str, environment: &[(&str, &OsStr)]) -> (TempDir, String) {
     let home = tempfile::tempdir().unwrap();
     let mut run = Command::new(std::env::current_exe().unwrap());
@@ -62,7 +62,7 @@ fn a_page_is_left_of_each_cluster() {
     let folder = left.path().join("klamm-report");
     assert_eq!(files(&folder), ["report-two_orders-2.html", "report-two_orders.html"]);
     for file in files(&folder) {
-        let line = format!("what happened to the cluster is in {}", folder.join(&file).display());
+        let line = format!("the cluster report was written to {}", folder.join(&file).display());
         assert_eq!(said.matches(&line).count(), 1, "{said}");
     }
     assert!(said.contains("an order </script> is lost"), "{said}");
@@ -88,7 +88,7 @@ fn without_a_page_the_recording_is_left() {
     assert_eq!(files(&folder), ["report-two_orders-2.klamm", "report-two_orders.klamm"]);
     let file = folder.join("report-two_orders.klamm");
     assert!(said.contains(&format!("klamm view {}", file.display())), "{said}");
-    // It ends where the test failed.
+    // The recording ends at the moment when the test failed.
     assert_eq!(replay_world(&file).unwrap().partition("t", 0).unwrap().log_end(), Some(2));
 }
 
@@ -98,7 +98,7 @@ fn a_report_that_cannot_be_written_hides_nothing() {
     let (_, said) =
         fail("two_orders", &[("KLAMM_REPORT", "1".as_ref()), ("KLAMM_REPORT_DIR", file.path().as_os_str())]);
     assert!(said.contains("an order </script> is lost"), "{said}");
-    let refusal = format!("there is no report of this cluster: cannot write {}", file.path().display());
+    let refusal = format!("failed to write the cluster report: cannot write {}", file.path().display());
     assert!(said.contains(&refusal), "{said}");
 }
 

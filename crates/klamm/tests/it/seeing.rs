@@ -1,4 +1,4 @@
-//! What a cluster decided, and what could come of it.
+//! Tests the trace, metrics, snapshots and forks.
 
 use std::time::Duration;
 
@@ -27,7 +27,11 @@ fn a_listener_hears_a_failover_as_it_happens() {
     assert!(stopped.id < leads.id && stopped.at < leads.at);
     assert_eq!(trace.missed(), 0);
     cluster.stop();
-    assert_eq!(trace.last().map(|event| event.id > leads.id), Some(true), "it ends with the cluster");
+    assert_eq!(
+        trace.last().map(|event| event.id > leads.id),
+        Some(true),
+        "the stream ends when the cluster stops"
+    );
 }
 
 #[test]
@@ -41,7 +45,7 @@ fn metrics_are_asked_for_by_kafkas_names() {
     assert_eq!(cluster.metric("UnderReplicatedPartitions").unwrap(), 1.0);
     assert_eq!(cluster.metric("FencedBrokerCount").unwrap(), 1.0);
     let fetches = cluster.metric("TotalFetchRequestsPerSec,topic=t").unwrap() - fetches;
-    // The follower that is left asks twice a second.
+    // The remaining follower fetches twice a second.
     assert!((1_000.0..1_300.0).contains(&fetches), "{fetches}");
     assert_eq!(
         cluster.metric("LeadersCount").unwrap_err().to_string(),
@@ -64,19 +68,19 @@ fn a_test_asserts_on_what_was_decided_and_in_which_order() {
     let text = said(cluster.happened_before(&fenced, &elected(down)));
     assert!(text.starts_with("BrokerFenced that says"), "{text}");
     let text = said(cluster.happened(&TracePattern::kind(EventKind::LogTruncated)).map(drop));
-    assert!(text.starts_with("LogTruncated did not happen; the newest events are\n"), "{text}");
+    assert!(text.starts_with("LogTruncated did not happen; the latest events are:\n"), "{text}");
     let text = said(cluster.never(&fenced));
-    assert!(text.contains("happened; what led to it:\n"), "{text}");
+    assert!(text.contains("happened; caused by:\n"), "{text}");
 }
 
 #[test]
 fn an_assertion_on_a_trace_that_is_not_there_says_so() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let text = cluster.never(&TracePattern::any()).unwrap_err().to_string();
-    assert!(text.contains("keeps no trace events"), "{text}");
+    assert!(text.contains("retains no trace events"), "{text}");
     let cluster = Cluster::builder().brokers(1).trace(3).start_blocking().unwrap();
     let text = cluster.never(&TracePattern::kind(EventKind::LogTruncated)).unwrap_err().to_string();
-    assert!(text.starts_with("nobody knows whether LogTruncated happened"), "{text}");
+    assert!(text.starts_with("cannot determine whether LogTruncated happened"), "{text}");
 }
 
 #[test]
@@ -93,7 +97,7 @@ fn a_live_cluster_is_forked_and_the_fork_lives_through_what_the_cluster_does_not
     assert_ne!(there.leader, Some(down));
     assert_eq!(there.log_end(), Some(2));
     assert!(before.diff(&fork.snapshot()).to_string().contains(&format!("broker {down}: state up -> down")));
-    // The cluster itself has not noticed.
+    // The live cluster is unaffected.
     assert_eq!(cluster.partition("t", 0).unwrap().leader, Some(down));
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["c"], -1).unwrap();
     assert_eq!(cluster.partition("t", 0).unwrap().log_end(), Some(3));

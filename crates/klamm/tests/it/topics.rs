@@ -1,4 +1,4 @@
-//! Topics that are created while the cluster runs.
+//! Tests creating topics while the cluster is running.
 
 use std::time::Duration;
 
@@ -81,7 +81,7 @@ fn a_topic_that_cannot_be_says_what_would_be_right() {
     }
     let message = error(TopicSpec::new("t", 1, 1).config("retention.ms", "a week"));
     assert!(message.contains("a week") && !message.contains("did you mean"), "{message}");
-    assert_eq!(cluster.look(klamm::World::topics).len(), 1, "none of them was created");
+    assert_eq!(cluster.look(klamm::World::topics).len(), 1, "no invalid topic was created");
 }
 
 #[test]

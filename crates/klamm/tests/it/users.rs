@@ -1,4 +1,4 @@
-//! Users and ACLs change under clients that are logged in.
+//! Tests changing users and ACLs while clients are authenticated.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use klamm::{Acl, AclOperation, ClientId, ClientSpec, Command, ErrorCode, Peer, R
 
 const ALICE: ClientId = ClientId(0);
 
-/// A producer that logs in as alice.
+/// Adds a scripted producer that authenticates as alice.
 fn alice(cluster: &Cluster, password: &str) {
     let login = Credentials {
         mechanism: Mechanism::of("SCRAM-SHA-512").unwrap(),
@@ -45,7 +45,7 @@ fn a_new_password_is_asked_for_with_the_next_connection() {
     let refused = Err(ClientError::Broker(ErrorCode::SaslAuthenticationFailed));
     assert_eq!(send(&cluster), refused);
     cluster.alter_user("alice", "first").unwrap();
-    // It has tried again and again meanwhile, and may be waiting for one more refusal.
+    // The producer has kept retrying, and one more failed authentication may still be in flight.
     cluster.clock().advance(Duration::from_secs(3));
     send(&cluster).unwrap();
     cluster.delete_user("alice").unwrap();

@@ -1,5 +1,5 @@
-//! A cluster that behaves as Kafka 3.x serves the versions of that time, and writes its records.
-//! What is expected here is what Kafka 3.6.2 answered and wrote.
+//! Tests that a cluster emulating Kafka 3.x serves that release's API versions and writes its
+//! record formats. The expected values are the responses and records of Kafka 3.6.2.
 
 use klamm::blocking::Cluster;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -42,11 +42,12 @@ fn t() -> TopicName {
     TopicName(StrBytes::from_static_str("t"))
 }
 
-/// The group `g` has a coordinator: the first who asks for it makes the topic of offsets.
+/// Waits until group `g` has a coordinator. The first FindCoordinator request creates the offsets
+/// topic.
 fn coordinated(client: &mut Client) {
     let request = || FindCoordinatorRequest::default().with_key("g".into());
     let found = (0..1_000).any(|_| ask!(client, FindCoordinator 0, request()).error_code == 0);
-    assert!(found, "the topic of offsets has no leader");
+    assert!(found, "the offsets topic has no leader");
 }
 
 #[test]
@@ -65,7 +66,7 @@ fn kafka_3_6_tells_offsets_in_version_0() {
     assert_eq!(offsets("t", -1, 5), (0, vec![2, 0]));
     assert_eq!(offsets("t", -1, 0), (0, vec![]));
     assert_eq!(offsets("t", -2, 5), (0, vec![0]));
-    assert_eq!(offsets("t", 0, 5), (0, vec![]), "nothing was written by then");
+    assert_eq!(offsets("t", 0, 5), (0, vec![]), "no record is that old");
     assert_eq!(offsets("t", 1 << 50, 5), (0, vec![2, 0]));
     assert_eq!(offsets("u", -1, 1), (3, vec![]));
 }
@@ -82,7 +83,7 @@ fn kafka_3_6_serves_the_oldest_versions() {
         let topic = OffsetFetchRequestTopic::default().with_name(t()).with_partition_indexes(vec![0]);
         OffsetFetchRequest::default().with_group_id(GroupId("g".into())).with_topics(Some(vec![topic]))
     };
-    // Version 0 is for offsets in ZooKeeper.
+    // Version 0 is for offsets stored in ZooKeeper.
     let refused = ask!(client, OffsetCommit 0, commit());
     assert_eq!(refused.topics[0].partitions[0].error_code, UNSUPPORTED_VERSION);
     let refused = ask!(client, OffsetFetch 0, fetch());
@@ -115,7 +116,7 @@ fn kafka_3_6_serves_the_oldest_versions() {
     let configs = ask!(client, DescribeConfigs 0, describe(2, "t"));
     assert!(configs.results[0].configs.iter().any(|config| &*config.name == "retention.ms"));
 
-    // Kafka 4 has none of them.
+    // Kafka 4 removed these versions.
     let (_cluster, mut client) = started("4.0");
     client.send(ApiKey::OffsetCommit, 1, &Request::OffsetCommit(commit()));
     assert!(client.is_closed());
@@ -149,8 +150,8 @@ fn groups_have_a_configuration_since_kafka_4() {
     }
 }
 
-/// Tools that read `__consumer_offsets` themselves, such as Burrow, know the versions of their
-/// time.
+/// Tools that read `__consumer_offsets` directly, such as Burrow, only know the record versions of
+/// their time.
 #[test]
 fn committed_offsets_are_written_as_the_release_writes_them() {
     for (release, version) in [("3.3", 3), ("3.9", 3), ("4.0", 4), ("4.4", 4)] {

@@ -1,4 +1,4 @@
-//! Requests to the control API of one cluster.
+//! The HTTP client for one cluster's control API.
 
 use std::sync::Mutex;
 
@@ -10,10 +10,10 @@ use crate::json::Json as _;
 use crate::process::{Process, lock};
 use crate::see::World;
 
-/// The control API, and the process that serves it.
+/// A control API client, and the process that serves the API.
 #[derive(Debug)]
 pub(crate) struct Api {
-    /// `http://host:port`.
+    /// The base URL, `http://host:port`.
     pub(crate) address: String,
     pub(crate) process: Process,
     last_error: Mutex<Option<Error>>,
@@ -24,12 +24,12 @@ impl Api {
         Self { address, process, last_error: Mutex::new(None) }
     }
 
-    /// What was refused or failed last.
+    /// Returns the latest error that was returned to the test.
     pub(crate) fn last_error(&self) -> Option<Error> {
         lock(&self.last_error).clone()
     }
 
-    /// Remembers an error that the test gets.
+    /// Records an error as the latest one and returns it.
     pub(crate) fn failed(&self, error: Error) -> Error {
         *lock(&self.last_error) = Some(error.clone());
         error
@@ -47,29 +47,29 @@ impl Api {
         self.json(self.request(Method::Delete, path))
     }
 
-    /// Sends an object.
+    /// Posts a JSON object and returns the response body.
     pub(crate) fn send(&self, path: &str, object: String) -> Result<Vec<u8>, Error> {
         let request = self.request(Method::Post, path).with_body(object);
         self.ask(request.with_header("Content-Type", "application/json"))
     }
 
-    /// Sends lines of the scenario language.
+    /// Posts lines of the scenario language.
     pub(crate) fn tell(&self, path: &str, lines: &str) -> Result<JsonValue, Error> {
         let request = self.request(Method::Post, path).with_body(lines);
         self.json(request.with_header("Content-Type", "text/plain"))
     }
 
-    /// The bytes of a file.
+    /// Downloads a file.
     pub(crate) fn file(&self, path: &str) -> Result<Vec<u8>, Error> {
         self.ask(self.request(Method::Get, path))
     }
 
-    /// Does something to a node's process: `crash`, `stop`.
+    /// Applies an action such as `crash` or `stop` to a node's process.
     pub(crate) fn act(&self, node: i32, what: &str) -> Result<(), Error> {
         self.post(&format!("/v1/nodes/{node}/{what}")).map(drop)
     }
 
-    /// Carries out steps, a line each.
+    /// Runs steps, one per line.
     pub(crate) fn run(&self, steps: &str) -> Result<(), Error> {
         let outcome = self.tell("/v1/steps", steps)?;
         if outcome.at("held").is_true() {
@@ -79,7 +79,7 @@ impl Api {
         Err(self.failed(Error::Failed(message.to_owned())))
     }
 
-    /// Everything there is now.
+    /// Fetches a snapshot of the cluster.
     pub(crate) fn world(&self) -> Result<World, Error> {
         Ok(World::read(&self.get("/v1/snapshot")?))
     }
@@ -90,7 +90,7 @@ impl Api {
 
     fn json(&self, request: Request) -> Result<JsonValue, Error> {
         let answer = String::from_utf8(self.ask(request)?).unwrap_or_default();
-        let unread = |error| Error::Dead(format!("the cluster answered with what is no JSON: {error}"));
+        let unread = |error| Error::Dead(format!("the control API returned invalid JSON: {error}"));
         answer.trim_end().parse().map_err(unread)
     }
 
@@ -108,7 +108,7 @@ impl Api {
     }
 }
 
-/// A name as a part of a path.
+/// Percent-encodes a name as a path segment.
 pub(crate) fn part(name: &str) -> String {
     let part = |byte: u8| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),

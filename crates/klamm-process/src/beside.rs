@@ -1,4 +1,4 @@
-//! Awaiting what blocks, on any runtime.
+//! A runtime-independent way to await blocking code.
 
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -8,23 +8,24 @@ use std::thread;
 
 use crate::process::lock;
 
-/// Runs something that blocks on a thread of its own. When nobody awaits it any more, it goes on.
+/// Runs a blocking closure on its own thread. If the future is dropped, the closure still runs to
+/// completion.
 pub(crate) async fn beside<T: Send + 'static>(what: impl FnOnce() -> T + Send + 'static) -> T {
     let place = Arc::new(Mutex::new(None));
     let left = Arc::clone(&place);
     ended(Box::new(move || *lock(&left) = Some(what()))).await;
     let result = lock(&place).take();
-    result.expect("it has ended without a panic")
+    result.expect("the closure finished without panicking")
 }
 
-/// What a thread leaves for whoever awaits it.
+/// The state shared between the thread and the future.
 #[derive(Default)]
 struct Place {
     ended: Option<thread::Result<()>>,
     waker: Option<Waker>,
 }
 
-/// The part that is compiled once.
+/// The non-generic part of `spawn_blocking`, which is compiled only once.
 async fn ended(what: Box<dyn FnOnce() + Send>) {
     let place = Arc::new(Mutex::new(Place::default()));
     let left = Arc::clone(&place);

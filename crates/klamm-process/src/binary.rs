@@ -1,4 +1,4 @@
-//! Where the program is.
+//! Locates the klamm binary and checks its version.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -9,13 +9,13 @@ use std::sync::Once;
 
 use crate::error::Error;
 
-/// The version of this crate. The program should have the same.
+/// The version of this crate, which the binary's version should match.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-const HOW_TO_GET_IT: &str = "install it with `cargo install --path crates/klamm-cli` in a checkout of klamm, and have it \
-                             on the PATH, or name the file in the environment variable KLAMM";
+const HOW_TO_GET_IT: &str = "install it with `cargo install --path crates/klamm-cli` in a checkout of \
+     klamm, then add it to the PATH or set the environment variable KLAMM to its path";
 
-/// Finds klamm: what `KLAMM` names, or the one on the `PATH`.
+/// Returns the binary that `KLAMM` names, or else `klamm` on the `PATH`.
 pub(crate) fn find() -> Result<PathBuf, Error> {
     find_in(env::var_os("KLAMM"), env::var_os("PATH"))
 }
@@ -32,10 +32,11 @@ fn find_in(named: Option<OsString>, path: Option<OsString>) -> Result<PathBuf, E
     found.ok_or_else(|| {
         Error::NoBinary(match &named {
             Some(named) => format!(
-                "the environment variable KLAMM names {}, which is no program; {HOW_TO_GET_IT}",
+                "the environment variable KLAMM is set to {}, which is not an executable file; \
+                 {HOW_TO_GET_IT}",
                 named.display()
             ),
-            None => format!("there is no klamm on the PATH; {HOW_TO_GET_IT}"),
+            None => format!("klamm was not found on the PATH; {HOW_TO_GET_IT}"),
         })
     })
 }
@@ -44,7 +45,7 @@ fn is_program(file: &Path) -> bool {
     file.metadata().is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
 }
 
-/// Warns, once a process, of a program that has another version.
+/// Prints a warning, once per process, if the binary's version differs from this crate's.
 pub(crate) fn compare(program: &str) {
     static ONCE: Once = Once::new();
     if let Some(warning) = warning(program) {
@@ -52,7 +53,8 @@ pub(crate) fn compare(program: &str) {
     }
 }
 
-/// Why a program did not start a cluster, with its version where that may be the reason.
+/// Adds the version warning to a startup error if the binary's version differs, because that may be
+/// the cause.
 pub(crate) fn explain(program: &Path, error: Error) -> Error {
     let told = Command::new(program).arg("--version").output();
     let told = told.map(|told| String::from_utf8_lossy(&told.stdout).into_owned()).unwrap_or_default();
@@ -65,9 +67,9 @@ pub(crate) fn explain(program: &Path, error: Error) -> Error {
 fn warning(program: &str) -> Option<String> {
     (program != VERSION).then(|| {
         format!(
-            "the klamm program has version {program}, and the crate klamm-process has {VERSION}: what only one of them \
-             knows fails. Take the crate of version {program}, or a program of version {VERSION} (the environment \
-             variable KLAMM names it)"
+            "the klamm binary has version {program}, but the klamm-process crate has version \
+             {VERSION}, so features that only one of them supports will fail. Use version {program} of \
+             the crate, or set the environment variable KLAMM to a binary of version {VERSION}"
         )
     })
 }
@@ -98,8 +100,11 @@ mod tests {
     #[test]
     fn without_a_program_it_says_how_to_get_one() {
         for (named, said) in [
-            (None, "there is no klamm on the PATH; install it with `cargo install"),
-            (Some("/nowhere/klamm".into()), "KLAMM names /nowhere/klamm, which is no program; install it"),
+            (None, "klamm was not found on the PATH; install it with `cargo install"),
+            (
+                Some("/nowhere/klamm".into()),
+                "KLAMM is set to /nowhere/klamm, which is not an executable file; install it",
+            ),
         ] {
             let error = find_in(named, Some("/nowhere".into())).unwrap_err();
             assert_eq!(error.name(), "BINARY_NOT_FOUND");
@@ -110,6 +115,6 @@ mod tests {
     #[test]
     fn another_version_is_told() {
         assert_eq!(warning(VERSION), None);
-        assert!(warning("9.8.7").is_some_and(|text| text.contains("Take the crate of version 9.8.7")));
+        assert!(warning("9.8.7").is_some_and(|text| text.contains("Use version 9.8.7 of the crate")));
     }
 }

@@ -1,4 +1,4 @@
-//! The same cluster for callers that block: plain `#[test]` functions, clients without `async`.
+//! The blocking API, for plain `#[test]` functions and synchronous clients.
 
 use std::ops::Deref;
 use std::time::Duration;
@@ -12,11 +12,13 @@ use crate::steps::{altered, deleted, expected, expected_within};
 use crate::topic::TopicSpec;
 use crate::waiting::{DEFAULT_DEADLINE, new_leader, wait_for};
 
-/// A running cluster, from [`Builder::start_blocking`](crate::Builder::start_blocking). Dropping
-/// it ends its process.
+/// A running cluster with blocking methods, returned by
+/// [`Builder::start_blocking`](crate::Builder::start_blocking). Dropping it stops the klamm
+/// process.
 ///
-/// The methods that wait are here. All others are those of [`klamm::Cluster`](cluster::Cluster):
-/// `bootstrap_servers`, `partition`, `faults`, `clock` and so on.
+/// This type defines only the methods that block. It dereferences to
+/// [`klamm::Cluster`](cluster::Cluster) for the others, such as `bootstrap_servers`, `partition`,
+/// `faults` and `clock`.
 #[derive(Debug)]
 pub struct Cluster {
     inner: cluster::Cluster,
@@ -31,7 +33,7 @@ impl Deref for Cluster {
 }
 
 impl Cluster {
-    /// Describes a cluster.
+    /// Returns a builder with the default configuration.
     pub fn builder() -> crate::Builder {
         cluster::Cluster::builder()
     }
@@ -40,34 +42,38 @@ impl Cluster {
         Self { inner }
     }
 
-    /// One of its brokers.
+    /// Returns the broker with this id.
     ///
     /// # Errors
-    /// [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         Ok(Broker { inner: self.inner.broker(id)? })
     }
 
-    /// One of its controllers. Their ids are 100, 101 and 102.
+    /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
     ///
     /// # Errors
-    /// [`Error::NoController`].
+    ///
+    /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         Ok(Controller { inner: self.inner.controller(id)? })
     }
 
-    /// Blocks until `condition` is true of what there is to see.
+    /// Blocks until `condition` returns `true` for a snapshot of the cluster.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
         self.wait_until_for(DEFAULT_DEADLINE, condition)
     }
 
-    /// As [`Cluster::wait_until`], with another deadline in real time.
+    /// Like [`Cluster::wait_until`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// [`Error::Timeout`].
+    ///
+    /// Returns [`Error::Timeout`] if the timeout expires.
     pub fn wait_until_for(
         &self,
         deadline: Duration,
@@ -76,10 +82,12 @@ impl Cluster {
         wait_for(&self.live().api, deadline, |world| condition(world).then_some(()))
     }
 
-    /// Blocks until another broker than `old` leads a partition and knows it; returns that broker.
+    /// Blocks until a broker other than `old` is the partition's leader and has applied the leader
+    /// change. Returns the new leader.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::wait_for_new_leader`].
+    ///
+    /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader(
         &self,
         topic: &str,
@@ -89,10 +97,11 @@ impl Cluster {
         self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old)
     }
 
-    /// As [`Cluster::wait_for_new_leader`], with another deadline in real time.
+    /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::wait_for_new_leader`].
+    ///
+    /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader_for(
         &self,
         deadline: Duration,
@@ -104,11 +113,12 @@ impl Cluster {
         wait_for(&self.live().api, deadline, |world| new_leader(world, topic, partition, old))
     }
 
-    /// Creates a topic, with its number of partitions and of replicas. When this returns, each
-    /// partition has a leader.
+    /// Creates a topic with the given number of partitions and replication factor. Returns once
+    /// every partition has a leader.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::create_topic`].
+    ///
+    /// See [`cluster::Cluster::create_topic`].
     pub fn create_topic(
         &self,
         name: impl Into<String>,
@@ -118,75 +128,81 @@ impl Cluster {
         self.create_topic_spec(TopicSpec::new(name, partitions, replication))
     }
 
-    /// As [`Cluster::create_topic`], with configs.
+    /// Like [`Cluster::create_topic`], with topic configs.
     ///
     /// # Errors
-    /// As [`Cluster::create_topic`].
+    ///
+    /// See [`Cluster::create_topic`].
     pub fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
         topic.create(&self.live().api)
     }
 
-    /// Gives a user another password for SCRAM.
+    /// Changes a user's SCRAM password.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::alter_user`].
+    ///
+    /// See [`cluster::Cluster::alter_user`].
     pub fn alter_user(&self, name: impl Into<String>, password: impl Into<String>) -> Result<(), Error> {
         self.run(&altered(&name.into(), &password.into()))
     }
 
-    /// Deletes a user's passwords for SCRAM.
+    /// Deletes a user's SCRAM credentials.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::delete_user`].
+    ///
+    /// See [`cluster::Cluster::delete_user`].
     pub fn delete_user(&self, name: &str) -> Result<(), Error> {
         self.run(&deleted(name))
     }
 
-    /// Carries out steps in the words of the scenario language, a line each, until one fails.
+    /// Runs steps of the scenario language, one per line, and stops at the first failure.
     ///
     /// # Errors
-    /// As [`cluster::Cluster::run`].
+    ///
+    /// See [`cluster::Cluster::run`].
     pub fn run(&self, steps: &str) -> Result<(), Error> {
         self.live().api.run(steps)
     }
 
-    /// Says what must hold now, in the words of the scenario language, a line each:
-    /// `partition orders-0 leader=2`.
+    /// Checks expectations of the scenario language against the current state. Give one per line,
+    /// such as `partition orders-0 leader=2`.
     ///
     /// # Errors
-    /// [`Error::Failed`] says what there is instead.
+    ///
+    /// Returns [`Error::Failed`], with the actual state, if an expectation is not met.
     pub fn expect(&self, expectations: &str) -> Result<(), Error> {
         self.run(&expected(expectations))
     }
 
-    /// Says what must come to hold, all of it at once, before so much time has passed on the
-    /// cluster's clock.
+    /// Blocks until all expectations are met at the same time, for at most `within` of cluster
+    /// time.
     ///
     /// # Errors
-    /// As [`Cluster::expect`].
+    ///
+    /// See [`Cluster::expect`].
     pub fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
         self.run(&expected_within(within, expectations))
     }
 
-    /// Stops the cluster, as dropping it does.
+    /// Stops the cluster. This is the same as dropping it.
     pub fn stop(self) {
         drop(self);
     }
 }
 
-/// One broker of a running cluster.
+/// A broker of a running cluster, with blocking methods.
 #[derive(Debug, Clone)]
 pub struct Broker<'a> {
     inner: node::Broker<'a>,
 }
 
-/// One controller of a running cluster.
+/// A controller of a running cluster, with blocking methods.
 #[derive(Debug, Clone)]
 pub struct Controller<'a> {
     inner: node::Controller<'a>,
 }
 
-/// What brokers and controllers have in common.
+/// Implements the methods that brokers and controllers share.
 macro_rules! node {
     ($node:ident) => {
         impl<'a> Deref for $node<'a> {
@@ -198,34 +214,39 @@ macro_rules! node {
         }
 
         impl $node<'_> {
-            /// Stops it in order: it hands what it leads over first.
+            /// Shuts the node down gracefully. It hands over its leaderships first.
             ///
             /// # Errors
-            /// When the cluster is dead; here and below.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub fn stop(&self) -> Result<(), Error> {
                 self.live.api.act(self.id, "stop")
             }
 
-            /// Kills its process: nothing is handed over, what it had written stays.
+            /// Kills the node's process without a leadership handover. All written data survives.
             ///
             /// # Errors
-            /// When the cluster is dead.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub fn crash(&self) -> Result<(), Error> {
                 self.live.api.act(self.id, "crash")
             }
 
-            /// Cuts its power: what it had flushed stays.
+            /// Simulates a power loss on the node. Only flushed data is guaranteed to survive.
             ///
             /// # Errors
-            /// When the cluster is dead.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub fn power_loss(&self) -> Result<(), Error> {
                 self.live.api.act(self.id, "power-loss")
             }
 
-            /// Starts it again, on its old disk and port; stops it in order first if it runs.
+            /// Restarts the node with its existing disk and port. A running node is shut down
+            /// gracefully first.
             ///
             /// # Errors
-            /// When it does not start.
+            ///
+            /// Returns an error if the node fails to start.
             pub fn restart(&self) -> Result<(), Error> {
                 self.live.api.act(self.id, "restart")
             }

@@ -1,4 +1,4 @@
-//! How a cluster is described before it starts.
+//! Cluster configuration and startup.
 
 use std::ffi::OsString;
 use std::fmt::Display;
@@ -19,15 +19,17 @@ use crate::live::Live;
 use crate::process::Process;
 use crate::topic::TopicSpec;
 
-/// Describes a cluster, and starts it. What is not said is as `klamm serve` has it.
+/// A builder that configures and starts a cluster. Options that are not set have the defaults of
+/// `klamm serve`.
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Builder {
-    /// What the program is started with.
+    /// The command-line arguments for the klamm process.
     arguments: Vec<OsString>,
-    /// Topics that have configs, which no argument says.
+    /// The topics to create. Those with configs cannot be passed as arguments and are created
+    /// through the API.
     topics: Vec<TopicSpec>,
-    /// Whether it is a proxy.
+    /// Whether to run `klamm proxy` instead of `klamm serve`.
     is_proxy: bool,
     says_port: bool,
     report: Option<bool>,
@@ -49,66 +51,74 @@ impl Default for Builder {
     }
 }
 
-/// What is spoken between clients and brokers, where not everybody may say or hear it.
+/// The security protocol between clients and brokers, for a cluster with authentication or
+/// encryption.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SecurityProtocol {
-    /// Clients log in. Everybody on the way can read what they say.
+    /// SASL authentication without encryption.
     SaslPlaintext,
-    /// TLS. Users show who they are by certificates.
+    /// TLS, with users authenticated by client certificates.
     Ssl,
-    /// TLS, and clients log in.
+    /// TLS, with SASL authentication.
     SaslSsl,
 }
 
 impl Builder {
-    /// How many brokers; their ids are 1, 2, 3 … unless [`Builder::first_broker_id`] says
-    /// otherwise. Three unless said otherwise.
+    /// Sets the number of brokers. The default is 3.
+    ///
+    /// Broker ids count up from 1, or from [`Builder::first_broker_id`].
     pub fn brokers(self, brokers: u16) -> Self {
         self.with("brokers", brokers)
     }
 
-    /// The first broker's id, from 0 on; the others count on from there. 1 unless said otherwise.
+    /// Sets the id of the first broker, which must be at least 0. The other brokers get consecutive
+    /// ids. The default is 1.
     pub fn first_broker_id(self, id: i32) -> Self {
         self.with("first-broker-id", id)
     }
 
-    /// How many controllers; their ids are 100, 101, 102. One unless said otherwise.
+    /// Sets the number of controllers, which must be 1 or 3. The default is 1. Controller ids are
+    /// 100, 101 and 102.
     pub fn controllers(self, controllers: u16) -> Self {
         self.with("controllers", controllers)
     }
 
-    /// A topic to create at the start, with its number of partitions and of replicas.
+    /// Adds a topic to create at startup, with the given number of partitions and replication
+    /// factor.
     pub fn topic(self, name: impl Into<String>, partitions: i32, replication: i16) -> Self {
         self.topic_spec(TopicSpec::new(name, partitions, replication))
     }
 
-    /// A topic to create at the start, with its configs.
+    /// Adds a topic with configs to create at startup.
     pub fn topic_spec(mut self, topic: TopicSpec) -> Self {
         self.topics.push(topic);
         self
     }
 
-    /// The log directories of each broker, as `log.dirs` has them: paths within the broker's own
-    /// disk, such as `/disk1`.
+    /// Sets each broker's log directories (`log.dirs`). The paths are within the broker's own disk,
+    /// for example `/disk1`.
     pub fn log_dirs<D: AsRef<str>>(self, dirs: impl IntoIterator<Item = D>) -> Self {
         let dirs: Vec<_> = dirs.into_iter().map(|dir| dir.as_ref().to_owned()).collect();
         self.config("log.dirs", dirs.join(","))
     }
 
-    /// A Kafka `server.properties` to start with, as it is. What else the builder is told wins
-    /// over it.
+    /// Loads an unmodified Kafka `server.properties` file. Other builder settings override the
+    /// file.
     pub fn properties(self, file: impl Into<PathBuf>) -> Self {
         self.with_path("properties", file.into())
     }
 
-    /// A server property of every broker, by Kafka's name. A name that Kafka does not know fails
-    /// the start, with the nearest one it does.
+    /// Sets a server property on every broker, using Kafka's name for it.
+    ///
+    /// If Kafka has no such property, startup fails with an error that suggests the closest name.
     pub fn config(self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.with("config", format_args!("{}={}", key.into(), value.into()))
     }
 
-    /// What is spoken between clients and brokers. For TLS the cluster has an authority of its own.
-    /// [`Cluster::client_config`] has what clients need.
+    /// Sets the security protocol between clients and brokers.
+    ///
+    /// For TLS, the cluster generates its own certificate authority. [`Cluster::client_config`]
+    /// returns the matching client configuration.
     pub fn secure(self, protocol: SecurityProtocol) -> Self {
         self.with(
             "secure",
@@ -120,107 +130,115 @@ impl Builder {
         )
     }
 
-    /// A user who can log in. Clients have to then, with `SASL_PLAINTEXT` unless
-    /// [`Builder::secure`] says otherwise: [`Cluster::client_config`] says how.
+    /// Adds a user and requires clients to authenticate.
+    ///
+    /// The security protocol is `SASL_PLAINTEXT` unless [`Builder::secure`] sets another.
+    /// [`Cluster::client_config`] returns the user's client configuration.
     pub fn user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
         self.with("user", format_args!("{}:{}", name.into(), password.into()))
     }
 
-    /// The release of Kafka to be, such as `3.6`: its APIs, features, defaults and rules. The
-    /// newest unless said otherwise.
+    /// Sets the Kafka release to emulate, such as `3.6`, including its APIs, features, defaults and
+    /// behavior. The default is the latest release.
     pub fn kafka_version(self, version: impl Into<String>) -> Self {
         self.with("kafka-version", version.into())
     }
 
-    /// A single rule of replication or control to have otherwise than the release has it:
-    /// `elr=off`, or `truncate_to_hw` for that old rule.
+    /// Turns one legacy replication or controller behavior on or off, regardless of the Kafka
+    /// release. For example, `elr=off` disables eligible leader replicas, and `truncate_to_hw`
+    /// enables the old truncation to the high watermark.
     pub fn era(self, switch: impl Into<String>) -> Self {
         self.with("era", switch.into())
     }
 
-    /// The brokers' racks, in order.
+    /// Sets the brokers' racks, in order of broker id.
     pub fn racks<R: Into<String>>(self, racks: impl IntoIterator<Item = R>) -> Self {
         let racks: Vec<String> = racks.into_iter().map(Into::into).collect();
         self.with("racks", racks.join(","))
     }
 
-    /// Keeps the logs in a directory, as Kafka lays them out. They are in memory unless said
-    /// otherwise.
+    /// Stores the logs in a directory, in Kafka's file layout. By default, logs are kept in memory.
     pub fn data_dir(self, path: impl Into<PathBuf>) -> Self {
         self.with_path("data-dir", path.into())
     }
 
-    /// Records the run into a file, for `klamm replay`.
+    /// Records the run to a file, which `klamm replay` can replay.
     pub fn record(self, path: impl Into<PathBuf>) -> Self {
         self.with_path("record", path.into())
     }
 
-    /// Whether a test that panics while it has this cluster leaves a page with all that happened to
-    /// it, at the moment of the panic: `klamm-report/NAME.html`, where `NAME` is the test's.
+    /// Enables or disables the failure report.
     ///
-    /// Unless said here, `KLAMM_REPORT` decides with `1` or `0`, and then `CI`: where that is set,
-    /// there are reports. `KLAMM_REPORT_DIR` names another folder.
+    /// If the test panics while it owns this cluster, klamm writes the cluster's history up to the
+    /// panic to `klamm-report/NAME.html`, where `NAME` is the test's name.
+    ///
+    /// If this method is not called, the environment variable `KLAMM_REPORT` (`1` or `0`) decides.
+    /// If that is unset, reports are enabled when `CI` is set. `KLAMM_REPORT_DIR` changes the
+    /// output directory.
     pub const fn report(mut self, report: bool) -> Self {
         self.report = Some(report);
         self
     }
 
-    /// The first broker's port, the others follow it. Each takes any free port unless said
-    /// otherwise.
+    /// Sets the first broker's port. The other brokers use the following ports. By default, each
+    /// broker binds any free port.
     pub fn port(mut self, port: u16) -> Self {
         self.says_port = true;
         self.with("port", port)
     }
 
-    /// The first controller's port, the others follow it. Each takes any free port unless said
-    /// otherwise.
+    /// Sets the first controller's port. The other controllers use the following ports. By default,
+    /// each controller binds any free port.
     pub fn controller_port(self, port: u16) -> Self {
         self.with("controller-port", port)
     }
 
-    /// The address to listen on; 127.0.0.1 unless said otherwise.
+    /// Sets the address to listen on. The default is 127.0.0.1.
     pub fn host(self, host: impl Into<String>) -> Self {
         self.with("host", host.into())
     }
 
-    /// The host that clients are told to connect to; the address listened on unless said
-    /// otherwise.
+    /// Sets the host that brokers advertise to clients. The default is the listen address.
     pub fn advertise(self, host: impl Into<String>) -> Self {
         self.with("advertise", host.into())
     }
 
-    /// Stands before a Kafka cluster that is there, and makes go wrong what can go wrong on the
-    /// way: `bootstrap.servers` of that cluster. Only [`Builder::port`], [`Builder::host`] and
-    /// [`Builder::advertise`] go with it.
+    /// Runs a fault-injection proxy in front of the existing Kafka cluster at `bootstrap_servers`,
+    /// instead of starting a cluster.
+    ///
+    /// Of the cluster options, only [`Builder::port`], [`Builder::host`] and [`Builder::advertise`]
+    /// can be combined with it.
     pub fn upstream(mut self, bootstrap_servers: impl Into<String>) -> Self {
         self.is_proxy = true;
         self.with("upstream", bootstrap_servers.into())
     }
 
-    /// Fails the test when the cluster is dropped and one of its faults never fired: such a fault
-    /// has tested nothing. The panic names each of them, and the line that injected it. Faults with
-    /// [`may_not_fire`](crate::RequestRule::may_not_fire) are left out.
+    /// Panics when the cluster is dropped if any injected fault never fired, because such a fault
+    /// tested nothing.
     ///
-    /// A test that panics already fails for its own reason only. One that ends early with `?` has
-    /// no panic yet: this one repeats the last error that klamm gave.
+    /// The panic message lists each of these faults with the source line that injected it. Faults
+    /// marked with [`may_not_fire`](crate::RequestRule::may_not_fire) are exempt.
+    ///
+    /// The check is skipped if the test is already panicking. It still runs if the test returns
+    /// early with `?`, so its panic message also includes the last error that klamm returned.
     pub const fn faults_must_fire(mut self) -> Self {
         self.faults_must_fire = true;
         self
     }
 
-    /// How long the start may take until every broker and topic is ready; 30 seconds unless said
-    /// otherwise.
+    /// Sets how long startup waits for all brokers and topics to be ready. The default is 30
+    /// seconds.
     pub const fn start_timeout(mut self, timeout: Duration) -> Self {
         self.start_timeout = timeout;
         self
     }
 
-    /// Starts the cluster. It is ready when this returns: its brokers are unfenced, its topics
-    /// have leaders.
+    /// Starts the cluster. Returns once all brokers are unfenced and all topics have leaders.
     ///
     /// # Errors
-    /// [`Error::NoBinary`] when there is no klamm program; [`Error::Start`] when the description
-    /// is wrong, a port is taken, or the cluster does not come up.
+    ///
+    /// Returns [`Error::NoBinary`] if the klamm binary is not found. Returns [`Error::Start`] if
+    /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
         let (report, faults_must_fire) = (self.report_of_this_test(), self.faults_must_fire);
         let keeps_report = report.is_some();
@@ -228,10 +246,11 @@ impl Builder {
         Ok(Cluster::new(Live::new(api, ready, report, faults_must_fire)))
     }
 
-    /// As [`Builder::start`], for callers that block.
+    /// Like [`Builder::start`], but blocks and returns a cluster with blocking methods.
     ///
     /// # Errors
-    /// As [`Builder::start`].
+    ///
+    /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (report, faults_must_fire) = (self.report_of_this_test(), self.faults_must_fire);
         let (api, ready) = self.serve(report.is_some())?;
@@ -250,12 +269,12 @@ impl Builder {
         self
     }
 
-    /// The report of the test that runs on this thread, should there be one.
+    /// Creates the report for the current thread's test, if reports are enabled.
     fn report_of_this_test(&self) -> Option<Report> {
         (!self.is_proxy && klamm_failure::is_wanted(self.report)).then(Report::of_this_test)
     }
 
-    /// Starts the process.
+    /// Starts the klamm process and creates the remaining topics.
     fn serve(mut self, keeps_report: bool) -> Result<(Api, JsonValue), Error> {
         let program = binary::find()?;
         let (plain, others): (Vec<_>, Vec<_>) =

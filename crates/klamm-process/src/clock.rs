@@ -1,4 +1,4 @@
-//! The cluster's time, in its owner's hands.
+//! Control over the cluster's time.
 
 use std::time::Duration;
 
@@ -9,45 +9,46 @@ use crate::json::{Json as _, object};
 use crate::line::time;
 use crate::must;
 
-/// A cluster's clock. It shows real time since the start, until its owner says otherwise.
+/// A cluster's clock. It follows real time from startup until it is paused, scaled or advanced.
 #[derive(Debug, Clone, Copy)]
 pub struct Clock<'a> {
     pub(crate) api: &'a Api,
 }
 
 impl Clock<'_> {
-    /// The cluster's time since its start.
+    /// Returns the cluster time elapsed since startup.
     #[track_caller]
     pub fn elapsed(&self) -> Duration {
         let clock = must(self.api.get("/v1/clock"));
         Duration::from_secs_f64(clock.at("elapsed_ms").get().copied().unwrap_or(0.0_f64) / 1e3)
     }
 
-    /// Stops the cluster's time. Requests are still served, but nothing expires and no message
-    /// with latency arrives.
+    /// Pauses the cluster's time. Requests are still served, but no timeout expires, and messages
+    /// with latency are not delivered.
     #[track_caller]
     pub fn pause(&self) {
         self.set("pause", []);
     }
 
-    /// Lets the cluster's time pass again.
+    /// Resumes the cluster's time.
     #[track_caller]
     pub fn resume(&self) {
         self.set("resume", []);
     }
 
-    /// Lets the cluster's time pass `scale` times as fast as real time, or as fast as this machine
-    /// can live through it.
+    /// Runs the cluster's time at `scale` times the speed of real time, or as fast as this machine
+    /// can simulate it.
     ///
     /// # Panics
-    /// When `scale` is not more than 0, or too large.
+    ///
+    /// Panics if `scale` is not greater than 0, or is greater than 1,000,000.
     #[track_caller]
     pub fn scale(&self, scale: f64) {
         self.set("scale", [("scale", scale.into())]);
     }
 
-    /// Lets `by` of the cluster's time pass at once, also while it is paused. Whatever is due in
-    /// it happens, each thing at its own time.
+    /// Advances the cluster's time by `by` immediately, even while the clock is paused. Every timer
+    /// in that period fires at its scheduled time.
     #[track_caller]
     pub fn advance(&self, by: Duration) {
         self.set("advance", [("by", time(by).into())]);

@@ -1,4 +1,4 @@
-//! A running cluster, for callers that await.
+//! The async API of a running cluster.
 
 use std::collections::BTreeMap;
 
@@ -13,14 +13,14 @@ use crate::live::Live;
 use crate::node::{Broker, Controller};
 use crate::see::{NodeRole, World};
 
-/// A running cluster, for tests that await. Dropping it ends its process.
+/// A running cluster with async methods. Dropping it stops the klamm process.
 #[derive(Debug)]
 pub struct Cluster {
     live: Live,
 }
 
 impl Cluster {
-    /// Describes a cluster.
+    /// Returns a builder with the default configuration.
     pub fn builder() -> Builder {
         Builder::default()
     }
@@ -33,30 +33,34 @@ impl Cluster {
         &self.live
     }
 
-    /// The addresses of its brokers, as clients want them: `127.0.0.1:40001,127.0.0.1:40002`.
+    /// Returns the brokers' addresses for a client's `bootstrap.servers`, such as
+    /// `127.0.0.1:40001,127.0.0.1:40002`.
     pub fn bootstrap_servers(&self) -> String {
         self.live.ready.at("bootstrap").words()
     }
 
-    /// The addresses of its controllers, for clients that ask them directly: Kafka's
-    /// `bootstrap.controllers`.
+    /// Returns the controllers' addresses for `bootstrap.controllers`, which clients use to connect
+    /// to controllers directly.
     pub fn bootstrap_controllers(&self) -> String {
         self.live.ready.at("bootstrap_controllers").words()
     }
 
-    /// Where the control API is, for what this crate has no method for: `/v1/openapi.json` under it
-    /// describes everything.
+    /// Returns the base URL of the HTTP control API, for features that this crate has no method
+    /// for. The path `/v1/openapi.json` describes all endpoints.
     pub fn control_address(&self) -> &str {
         &self.live.api.address
     }
 
-    /// What a client sets to connect as one of the users of [`Builder::user`], by librdkafka's
-    /// names: `bootstrap.servers`, `security.protocol`; to log in `sasl.mechanism`,
-    /// `sasl.username`, `sasl.password`; for TLS `ssl.ca.pem`, `ssl.certificate.pem`,
-    /// `ssl.key.pem`.
+    /// Returns the client configuration for a user added with [`Builder::user`], with librdkafka's
+    /// property names.
+    ///
+    /// It always contains `bootstrap.servers` and `security.protocol`. With SASL it also contains
+    /// `sasl.mechanism`, `sasl.username` and `sasl.password`, and with TLS `ssl.ca.pem`,
+    /// `ssl.certificate.pem` and `ssl.key.pem`.
     ///
     /// # Errors
-    /// [`Error::NoUser`].
+    ///
+    /// Returns [`Error::NoUser`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let no_user = || Error::NoUser { user: user.to_owned() };
         let stem = self.live.ready.at("client_files").at(user).text().ok_or_else(no_user)?;
@@ -64,14 +68,15 @@ impl Cluster {
         let unreadable = |why: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {why}"));
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(&error))?;
         let config: JsonValue = text.trim().parse().map_err(|error| unreadable(&error))?;
-        let JsonValue::Object(config) = config else { return Err(unreadable(&"it has no settings")) };
+        let JsonValue::Object(config) = config else { return Err(unreadable(&"expected a JSON object")) };
         Ok(sorted(config.into_iter().map(|(key, value)| (key, value.words()))))
     }
 
-    /// One of its brokers.
+    /// Returns the broker with this id.
     ///
     /// # Errors
-    /// [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
         let brokers = self.live.ready.at("brokers").each();
@@ -84,10 +89,11 @@ impl Cluster {
         Ok(Broker { live: &self.live, id, address })
     }
 
-    /// One of its controllers. Their ids are 100, 101 and 102.
+    /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
     ///
     /// # Errors
-    /// [`Error::NoController`].
+    ///
+    /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let BrokerId(id) = id.into();
         let nodes = self.live.api.world()?.nodes().into_iter();
@@ -100,18 +106,18 @@ impl Cluster {
         }
     }
 
-    /// The controller that decides for the cluster; `None` while none does.
+    /// Returns the id of the active controller, or `None` if there is none.
     #[track_caller]
     pub fn active_controller(&self) -> Option<NodeId> {
         self.look(World::active_controller)
     }
 
-    /// Its clock.
+    /// Returns the cluster's clock, to pause, advance or speed up time.
     pub fn clock(&self) -> Clock<'_> {
         Clock { api: &self.live.api }
     }
 
-    /// Stops the cluster, as dropping it does.
+    /// Stops the cluster. This is the same as dropping it.
     pub async fn stop(self) {
         drop(self);
     }

@@ -1,69 +1,69 @@
-//! What can go wrong for a test's author.
+//! The crate's error type.
 
 use std::fmt;
 use std::time::Duration;
 
-/// What can go wrong for a test's author. The text says what was asked, what is wrong and what
-/// would be right.
+/// An error from starting, controlling or inspecting a cluster.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// There is no klamm program to start.
+    /// The klamm binary was not found.
     NoBinary(String),
-    /// The cluster did not start.
+    /// The cluster failed to start.
     Start(String),
-    /// The cluster's process has ended, or does not answer.
+    /// The klamm process has exited or does not respond.
     Dead(String),
-    /// klamm refused what was asked.
+    /// klamm rejected the request.
     Refused {
-        /// What is wrong: Kafka's name where Kafka has one, such as `INVALID_REPLICATION_FACTOR`.
+        /// The error name, such as `INVALID_REPLICATION_FACTOR`. Kafka's error name is used if
+        /// there is one.
         name: String,
-        /// The same for a person.
+        /// A human-readable description of the error.
         message: String,
     },
-    /// A step failed, or an expectation does not hold: what was expected, what there is, and what
-    /// happened since the step before.
+    /// A step or an expectation failed. The message has the expected and actual values, and the
+    /// events since the previous step.
     Failed(String),
-    /// There is no such broker.
+    /// The broker does not exist.
     NoBroker {
-        /// The broker asked for.
+        /// The requested broker id.
         broker: i32,
-        /// Those that there are.
+        /// The ids of the cluster's brokers.
         all: Vec<i32>,
     },
-    /// There is no such controller.
+    /// The controller does not exist.
     NoController {
-        /// The controller asked for.
+        /// The requested controller id.
         controller: i32,
-        /// Those that there are.
+        /// The ids of the cluster's controllers.
         all: Vec<i32>,
     },
-    /// Nobody of this name can log in.
+    /// The user does not exist.
     NoUser {
-        /// The user asked for.
+        /// The requested user name.
         user: String,
     },
-    /// There is no such partition.
+    /// The partition does not exist.
     NoPartition {
-        /// The topic asked for.
+        /// The requested topic.
         topic: String,
-        /// The partition asked for.
+        /// The requested partition index.
         partition: i32,
-        /// What there is.
+        /// A description of the existing topics or partitions.
         hint: String,
     },
-    /// A condition did not come true in time.
+    /// A wait timed out.
     Timeout {
-        /// How long it was waited for, in real time.
+        /// The timeout, in real time.
         after: Duration,
-        /// The cluster's state at the end.
+        /// The cluster's state when the timeout expired.
         state: String,
     },
 }
 
 impl Error {
-    /// What is wrong, as a name: Kafka's where Kafka has one, such as
-    /// `UNKNOWN_TOPIC_OR_PARTITION`.
+    /// Returns a machine-readable error name, such as `UNKNOWN_TOPIC_OR_PARTITION`. Kafka's error
+    /// name is used if there is one.
     pub fn name(&self) -> &str {
         match self {
             Self::NoBinary(_) => "BINARY_NOT_FOUND",
@@ -87,25 +87,26 @@ impl fmt::Display for Error {
             }
             Self::Refused { name, message } => write!(f, "{message} ({name})"),
             Self::NoBroker { broker, all } => {
-                write!(f, "there is no broker {broker}; the brokers are {}", list(all))
+                write!(f, "broker {broker} does not exist; the brokers are {}", list(all))
             }
             Self::NoController { controller, all } => {
-                write!(f, "there is no controller {controller}; the controllers are {}", list(all))
+                write!(f, "controller {controller} does not exist; the controllers are {}", list(all))
             }
             Self::NoUser { user } => {
-                write!(f, "there is no user {user}; name those who can log in with Builder::user")
+                write!(f, "user {user} does not exist; add users with Builder::user")
             }
             Self::NoPartition { topic, partition, hint } => {
-                write!(f, "there is no partition {topic}-{partition}: {hint}")
+                write!(f, "partition {topic}-{partition} does not exist: {hint}")
             }
             Self::Timeout { after, state } => {
-                write!(f, "the condition did not come true within {after:?}; the cluster is\n{state}")
+                write!(f, "timed out after {after:?} waiting for the condition; cluster state:\n{state}")
             }
         }
     }
 }
 
-/// A test that returns an error is shown with this: it is for people, too.
+/// Same as `Display`, because the test harness prints the `Debug` output of an error that a test
+/// returns.
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

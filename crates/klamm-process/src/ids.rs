@@ -1,4 +1,4 @@
-//! What nodes and partitions are called.
+//! Identifiers of nodes, partitions and network peers.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// A broker's id, however it is at hand.
+/// A broker or controller id. It converts from `i32` and `NodeId`.
 #[derive(Debug, Clone, Copy)]
 pub struct BrokerId(pub(crate) i32);
 
@@ -28,17 +28,17 @@ impl From<NodeId> for BrokerId {
     }
 }
 
-/// A partition by its topic's name.
+/// A topic name and partition index.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPartition {
-    /// The topic's name.
+    /// The topic name.
     pub topic: String,
-    /// The partition's index.
+    /// The partition index.
     pub partition: i32,
 }
 
 impl TopicPartition {
-    /// The partition `partition` of `topic`.
+    /// Creates a `TopicPartition` from a topic name and a partition index.
     pub fn new(topic: impl Into<String>, partition: i32) -> Self {
         Self { topic: topic.into(), partition }
     }
@@ -50,14 +50,14 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// Who is at an end of a link.
+/// One end of a network link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Peer {
     /// A broker or controller.
     Node(NodeId),
-    /// Every client.
+    /// All clients.
     Clients,
-    /// Every node and client.
+    /// All nodes and clients.
     Anyone,
 }
 

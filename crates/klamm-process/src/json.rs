@@ -1,4 +1,4 @@
-//! JSON, where what is missing is null.
+//! Lenient JSON accessors, which treat a missing value as null.
 
 use std::collections::BTreeMap;
 
@@ -6,25 +6,25 @@ use tinyjson::JsonValue;
 
 static NULL: JsonValue = JsonValue::Null;
 
-/// Reading a value that may be otherwise than it should be.
+/// Accessors that return a default if a value is missing or has another type.
 pub(crate) trait Json {
-    /// What an object has by this name.
+    /// Returns an object's field, or null.
     fn at(&self, name: &str) -> &JsonValue;
-    /// What is in a list.
+    /// Returns an array's elements, or an empty slice.
     fn each(&self) -> &[JsonValue];
-    /// A text.
+    /// Returns the value if it is a string.
     fn text(&self) -> Option<&str>;
-    /// A number. Offsets are far below those that a float has no room for.
+    /// Returns a number as an integer. Offsets are far too small to lose precision as floats.
     fn number(&self) -> Option<i64>;
-    /// Whether it is true.
+    /// Returns `true` if the value is the boolean `true`.
     fn is_true(&self) -> bool;
 
-    /// A text; empty where there is none.
+    /// Returns the string, or an empty string.
     fn words(&self) -> String {
         self.text().unwrap_or_default().to_owned()
     }
 
-    /// A number that fits; -1 where there is none, as Kafka has it.
+    /// Returns the number as an `i32`, or Kafka's sentinel -1 if it is missing or out of range.
     fn id(&self) -> i32 {
         self.number().and_then(|number| number.try_into().ok()).unwrap_or(-1)
     }
@@ -58,8 +58,8 @@ impl Json for JsonValue {
     }
 }
 
-/// A sorted map. To collect into one brings a sorting algorithm for each type, which takes the
-/// compiler longer than the rest of this crate.
+/// Builds a `BTreeMap` by insertion. `collect` instantiates a sort for each type, which takes
+/// longer to compile than the rest of this crate.
 pub(crate) fn sorted<K: Ord, V>(entries: impl Iterator<Item = (K, V)>) -> BTreeMap<K, V> {
     let mut map = BTreeMap::new();
     for (key, value) in entries {
@@ -68,9 +68,9 @@ pub(crate) fn sorted<K: Ord, V>(entries: impl Iterator<Item = (K, V)>) -> BTreeM
     map
 }
 
-/// An object.
+/// Serializes a JSON object.
 pub(crate) fn object<const N: usize>(values: [(&str, JsonValue); N]) -> String {
     let values = values.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
-    // A number that is none cannot be written, and then klamm refuses the request.
+    // NaN and infinity cannot be serialized. The body is then empty, and klamm rejects the request.
     JsonValue::Object(values).stringify().unwrap_or_default()
 }

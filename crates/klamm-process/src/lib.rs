@@ -1,34 +1,42 @@
-//! A Kafka cluster for a test, from the `klamm` program that is installed.
+//! A Kafka-compatible cluster for integration tests, run as a child process of the installed
+//! `klamm` binary.
 //!
-//! The crate `klamm` has the cluster inside the test, and takes minutes to compile. This one starts
-//! the program and drives it over its [control API], and takes seconds. What both have has the same
-//! name, so that a test moves from one to the other by a line of its `Cargo.toml`:
+//! The `klamm` crate runs the cluster inside the test process, and takes minutes to compile. This
+//! crate starts the binary and drives it through its [control API], and compiles in seconds. The
+//! features that both crates have use the same names, so a test can switch between them with one
+//! line in `Cargo.toml`:
 //!
 //! ```toml
 //! klamm = { package = "klamm-process", version = "0.1" }
 //! ```
 //!
+//! # Example
+//!
 //! ```no_run
 //! # use klamm_process as klamm;
 //! # fn main() -> Result<(), klamm::Error> {
 //! let cluster = klamm::Cluster::builder().topic("orders", 6, 3).start_blocking()?;
-//! // Any Kafka client connects to `cluster.bootstrap_servers()`.
+//! // Connect any Kafka client to `cluster.bootstrap_servers()`.
 //! let leader = cluster.partition("orders", 0)?.leader.expect("a new topic has leaders");
 //! cluster.broker(leader)?.crash()?;
-//! // The controller notices when the broker's session ends, after nine seconds: no need to wait.
+//! // The controller detects the crash when the 9 s session timeout expires. Skip the wait.
 //! cluster.clock().advance(std::time::Duration::from_secs(12));
 //! cluster.wait_for_new_leader("orders", 0, leader)?;
 //! # Ok(())
 //! # }
 //! ```
 //!
-//! [`Builder::start`] gives a [`Cluster`] whose methods await, on any runtime.
-//! [`Builder::start_blocking`] gives one whose methods block ([`blocking::Cluster`]).
+//! # Async and blocking tests
 //!
-//! The environment variable `KLAMM` names the program, or else it is the one on the `PATH`. Its
-//! process ends when the cluster is dropped, and when the test's process is gone.
+//! [`Builder::start`] returns a [`Cluster`] with async methods, which work on any runtime.
+//! [`Builder::start_blocking`] returns a [`blocking::Cluster`], whose methods block instead.
 //!
-//! Methods that give back no [`Result`] panic when the cluster's process is gone.
+//! # The klamm process
+//!
+//! The environment variable `KLAMM` sets the path of the binary. If it is unset, `klamm` is looked
+//! up on the `PATH`. The process exits when the cluster is dropped or the test process ends.
+//!
+//! Methods that do not return a [`Result`] panic if the klamm process has exited.
 //!
 //! [control API]: Cluster::control_address
 
@@ -70,7 +78,7 @@ pub use see::{
 };
 pub use topic::TopicSpec;
 
-/// What a method without a [`Result`] does where there is an error: the test is over.
+/// Unwraps a result for the methods that panic instead of returning an error.
 #[track_caller]
 fn must<T>(result: Result<T, Error>) -> T {
     match result {

@@ -1,11 +1,11 @@
-//! A line of the scenario language.
+//! Builds lines of the scenario language.
 
 use std::fmt::{Display, Write as _};
 use std::time::Duration;
 
 use crate::ids::Peer;
 
-/// A word with its arguments and properties.
+/// A keyword with its arguments and properties.
 #[derive(Debug, Clone)]
 pub(crate) struct Line(String);
 
@@ -14,14 +14,14 @@ impl Line {
         Self(word.to_owned())
     }
 
-    /// An argument. A text that is no plain word has to be [`quoted`].
+    /// Appends an argument. A string that is not a plain word must be [`quoted`].
     pub(crate) fn arg(mut self, value: &dyn Display) -> Self {
-        // Nothing goes wrong in memory.
+        // Writing to a `String` cannot fail.
         let _ = write!(self.0, " {value}");
         self
     }
 
-    /// A property.
+    /// Appends a property.
     pub(crate) fn prop(mut self, name: &str, value: &dyn Display) -> Self {
         let _ = write!(self.0, " {name}={value}");
         self
@@ -32,12 +32,12 @@ impl Line {
     }
 }
 
-/// Any text.
+/// Quotes and escapes a string.
 pub(crate) fn quoted(text: &str) -> String {
     format!("{text:?}")
 }
 
-/// A time with its unit.
+/// Formats a duration with its unit.
 pub(crate) fn time(time: Duration) -> String {
     if time.subsec_nanos().is_multiple_of(1_000_000) {
         format!("{}ms", time.as_millis())
@@ -46,12 +46,12 @@ pub(crate) fn time(time: Duration) -> String {
     }
 }
 
-/// A partition.
+/// Formats a partition as `"topic-index"`.
 pub(crate) fn named(topic: &str, partition: i32) -> String {
     quoted(&format!("{topic}-{partition}"))
 }
 
-/// Node ids.
+/// Formats a list of node ids.
 pub(crate) fn nodes(ids: &[i32]) -> String {
     match ids {
         [] => "none".to_owned(),
@@ -60,7 +60,7 @@ pub(crate) fn nodes(ids: &[i32]) -> String {
     }
 }
 
-/// Who is at an end of a link.
+/// Formats one end of a link.
 pub(crate) fn peer(peer: Peer) -> String {
     match peer {
         Peer::Node(id) => id.to_string(),

@@ -1,4 +1,4 @@
-//! A cluster that runs, and what is kept for the test that owns it.
+//! The running process behind a cluster, and the state kept for the test that owns it.
 
 use std::panic::Location;
 use std::sync::{Arc, Mutex};
@@ -13,23 +13,23 @@ use crate::json::Json as _;
 use crate::process::lock;
 use crate::report;
 
-/// What makes the network fail.
+/// The keywords of network faults.
 const NETWORK: [&str; 4] = ["cut", "partition-network", "delay-link", "reset"];
 
-/// A fault that a method of this crate has injected.
+/// A fault that was injected through this crate's methods.
 #[derive(Debug, Clone, Copy)]
 struct Injected {
     id: u32,
-    /// The line of the test.
+    /// The source location in the test.
     at: &'static Location<'static>,
     is_of_network: bool,
 }
 
-/// A running cluster, and what its test has made to go wrong.
+/// A running cluster and the faults that its test has injected.
 #[derive(Debug)]
 pub(crate) struct Live {
     pub(crate) api: Arc<Api>,
-    /// What the process said when it was up.
+    /// The JSON line that the process printed when it became ready.
     pub(crate) ready: JsonValue,
     report: Option<Report>,
     faults_must_fire: bool,
@@ -41,7 +41,7 @@ impl Live {
         Self { api: Arc::new(api), ready, report, faults_must_fire, injected: Mutex::default() }
     }
 
-    /// Makes something go wrong by a line of the scenario language, and gives back the fault's id.
+    /// Injects a fault given as a line of the scenario language, and returns its id.
     #[track_caller]
     pub(crate) fn inject(&self, line: &str) -> Result<u32, Error> {
         let at = Location::caller();
@@ -49,27 +49,27 @@ impl Live {
         let faults = self.api.tell("/v1/faults", line)?;
         let ids: Vec<_> = faults.each().iter().map(|fault| FaultStatus::read(fault).id.0).collect();
         lock(&self.injected).extend(ids.iter().map(|id| Injected { id: *id, at, is_of_network }));
-        ids.first().copied().ok_or_else(|| Error::Failed(format!("{line} makes nothing go wrong")))
+        ids.first().copied().ok_or_else(|| Error::Failed(format!("the step `{line}` did not inject a fault")))
     }
 
-    /// Ends a fault.
+    /// Heals a fault.
     pub(crate) fn heal(&self, id: u32) -> Result<(), Error> {
         self.api.delete(&format!("/v1/faults/{id}")).map(drop)
     }
 
-    /// Ends the faults of the network.
+    /// Heals the network faults.
     pub(crate) fn heal_network(&self) -> Result<(), Error> {
         let injected = lock(&self.injected).clone();
         injected.iter().filter(|fault| fault.is_of_network).try_for_each(|fault| self.heal(fault.id))
     }
 
-    /// Every fault that was injected.
+    /// Returns all injected faults.
     pub(crate) fn faults(&self) -> Result<Vec<FaultStatus>, Error> {
         let faults = self.api.get("/v1/faults")?;
         Ok(faults.each().iter().map(FaultStatus::read).collect())
     }
 
-    /// Each fault that never fired, with the line that injected it.
+    /// Describes each fault that never fired, with the source line that injected it.
     pub(crate) fn inert_faults(&self) -> Result<Vec<String>, Error> {
         Ok(self.faults()?.iter().filter(|fault| fault.fired == 0).map(|fault| self.told(fault)).collect())
     }
@@ -81,9 +81,9 @@ impl Live {
         }
     }
 
-    /// Ends what steps and faults have begun. An error when a fault never fired that had to.
+    /// Ends the step session. Returns an error if a fault that was required to fire never did.
     fn end(&self) -> Result<(), Error> {
-        // Afterwards they are over, whatever they were.
+        // Read the faults first, because ending the session heals them all.
         let faults = self.faults()?;
         let ended = self.api.post("/v1/steps/end")?;
         let failures = ended.at("failures").each();
@@ -97,18 +97,19 @@ impl Live {
         let count =
             if failures.len() == 1 { "1 fault".to_owned() } else { format!("{} faults", failures.len()) };
         let hidden = match self.api.last_error() {
-            Some(error) => format!("If the test has ended early, this may be why:\n{error}"),
-            None => "If the test returns an error, this hides it.".to_owned(),
+            Some(error) => format!("If the test returned early, this error may be the reason:\n{error}"),
+            None => "If the test returned an error, this panic hides it.".to_owned(),
         };
         Err(Error::Failed(format!(
-            "{count} never fired:{inert}\nSay may_not_fire(), or in a step may-not-fire=#true, where that is all right. {hidden}"
+            "{count} never fired:{inert}\nIf that is expected, call may_not_fire() or add \
+             may-not-fire=#true to the step. {hidden}"
         )))
     }
 }
 
 impl Drop for Live {
     fn drop(&mut self) {
-        // A test that fails already is not to be aborted by a second panic.
+        // A second panic would abort a test that is already failing.
         if std::thread::panicking() {
             report::leave(&self.api, self.report.as_ref(), None);
             self.api.process.stop();

@@ -1,4 +1,4 @@
-//! Looking at a cluster.
+//! Methods that inspect a cluster.
 
 use crate::api::part;
 use crate::cluster::Cluster;
@@ -7,24 +7,28 @@ use crate::json::Json as _;
 use crate::must;
 use crate::see::{PartitionStatus, StoredRecord, World};
 
-/// How many records the API gives at once.
+/// The number of records to fetch per request.
 const PAGE: usize = 1_000;
 
 impl Cluster {
-    /// A partition: leader, epochs and ISR as the controller has them, logs as each replica has
-    /// them.
+    /// Returns a partition's state: the leader, epochs and ISR according to the controller, and the
+    /// log of each replica.
     ///
     /// # Errors
-    /// [`Error::NoPartition`].
+    ///
+    /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         let found = self.live().api.get(&partition_path(topic, partition));
         Ok(PartitionStatus::read(&found.map_err(|error| no_partition(error, topic, partition))?))
     }
 
-    /// The records in the log of a partition's leader, those above the high watermark among them.
+    /// Returns the records in the log of a partition's leader, including those above the high
+    /// watermark.
     ///
     /// # Errors
-    /// [`Error::NoPartition`]; [`Error::Refused`] while nobody leads.
+    ///
+    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Refused`] if it
+    /// has no leader.
     pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<StoredRecord>, Error> {
         let (path, mut all) = (partition_path(topic, partition), Vec::<StoredRecord>::new());
         loop {
@@ -39,24 +43,27 @@ impl Cluster {
         }
     }
 
-    /// A metric by Kafka's own name: `UnderReplicatedPartitions`, or with tags
-    /// `MessagesInPerSec,topic=orders`. It is the sum over the nodes; of shares and times it is the
-    /// average.
+    /// Returns the value of a metric by its Kafka name, such as `UnderReplicatedPartitions`,
+    /// optionally with tags, such as `MessagesInPerSec,topic=orders`.
+    ///
+    /// The value is the sum over all nodes, or the average for ratios and times.
     ///
     /// # Errors
-    /// [`Error::Refused`] says which name is near, or which tags there are.
+    ///
+    /// Returns [`Error::Refused`] if the name or a tag is unknown. The message suggests a similar
+    /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
         let metric = self.live().api.get(&format!("/v1/metrics/{}", part(name)))?;
         Ok(metric.at("value").get().copied().unwrap_or_default())
     }
 
-    /// Looks at everything there is, at one moment.
+    /// Calls `f` with a snapshot of the cluster.
     #[track_caller]
     pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
         f(&self.snapshot())
     }
 
-    /// Everything there is at one moment, to keep.
+    /// Returns a snapshot of the cluster.
     #[track_caller]
     pub fn snapshot(&self) -> World {
         must(self.live().api.world())

@@ -1,4 +1,4 @@
-//! Brokers and controllers, and what can be done to their processes.
+//! Brokers and controllers, and the methods that control their processes.
 
 use crate::beside::beside;
 use crate::error::Error;
@@ -6,7 +6,7 @@ use crate::json::Json as _;
 use crate::live::Live;
 use crate::must;
 
-/// One broker of a running cluster.
+/// A broker of a running cluster.
 #[derive(Debug, Clone)]
 pub struct Broker<'a> {
     pub(crate) live: &'a Live,
@@ -14,7 +14,7 @@ pub struct Broker<'a> {
     pub(crate) address: String,
 }
 
-/// One controller of a running cluster.
+/// A controller of a running cluster.
 #[derive(Debug, Clone)]
 pub struct Controller<'a> {
     pub(crate) live: &'a Live,
@@ -22,55 +22,60 @@ pub struct Controller<'a> {
 }
 
 impl Broker<'_> {
-    /// Where clients reach it, `host:port`.
+    /// Returns the broker's advertised address as `host:port`.
     pub fn address(&self) -> &str {
         &self.address
     }
 }
 
-/// What brokers and controllers have in common.
+/// Implements the methods that brokers and controllers share.
 macro_rules! node {
     ($node:ident) => {
         impl $node<'_> {
-            /// Its node id.
+            /// Returns the node id.
             pub const fn id(&self) -> i32 {
                 self.id
             }
 
-            /// Whether its process runs.
+            /// Returns `true` if the node's process is running.
             #[track_caller]
             pub fn is_up(&self) -> bool {
                 must(self.live.api.get(&format!("/v1/nodes/{}", self.id))).at("up").is_true()
             }
 
-            /// Stops it in order: it hands what it leads over first.
+            /// Shuts the node down gracefully. It hands over its leaderships first.
             ///
             /// # Errors
-            /// When the cluster is dead; here and below.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub async fn stop(&self) -> Result<(), Error> {
                 self.act("stop").await
             }
 
-            /// Kills its process: nothing is handed over, what it had written stays.
+            /// Kills the node's process without a leadership handover. All written data survives.
             ///
             /// # Errors
-            /// When the cluster is dead.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub async fn crash(&self) -> Result<(), Error> {
                 self.act("crash").await
             }
 
-            /// Cuts its power: what it had flushed stays.
+            /// Simulates a power loss on the node. Only flushed data is guaranteed to survive.
             ///
             /// # Errors
-            /// When the cluster is dead.
+            ///
+            /// Returns an error if the cluster is no longer running.
             pub async fn power_loss(&self) -> Result<(), Error> {
                 self.act("power-loss").await
             }
 
-            /// Starts it again, on its old disk and port; stops it in order first if it runs.
+            /// Restarts the node with its existing disk and port. A running node is shut down
+            /// gracefully first.
             ///
             /// # Errors
-            /// When it does not start.
+            ///
+            /// Returns an error if the node fails to start.
             pub async fn restart(&self) -> Result<(), Error> {
                 self.act("restart").await
             }

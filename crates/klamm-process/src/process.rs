@@ -1,4 +1,4 @@
-//! The process of a cluster. It ends when this one does, however that happens.
+//! The klamm child process. It exits when this process does, even if this process is killed.
 
 use std::ffi::OsString;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -12,36 +12,36 @@ use tinyjson::JsonValue;
 
 use crate::error::Error;
 
-/// How long a cluster may take to end in order.
+/// The timeout for a graceful shutdown, after which the process is killed.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How long it takes at most until it is known how a process ended.
+/// How long to wait for the exit status and the last output of a process that may have exited.
 const MOMENT: Duration = Duration::from_secs(1);
-/// How much of what the process says is kept, in bytes.
+/// The number of bytes to keep from the end of the process's stderr.
 const KEPT: usize = 1 << 16;
-/// Between two looks at a process that is to end.
+/// The polling interval while waiting for the process.
 const PAUSE: Duration = Duration::from_millis(1);
 
 const SIGTERM: i32 = 15;
 
-// The standard library links the C library anyway. Whatever is handed over, no memory of ours is
-// touched.
+// The standard library already links libc. `kill` is safe to call with any arguments, because it
+// does not access this process's memory.
 unsafe extern "C" {
     safe fn kill(pid: i32, signal: i32) -> i32;
 }
 
-/// A running `klamm`.
+/// A running `klamm` process.
 #[derive(Debug)]
 pub(crate) struct Process {
     child: Mutex<Child>,
-    /// The end of what it says, and who reads it until the process is gone.
+    /// The tail of the process's stderr, which `reader` fills until the process exits.
     said: Arc<Mutex<Vec<u8>>>,
     reader: JoinHandle<()>,
-    /// Open as long as the process is there, which may write more.
+    /// Kept open while the process runs, because it may write more.
     _stdout: Option<BufReader<ChildStdout>>,
 }
 
 impl Process {
-    /// Starts the program, and gives back the line of JSON by which it says that it is up.
+    /// Starts the binary and returns the JSON line that it prints when it is ready.
     pub(crate) fn start(
         program: &Path,
         arguments: &[OsString],
@@ -60,14 +60,14 @@ impl Process {
         let mut process = Self { child: Mutex::new(child), said, reader, _stdout: None };
         let line = std::thread::spawn(move || {
             let (mut line, mut stdout) = (String::new(), stdout);
-            // What is no line is no JSON either.
+            // A read error leaves the line empty, which fails to parse below.
             let _ = stdout.as_mut().map(|stdout| stdout.read_line(&mut line));
             (line, stdout)
         });
         if !holds_within(timeout, || line.is_finished()) {
             process.stop();
             return Err(Error::Start(format!(
-                "klamm was not up after {timeout:?}. {}",
+                "klamm did not become ready within {timeout:?}. {}",
                 process.last_words()
             )));
         }
@@ -78,34 +78,37 @@ impl Process {
             Err(_) => {
                 process.stop();
                 let said = [line.trim(), &process.last_words()].join(" ");
-                Err(Error::Start(format!("{} did not start a cluster: {}", program.display(), said.trim())))
+                Err(Error::Start(format!("{} failed to start a cluster: {}", program.display(), said.trim())))
             }
         }
     }
 
-    /// Why it does not answer.
+    /// Returns a message that explains why the process does not respond.
     pub(crate) fn trouble(&self) -> String {
         let ended = self.ends_within(MOMENT);
         if !ended {
-            return format!("the cluster (process {}) does not answer", lock(&self.child).id());
+            return format!("the cluster (process {}) does not respond", lock(&self.child).id());
         }
         let status = lock(&self.child).wait().map_or_else(|error| error.to_string(), |it| it.to_string());
         let said = self.last_words();
-        format!("the cluster is not there any more: its process ended with {status}; start another. {said}")
+        format!(
+            "the cluster is no longer running: its process exited with {status}; start a new cluster. \
+             {said}"
+        )
     }
 
-    /// Ends it, in order if it can.
+    /// Stops the process, gracefully if possible.
     pub(crate) fn stop(&self) {
         if self.ends_within(Duration::ZERO) {
             return;
         }
-        // It is there until it was waited for, so no other process has its id.
+        // The process has not been reaped yet, so its pid cannot have been reused.
         if let Ok(pid) = i32::try_from(lock(&self.child).id()) {
             kill(pid, SIGTERM);
         }
         if !self.ends_within(PATIENCE) {
             let mut child = lock(&self.child);
-            // The only error there is says that it has ended.
+            // The only possible error means that the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
         }
@@ -115,9 +118,9 @@ impl Process {
         holds_within(patience, || !matches!(lock(&self.child).try_wait(), Ok(None)))
     }
 
-    /// What it said last, once it has ended.
+    /// Returns the tail of stderr after the process has exited.
     fn last_words(&self) -> String {
-        // Whoever it has started may still hold the other end.
+        // Use a timeout, because a child of the process may still hold the pipe open.
         holds_within(MOMENT, || self.reader.is_finished());
         String::from_utf8_lossy(&lock(&self.said)).trim().to_owned()
     }
@@ -129,7 +132,7 @@ impl Drop for Process {
     }
 }
 
-/// Keeps the end of what a process says until it is gone.
+/// Reads stderr until it closes, keeping only the tail.
 fn keep(mut stderr: ChildStderr, said: &Mutex<Vec<u8>>) {
     let mut more = [0; 4096];
     while let Ok(count @ 1..) = stderr.read(&mut more) {
@@ -140,7 +143,7 @@ fn keep(mut stderr: ChildStderr, said: &Mutex<Vec<u8>>) {
     }
 }
 
-/// Whether a condition comes true in time.
+/// Returns `true` if the condition becomes true within the timeout.
 fn holds_within(patience: Duration, mut condition: impl FnMut() -> bool) -> bool {
     let deadline = Instant::now() + patience;
     loop {
@@ -154,7 +157,8 @@ fn holds_within(patience: Duration, mut condition: impl FnMut() -> bool) -> bool
     }
 }
 
-/// Nothing is left half done behind these locks, whoever panics.
+/// Locks a mutex and ignores poisoning. A panic cannot leave the data behind this crate's locks
+/// inconsistent.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! The page that a failing test leaves.
+//! The failure report that a failing test writes.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -9,18 +9,19 @@ use crate::api::Api;
 use crate::error::Error;
 use crate::json::object;
 
-/// How much of a failure is passed on, in letters: some print whole data sets.
+/// The maximum length of the failure message, in characters. Some assertions print whole data sets.
 const LONGEST: usize = 20_000;
 
-/// Writes it, and says where it is. Whatever goes wrong, the test fails for its own reason only.
-/// `said` is why it fails, where that is no panic yet.
+/// Writes the report and prints its path. Errors are only printed, so that they do not hide the
+/// test's own failure. `failure_message` is the reason for the failure if the test has not panicked
+/// yet.
 pub(crate) fn leave(api: &Api, report: Option<&Report>, said: Option<String>) {
     let Some(report) = report else { return };
     let said = said.or_else(klamm_failure::last_panic);
-    // A second panic that leaves a drop ends the process.
+    // A second panic that unwinds out of a destructor aborts the process.
     let _ = catch_unwind(AssertUnwindSafe(|| match save(api, report, said) {
         Ok(line) => eprintln!("klamm: {line}"),
-        Err(why) => eprintln!("klamm: there is no report of this cluster: {why}"),
+        Err(why) => eprintln!("klamm: failed to write the cluster report: {why}"),
     }));
 }
 
@@ -32,12 +33,12 @@ fn save(api: &Api, report: &Report, said: Option<String>) -> Result<String, Stri
     match api.send("/v1/report", about) {
         Ok(page) => {
             let file = file("html", &page)?;
-            Ok(format!("what happened to the cluster is in {}, for any browser", file.display()))
+            Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
         }
         Err(Error::Refused { name, .. }) if name == "PAGE_MISSING" => {
             let recording = api.file("/v1/report/recording");
             let file = file("klamm", &recording.map_err(|error| error.to_string())?)?;
-            Ok(format!("to see what happened to the cluster: klamm view {}", file.display()))
+            Ok(format!("to view the cluster's history, run: klamm view {}", file.display()))
         }
         Err(error) => Err(error.to_string()),
     }

@@ -1,4 +1,4 @@
-//! Doing something to a cluster, in the words of the scenario language and beside them.
+//! Methods that manage topics and users, and that run scenario steps and expectations.
 
 use std::time::Duration;
 
@@ -9,11 +9,12 @@ use crate::line::{quoted, time};
 use crate::topic::TopicSpec;
 
 impl Cluster {
-    /// Creates a topic, with its number of partitions and of replicas. When this returns, each
-    /// partition has a leader.
+    /// Creates a topic with the given number of partitions and replication factor. Returns once
+    /// every partition has a leader.
     ///
     /// # Errors
-    /// [`Error::Refused`] when Kafka's rules refuse the topic.
+    ///
+    /// Returns [`Error::Refused`] if the topic is invalid by Kafka's rules.
     pub async fn create_topic(
         &self,
         name: impl Into<String>,
@@ -23,20 +24,24 @@ impl Cluster {
         self.create_topic_spec(TopicSpec::new(name, partitions, replication)).await
     }
 
-    /// As [`Cluster::create_topic`], with configs.
+    /// Like [`Cluster::create_topic`], with topic configs.
     ///
     /// # Errors
-    /// As [`Cluster::create_topic`].
+    ///
+    /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
         let api = self.live().api.clone();
         beside(move || topic.create(&api)).await
     }
 
-    /// Gives a user another password for SCRAM. Clients that are logged in stay so until they have
-    /// to log in again. PLAIN goes by the passwords that the cluster began with.
+    /// Changes a user's SCRAM password.
+    ///
+    /// Authenticated connections are not affected until they re-authenticate. SASL/PLAIN keeps
+    /// using the passwords that the cluster was started with.
     ///
     /// # Errors
-    /// When Kafka's rules refuse the name or the password.
+    ///
+    /// Returns an error if the name or the password is invalid by Kafka's rules.
     pub async fn alter_user(
         &self,
         name: impl Into<String>,
@@ -45,39 +50,43 @@ impl Cluster {
         self.run(&altered(&name.into(), &password.into())).await
     }
 
-    /// Deletes a user's passwords for SCRAM. Who is logged in stays so until the session ends.
+    /// Deletes a user's SCRAM credentials. Authenticated connections are not affected until their
+    /// sessions end.
     ///
     /// # Errors
-    /// When there is no such user.
+    ///
+    /// Returns an error if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
         self.run(&deleted(name)).await
     }
 
-    /// Carries out steps in the words of the scenario language, a line each, until one fails:
-    /// `crash 1`.
+    /// Runs steps of the scenario language, such as `crash 1`. Give one step per line. The run
+    /// stops at the first failure.
     ///
     /// # Errors
-    /// [`Error::Refused`] when nothing was carried out, for something is wrong with a line;
-    /// [`Error::Failed`] when a step failed.
+    ///
+    /// Returns [`Error::Refused`] if a line is invalid, in which case no step is run. Returns
+    /// [`Error::Failed`] if a step fails.
     pub async fn run(&self, steps: &str) -> Result<(), Error> {
         let (api, steps) = (self.live().api.clone(), steps.to_owned());
         beside(move || api.run(&steps)).await
     }
 
-    /// Says what must hold now, in the words of the scenario language, a line each:
-    /// `partition orders-0 leader=2`.
+    /// Checks expectations of the scenario language against the current state. Give one per line,
+    /// such as `partition orders-0 leader=2`.
     ///
     /// # Errors
-    /// [`Error::Failed`] says what there is instead.
+    ///
+    /// Returns [`Error::Failed`], with the actual state, if an expectation is not met.
     pub async fn expect(&self, expectations: &str) -> Result<(), Error> {
         self.run(&expected(expectations)).await
     }
 
-    /// Says what must come to hold, all of it at once, before so much time has passed on the
-    /// cluster's clock.
+    /// Waits until all expectations are met at the same time, for at most `within` of cluster time.
     ///
     /// # Errors
-    /// As [`Cluster::expect`].
+    ///
+    /// See [`Cluster::expect`].
     pub async fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
         self.run(&expected_within(within, expectations)).await
     }

@@ -1,4 +1,4 @@
-//! Topics to create.
+//! The specification of a topic to create.
 
 use std::collections::BTreeMap;
 
@@ -8,33 +8,33 @@ use crate::api::Api;
 use crate::error::Error;
 use crate::json::object;
 
-/// A topic to create, at the start or later.
+/// A topic to create, at startup or later.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TopicSpec {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// How many partitions; -1 for the broker's default.
+    /// The number of partitions, or -1 for the broker's default.
     pub partitions: i32,
-    /// How many replicas of each; -1 for the broker's default.
+    /// The replication factor, or -1 for the broker's default.
     pub replication: i16,
-    /// Its configs.
+    /// The topic configs.
     pub config: BTreeMap<String, String>,
 }
 
 impl TopicSpec {
-    /// A topic with the cluster's default configs.
+    /// Creates a specification with the cluster's default topic configs.
     pub fn new(name: impl Into<String>, partitions: i32, replication: i16) -> Self {
         Self { name: name.into(), partitions, replication, config: BTreeMap::new() }
     }
 
-    /// One of its configs, by Kafka's name: `retention.ms`.
+    /// Sets a topic config, such as `retention.ms`.
     #[must_use]
     pub fn config(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.config.insert(key.into(), value.into());
         self
     }
 
-    /// Whether the program takes it as an argument.
+    /// Returns `true` if the topic can be passed as a `--topic` argument.
     pub(crate) fn is_plain(&self) -> bool {
         self.config.is_empty() && self.partitions >= 0 && self.replication >= 0
     }

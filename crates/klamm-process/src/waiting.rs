@@ -1,4 +1,4 @@
-//! Waiting for a cluster. It is real time that passes, so that clients can do their part.
+//! Waiting for conditions. The waits use real time, so that the test's clients can make progress.
 
 use std::time::{Duration, Instant};
 
@@ -9,25 +9,27 @@ use crate::error::Error;
 use crate::ids::{BrokerId, NodeId};
 use crate::see::World;
 
-/// How long [`Cluster::wait_until`] waits.
+/// The timeout of [`Cluster::wait_until`].
 pub(crate) const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
-/// Between two looks at a condition.
+/// The interval at which a condition is polled.
 const PAUSE: Duration = Duration::from_millis(5);
 
 impl Cluster {
-    /// Waits until `condition` is true of what there is to see. It is real time that passes, so
-    /// that clients can do their part.
+    /// Waits until `condition` returns `true` for a snapshot of the cluster. The condition is
+    /// polled in real time, so that the test's clients can make progress.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
         self.wait_until_for(DEFAULT_DEADLINE, condition).await
     }
 
-    /// As [`Cluster::wait_until`], with another deadline in real time.
+    /// Like [`Cluster::wait_until`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// [`Error::Timeout`].
+    ///
+    /// Returns [`Error::Timeout`] if the timeout expires.
     pub async fn wait_until_for(
         &self,
         deadline: Duration,
@@ -57,14 +59,17 @@ impl Cluster {
         }
     }
 
-    /// Waits until another broker than `old` leads a partition and knows it; returns that broker.
+    /// Waits until a broker other than `old` is the partition's leader and has applied the leader
+    /// change. Returns the new leader.
     ///
-    /// After a crash this takes until the session of `old` is over (`broker.session.timeout.ms`).
-    /// [`Clock::advance`](crate::Clock::advance) lets that time pass at once.
+    /// After a crash, the election happens only when the session of `old` expires
+    /// (`broker.session.timeout.ms`). Use [`Clock::advance`](crate::Clock::advance) to skip that
+    /// time.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time; [`Error::NoPartition`],
-    /// [`Error::NoBroker`].
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time. Returns [`Error::NoPartition`] or
+    /// [`Error::NoBroker`] if the partition or `old` does not exist.
     pub async fn wait_for_new_leader(
         &self,
         topic: &str,
@@ -74,10 +79,11 @@ impl Cluster {
         self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old).await
     }
 
-    /// As [`Cluster::wait_for_new_leader`], with another deadline in real time.
+    /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
     ///
     /// # Errors
-    /// As [`Cluster::wait_for_new_leader`].
+    ///
+    /// See [`Cluster::wait_for_new_leader`].
     pub async fn wait_for_new_leader_for(
         &self,
         deadline: Duration,
@@ -89,7 +95,7 @@ impl Cluster {
         self.wait_for(deadline, |world| new_leader(world, topic, partition, old)).await
     }
 
-    /// The id of a broker, where it and a partition are there.
+    /// Checks that the broker and the partition exist, and returns the broker's id.
     pub(crate) fn known(
         &self,
         topic: &str,
@@ -101,14 +107,14 @@ impl Cluster {
     }
 }
 
-/// Who leads a partition in place of `old`, and knows it.
+/// Returns the partition's leader if it is not `old` and has applied the leader change.
 pub(crate) fn new_leader(world: &World, topic: &str, partition: i32, old: NodeId) -> Option<NodeId> {
     let status = world.partition(topic, partition)?;
     let leader = status.leader.filter(|leader| *leader != old)?;
     (status.logs.get(&leader)?.leader_epoch == status.leader_epoch).then_some(leader)
 }
 
-/// As [`Cluster::wait_until_for`], for a caller that blocks.
+/// The blocking counterpart of [`Cluster::wait_until_for`].
 pub(crate) fn wait_for<T>(
     api: &Api,
     deadline: Duration,
@@ -124,7 +130,7 @@ pub(crate) fn wait_for<T>(
     }
 }
 
-/// Until when something is waited for.
+/// The deadline of a wait.
 struct Deadline {
     after: Duration,
     end: Instant,
@@ -135,7 +141,7 @@ impl Deadline {
         Self { after, end: Instant::now() + after }
     }
 
-    /// How the wait has ended, if it has.
+    /// Returns the result of the wait, or `None` if it should continue.
     fn judge<T>(&self, api: &Api, world: &World, found: Option<T>) -> Option<Result<T, Error>> {
         let late = || api.failed(Error::Timeout { after: self.after, state: world.to_string() });
         found.map(Ok).or_else(|| (Instant::now() >= self.end).then(|| Err(late())))

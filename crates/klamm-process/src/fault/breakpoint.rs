@@ -1,4 +1,4 @@
-//! Holding a node at a named point.
+//! Breakpoints, which hold a node at a named point.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -13,9 +13,9 @@ use crate::line::{Line, named, quoted};
 use crate::live::Live;
 use crate::waiting::{DEFAULT_DEADLINE, wait_for};
 
-/// A breakpoint that is not armed yet.
+/// A builder for a breakpoint. It has no effect until it is armed.
 #[derive(Debug, Clone)]
-#[must_use = "arm it"]
+#[must_use = "a breakpoint has no effect until arm() is called"]
 pub struct BreakpointBuilder<'a> {
     live: &'a Live,
     line: Line,
@@ -23,36 +23,38 @@ pub struct BreakpointBuilder<'a> {
 
 impl<'a> BreakpointBuilder<'a> {
     pub(super) fn new(live: &'a Live, point: &str) -> Self {
-        // The language gives each a name, by which it is healed.
+        // The scenario language requires a unique name for each breakpoint, which identifies it for
+        // healing.
         static COUNT: AtomicU32 = AtomicU32::new(1);
         let name = format!("breakpoint-{}", COUNT.fetch_add(1, Ordering::Relaxed));
         Self { live, line: Line::new("breakpoint").arg(&name).arg(&quoted(point)) }
     }
 
-    /// On this node only.
+    /// Restricts the breakpoint to this node.
     pub fn node(self, node: impl Into<BrokerId>) -> Self {
         self.with("node", node.into().0)
     }
 
-    /// For this partition only.
+    /// Restricts the breakpoint to this partition.
     pub fn partition(self, topic: &str, partition: i32) -> Self {
         self.with("of", named(topic, partition))
     }
 
-    /// The `n`th arrival; 1 is the first.
+    /// Triggers the breakpoint only on the `n`th hit, counted from 1.
     pub fn nth(self, n: u32) -> Self {
         self.with("nth", n)
     }
 
-    /// It is no failure that nothing arrives there.
+    /// Allows the breakpoint to never be hit without failing the test.
     pub fn may_not_fire(self) -> Self {
         self.with("may-not-fire", "#true")
     }
 
-    /// Arms it.
+    /// Arms the breakpoint.
     ///
     /// # Errors
-    /// [`Error::Refused`] with the names that there are.
+    ///
+    /// Returns [`Error::Refused`], which lists the valid names, if the name is unknown.
     #[track_caller]
     pub fn arm(self) -> Result<ArmedBreakpoint<'a>, Error> {
         let fault = inject(self.live, self.line.text())?;
@@ -64,44 +66,46 @@ impl<'a> BreakpointBuilder<'a> {
     }
 }
 
-/// A breakpoint that is armed. What it holds stays held when this is dropped.
+/// An armed breakpoint. Dropping it does not release the operations that it holds.
 #[derive(Debug, Clone, Copy)]
-#[must_use = "what it holds is held until it is released"]
+#[must_use = "the breakpoint holds operations until release() is called"]
 pub struct ArmedBreakpoint<'a> {
     api: &'a Arc<Api>,
     fault: FaultHandle<'a>,
 }
 
 impl<'a> ArmedBreakpoint<'a> {
-    /// The fault that it is.
+    /// Returns the breakpoint's underlying fault.
     pub const fn fault(self) -> FaultHandle<'a> {
         self.fault
     }
 
-    /// How many continuations it holds.
+    /// Returns the number of operations that the breakpoint is currently holding.
     #[track_caller]
     pub fn held(self) -> usize {
         self.fault.held()
     }
 
-    /// Waits until it holds something.
+    /// Waits until the breakpoint holds at least one operation.
     ///
     /// # Errors
-    /// [`Error::Timeout`] after 30 seconds of real time.
+    ///
+    /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn reached(self) -> Result<(), Error> {
         let (api, id) = (self.api.clone(), self.fault.id().0);
         beside(move || reached(&api, id)).await
     }
 
-    /// Blocks until it holds something.
+    /// Blocks until the breakpoint holds at least one operation.
     ///
     /// # Errors
-    /// As [`ArmedBreakpoint::reached`].
+    ///
+    /// See [`ArmedBreakpoint::reached`].
     pub fn reached_blocking(self) -> Result<(), Error> {
         reached(self.api, self.fault.id().0)
     }
 
-    /// Lets go what it holds, and holds nothing more.
+    /// Releases the held operations and disarms the breakpoint.
     #[track_caller]
     pub fn release(self) {
         self.fault.heal();

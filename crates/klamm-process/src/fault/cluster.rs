@@ -1,4 +1,4 @@
-//! What goes wrong in a cluster, and what was made to.
+//! The `Faults` entry point, and faults that change the cluster's state.
 
 use std::fmt::Display;
 
@@ -11,140 +11,153 @@ use crate::line::{Line, named, nodes, quoted};
 use crate::live::Live;
 use crate::must;
 
-/// What can go wrong in a cluster, and what was made to.
+/// The entry point for injecting, listing and healing a cluster's faults.
 ///
-/// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) has a fault that never fired
-/// fail its test when the cluster is dropped.
+/// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), a fault that never fired
+/// fails the test when the cluster is dropped.
 #[derive(Debug, Clone, Copy)]
 pub struct Faults<'a> {
     pub(super) live: &'a Live,
 }
 
 impl<'a> Faults<'a> {
-    /// A fault of requests of one API; what it does comes at the end of the sentence.
+    /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
+    /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         RequestRule { live: self.live, line: Line::new("fault").arg(&api.into().name()) }
     }
 
-    /// A fault of requests of any API.
+    /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
         RequestRule { live: self.live, line: Line::new("fault") }
     }
 
-    /// Makes something go wrong by a step of the scenario language: `disk 1 full=#true`.
+    /// Injects any fault, given as a step of the scenario language such as `disk 1 full=#true`.
     ///
     /// # Errors
-    /// [`Error::Refused`] when it cannot be; then nothing of it happened. Here and below.
+    ///
+    /// Returns [`Error::Refused`] if the fault is invalid, in which case it has no effect.
     #[track_caller]
     pub fn inject(self, step: &str) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, step)
     }
 
-    /// The controller makes another in-sync replica a partition's leader, at once.
+    /// Moves a partition's leadership to another in-sync replica immediately.
     ///
     /// # Errors
-    /// When that replica is not in sync, or leads already.
+    ///
+    /// Returns an error if the replica is not in the ISR or is already the leader.
     pub fn move_leader(self, topic: &str, partition: i32, to: impl Into<BrokerId>) -> Result<(), Error> {
         self.now("move-leader", &[&named(topic, partition), &to.into().0])
     }
 
-    /// The controller makes another broker a group's coordinator, at once.
+    /// Moves a group's coordinator to another broker immediately.
     ///
     /// # Errors
-    /// When there is no such group, or that broker has no in-sync replica of its partition of
-    /// `__consumer_offsets`.
+    ///
+    /// Returns an error if the group does not exist, or if the broker has no in-sync replica of the
+    /// group's `__consumer_offsets` partition.
     pub fn move_coordinator(self, group: &str, to: impl Into<BrokerId>) -> Result<(), Error> {
         self.now("move-coordinator", &[&quoted(group), &to.into().0])
     }
 
-    /// A partition's ISR stays as it is until healed.
+    /// Freezes a partition's ISR until the fault is healed.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     #[track_caller]
     pub fn hold_isr(self, topic: &str, partition: i32) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, Line::new("hold-isr").arg(&named(topic, partition)).text())
     }
 
-    /// The controller sets a partition's ISR, whatever the replicas hold.
+    /// Makes the controller set a partition's ISR, regardless of what the replicas contain.
     ///
     /// # Errors
-    /// When one of them is no replica, or the leader is left out.
+    ///
+    /// Returns an error if `isr` includes a broker that is not a replica, or omits the leader.
     pub fn set_isr(self, topic: &str, partition: i32, isr: &[i32]) -> Result<(), Error> {
         self.now("set-isr", &[&named(topic, partition), &nodes(isr)])
     }
 
-    /// Every broker that holds a replica of a partition begins a new segment of its log.
+    /// Rolls a new log segment on every replica of a partition.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     pub fn roll_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.now("roll", &[&named(topic, partition)])
     }
 
-    /// Every broker that holds a replica of a partition deletes at once what retention lets go.
+    /// Applies retention on every replica of a partition immediately.
     ///
     /// # Errors
-    /// When there is no such partition.
+    ///
+    /// Returns an error if the partition does not exist.
     pub fn apply_retention_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.now("apply-retention", &[&named(topic, partition)])
     }
 
-    /// Every broker that holds a replica of a partition compacts all of its log but the last
-    /// segment, however little of it is dirty.
+    /// Compacts all segments except the active one on every replica of a partition, regardless of
+    /// the dirty ratio.
     ///
     /// # Errors
-    /// When there is no such partition, or its topic is not compacted.
+    ///
+    /// Returns an error if the partition does not exist or its topic is not compacted.
     pub fn compact_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.now("compact", &[&named(topic, partition)])
     }
 
-    /// A group's coordinator begins a rebalance.
+    /// Makes a group's coordinator start a rebalance.
     ///
     /// # Errors
-    /// When there is no such group, or it has no members.
+    ///
+    /// Returns an error if the group does not exist or has no members.
     pub fn force_rebalance(self, group: &str) -> Result<(), Error> {
         self.now("force-rebalance", &[&quoted(group)])
     }
 
-    /// A group's coordinator finds a member's session expired. The member goes by its id or its
-    /// `client.id`.
+    /// Makes a group's coordinator expire a member's session. `member` is the member id or the
+    /// member's `client.id`.
     ///
     /// # Errors
-    /// When there is no such group or member.
+    ///
+    /// Returns an error if the group or the member does not exist.
     pub fn expire_member(self, group: &str, member: &str) -> Result<(), Error> {
         self.now("expire-member", &[&quoted(group), &quoted(member)])
     }
 
-    /// Every fault that was injected, those that are over among them.
+    /// Returns all injected faults, including those that have ended.
     #[track_caller]
     pub fn list(self) -> Vec<FaultStatus> {
         must(self.live.faults())
     }
 
-    /// The faults that have not fired.
+    /// Returns the faults that have not fired.
     #[track_caller]
     pub fn inert(self) -> Vec<FaultStatus> {
         self.list().into_iter().filter(|fault| fault.fired == 0).collect()
     }
 
-    /// Says that every fault must have fired by now, whatever was said of it.
+    /// Asserts that every injected fault has fired, including those marked with `may_not_fire`.
     ///
     /// # Panics
-    /// When one has not, at the line that asks. The message names the line that injected it.
+    ///
+    /// Panics at the caller's location if a fault has not fired. The message includes the source
+    /// line that injected the fault.
     #[track_caller]
     pub fn assert_all_fired(self) {
         let inert = must(self.live.inert_faults());
         assert!(inert.is_empty(), "{} faults never fired:\n  {}", inert.len(), inert.join("\n  "));
     }
 
-    /// Ends every fault: whatever they hold goes on.
+    /// Heals all faults and releases everything that they hold.
     #[track_caller]
     pub fn heal_all(self) {
         must(self.live.api.delete("/v1/faults"));
     }
 
-    /// Carries out a step that is over at once.
+    /// Runs a step that takes effect immediately and leaves nothing to heal.
     fn now(self, word: &str, args: &[&dyn Display]) -> Result<(), Error> {
         let line = args.iter().fold(Line::new(word), |line, arg| line.arg(arg));
         self.live.api.run(line.text())

@@ -1,4 +1,4 @@
-//! A fault that was injected.
+//! The id, status and handle of an injected fault.
 
 use std::fmt;
 
@@ -9,23 +9,23 @@ use crate::json::Json as _;
 use crate::live::Live;
 use crate::must;
 
-/// The name of a fault.
+/// The id of an injected fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FaultId(pub u32);
 
-/// How a fault that was injected is doing.
+/// The status of an injected fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FaultStatus {
-    /// Its name.
+    /// The fault's id.
     pub id: FaultId,
-    /// What it does, in words.
+    /// A human-readable description of the fault.
     pub fault: String,
-    /// Whether it may still fire: it is neither healed nor used up.
+    /// Whether the fault can still fire, which means that it is neither healed nor exhausted.
     pub armed: bool,
-    /// How often it fired.
+    /// The number of times the fault has fired.
     pub fired: u64,
-    /// How many messages or continuations it holds right now.
+    /// The number of messages or operations that the fault is currently holding.
     pub held: usize,
 }
 
@@ -49,39 +49,40 @@ impl fmt::Display for FaultStatus {
     }
 }
 
-/// A fault that was injected. It stays when this is dropped.
+/// A handle to an injected fault. Dropping the handle does not heal the fault.
 #[derive(Debug, Clone, Copy)]
-#[must_use = "this is how to ask whether it fired, and to heal it; drop it where neither matters"]
+#[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
 pub struct FaultHandle<'a> {
     live: &'a Live,
     id: u32,
 }
 
 impl FaultHandle<'_> {
-    /// Its name in the trace.
+    /// Returns the id that identifies the fault in the trace.
     pub const fn id(self) -> FaultId {
         FaultId(self.id)
     }
 
-    /// How often it fired.
+    /// Returns the number of times the fault has fired.
     #[track_caller]
     pub fn fired(self) -> u64 {
         self.status().fired
     }
 
-    /// How many messages it holds right now.
+    /// Returns the number of messages that the fault is currently holding.
     #[track_caller]
     pub fn held(self) -> usize {
         self.status().held
     }
 
-    /// Whether it may still fire.
+    /// Returns `true` if the fault can still fire.
     #[track_caller]
     pub fn is_armed(self) -> bool {
         self.status().armed
     }
 
-    /// Ends it: whatever it holds goes on. Nothing when it is over already.
+    /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
+    /// ended.
     #[track_caller]
     pub fn heal(self) {
         must(self.live.heal(self.id));
@@ -93,7 +94,7 @@ impl FaultHandle<'_> {
     }
 }
 
-/// Makes something go wrong by a line of the scenario language.
+/// Injects a fault given as a line of the scenario language.
 #[track_caller]
 pub(super) fn inject<'a>(live: &'a Live, line: &str) -> Result<FaultHandle<'a>, Error> {
     Ok(FaultHandle { live, id: live.inject(line)? })

@@ -1,4 +1,4 @@
-//! Making things go wrong, on purpose.
+//! Fault injection.
 
 mod breakpoint;
 mod cluster;
@@ -19,22 +19,24 @@ pub use self::request::RequestRule;
 use crate::cluster::Cluster;
 
 impl Cluster {
-    /// Its faults.
+    /// Returns the entry point for injecting, listing and healing faults.
     pub const fn faults(&self) -> Faults<'_> {
         Faults { live: self.live() }
     }
 
-    /// The network between its nodes, and between them and their clients.
+    /// Returns the network, to inject faults between nodes or between nodes and clients.
     pub const fn network(&self) -> Network<'_> {
         Network { live: self.live() }
     }
 
-    /// A broker or controller, for its faults. The first controller is 100.
+    /// Returns a broker or controller, to inject node faults. The first controller's id is 100 by
+    /// default.
     pub const fn node(&self, id: i32) -> Node<'_> {
         Node { live: self.live(), id }
     }
 
-    /// A named point at which a node is to be held, such as `after_append_before_ack`.
+    /// Starts configuring a breakpoint, which holds a node at a named point such as
+    /// `after_append_before_ack`.
     pub fn breakpoint(&self, name: &str) -> BreakpointBuilder<'_> {
         BreakpointBuilder::new(self.live(), name)
     }

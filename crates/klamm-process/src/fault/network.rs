@@ -1,4 +1,4 @@
-//! The network, in its owner's hands.
+//! Network faults.
 
 use std::time::Duration;
 
@@ -9,38 +9,42 @@ use crate::line::{Line, nodes, peer, time};
 use crate::live::Live;
 use crate::must;
 
-/// The network between a cluster's nodes, and between them and their clients. A peer is a node's
-/// id, or [`Peer::Clients`], or [`Peer::Anyone`].
+/// The network between a cluster's nodes, and between nodes and clients. A peer is a node id,
+/// [`Peer::Clients`] or [`Peer::Anyone`].
 ///
-/// Every method's only error is [`Error::Refused`]: a node that there is not, or a link from a node
-/// to itself.
+/// # Errors
+///
+/// The methods that inject a fault return [`Error::Refused`] if a node does not exist, or if both
+/// ends of a link are the same node.
 #[derive(Debug, Clone, Copy)]
 pub struct Network<'a> {
     pub(super) live: &'a Live,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> Network<'a> {
-    /// Cuts the link between two peers. Connections stay open: messages wait, and calls time out.
+    /// Cuts the link between two peers. Connections stay open, messages are held until the fault is
+    /// healed, and requests time out.
     #[track_caller]
     pub fn cut(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, link("cut", a, b).text())
     }
 
-    /// As [`Network::cut`], in one direction.
+    /// Like [`Network::cut`], but only in the direction from `from` to `to`.
     #[track_caller]
     pub fn cut_one_way(self, from: impl Into<Peer>, to: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, link("cut", from, to).prop("one-way", &"#true").text())
     }
 
-    /// Lets nothing from one group of nodes to another. Who is in no group reaches everyone.
+    /// Partitions the network so that no messages are delivered between the groups of nodes. A peer
+    /// that is in no group can reach all others.
     #[track_caller]
     pub fn partition(self, groups: &[&[i32]]) -> Result<FaultHandle<'a>, Error> {
         let line = Line::new("partition-network");
         inject(self.live, groups.iter().fold(line, |line, group| line.arg(&nodes(group))).text())
     }
 
-    /// Makes messages between two peers take longer.
+    /// Adds a fixed delay to each message between two peers.
     #[track_caller]
     pub fn latency(
         self,
@@ -51,7 +55,7 @@ impl<'a> Network<'a> {
         inject(self.live, link("delay-link", a, b).prop("latency", &time(by)).text())
     }
 
-    /// Makes messages between two peers take longer by times that are drawn.
+    /// Adds a random delay of at most `up_to` to each message between two peers.
     #[track_caller]
     pub fn jitter(
         self,
@@ -62,7 +66,7 @@ impl<'a> Network<'a> {
         inject(self.live, link("delay-link", a, b).prop("jitter", &time(up_to)).text())
     }
 
-    /// Lets so many bytes through in a second, in each direction.
+    /// Limits the bandwidth between two peers to `bytes_per_second` in each direction.
     #[track_caller]
     pub fn bandwidth(
         self,
@@ -73,13 +77,13 @@ impl<'a> Network<'a> {
         inject(self.live, link("delay-link", a, b).prop("bytes-per-second", &bytes_per_second).text())
     }
 
-    /// Breaks every connection between two peers, once.
+    /// Resets all connections between two peers, once.
     #[track_caller]
     pub fn reset(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, link("reset", a, b).text())
     }
 
-    /// Ends every fault of the network, but for those that came of [`Cluster::run`].
+    /// Heals all network faults, except those injected with [`Cluster::run`].
     ///
     /// [`Cluster::run`]: crate::Cluster::run
     #[track_caller]

@@ -1,4 +1,4 @@
-//! Faults of one broker or controller.
+//! Node faults.
 
 use std::time::Duration;
 
@@ -8,69 +8,73 @@ use crate::line::{Line, time};
 use crate::live::Live;
 use crate::node::Broker;
 
-/// What is wrong with a certificate that a broker shows.
+/// The kind of invalid TLS certificate that a broker presents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WrongCertificate {
-    /// It is signed by an authority that no client knows.
+    /// The certificate is signed by a certificate authority that no client trusts.
     UnknownAuthority,
-    /// It is for another host.
+    /// The certificate is issued for a different host name.
     OtherHost,
 }
 
-/// A broker or controller, for its faults. Those of its disk are steps:
+/// A broker or controller as the target of node faults. To inject a disk fault, pass a step to
 /// [`Faults::inject`](crate::Faults::inject).
 ///
-/// Every method's only error is [`Error::Refused`]: a node that there is not, or that cannot be
-/// made to do this now.
+/// # Errors
+///
+/// Every method returns [`Error::Refused`] if the node does not exist, or if the fault does not
+/// apply to the node in its current state.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
     pub(super) live: &'a Live,
     pub(super) id: i32,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> Node<'a> {
-    /// Stops its process, as `SIGSTOP` does: its connections stay open, its timers do not fire,
-    /// and what comes waits.
+    /// Pauses the node's process, like `SIGSTOP`. Its connections stay open, its timers do not
+    /// fire, and incoming messages queue up.
     #[track_caller]
     pub fn pause(self) -> Result<FaultHandle<'a>, Error> {
         self.fault(&self.line("pause"))
     }
 
-    /// Lets its process go on.
+    /// Resumes the node's paused process.
     pub fn resume(self) -> Result<(), Error> {
         self.live.api.act(self.id, "resume")
     }
 
-    /// Kills its process.
+    /// Kills the node's process.
     pub fn crash(self) -> Result<(), Error> {
         self.live.api.act(self.id, "crash")
     }
 
-    /// Cuts its machine's power.
+    /// Simulates a power loss on the node's machine.
     pub fn power_loss(self) -> Result<(), Error> {
         self.live.api.act(self.id, "power-loss")
     }
 
-    /// Starts it again.
+    /// Starts the node again.
     pub fn start(self) -> Result<(), Error> {
         self.live.api.act(self.id, "start")
     }
 
-    /// Makes each of its steps take longer.
+    /// Adds a delay to each of the node's processing steps.
     #[track_caller]
     pub fn slow(self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.fault(&self.line("slow").prop("by", &time(by)))
     }
 
-    /// Sets its wall clock so many milliseconds further, or back. Healing sets it right.
+    /// Offsets the node's wall clock by `millis` milliseconds, which can be negative. Healing the
+    /// fault removes the offset.
     #[track_caller]
     pub fn wall_clock(self, millis: i64) -> Result<FaultHandle<'a>, Error> {
         let way = if millis < 0 { "behind" } else { "ahead" };
         self.fault(&self.line("skew").prop(way, &time(Duration::from_millis(millis.unsigned_abs()))))
     }
 
-    /// Makes both its clocks run faster by so many millionths, or slower.
+    /// Makes both of the node's clocks drift by `ppm` parts per million. A negative value slows
+    /// them down.
     #[track_caller]
     pub fn drift(self, ppm: i32) -> Result<FaultHandle<'a>, Error> {
         self.fault(&self.line("drift").prop("ppm", &ppm))
@@ -86,44 +90,47 @@ impl<'a> Node<'a> {
     }
 }
 
-#[expect(clippy::missing_errors_doc, reason = "as for Node")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on Node")]
 impl<'a> Broker<'a> {
-    /// Its faults, as any node's.
+    /// Returns the broker as a `Node`, which offers all node faults.
     pub const fn node(&self) -> Node<'a> {
         Node { live: self.live, id: self.id }
     }
 
-    /// Stops its process, as `SIGSTOP` does: a zombie once it is resumed.
+    /// Pauses the broker's process, like `SIGSTOP`. When it is resumed, it acts on stale state, as
+    /// a zombie.
     #[track_caller]
     pub fn pause(&self) -> Result<FaultHandle<'a>, Error> {
         self.node().pause()
     }
 
-    /// Lets its process go on.
+    /// Resumes the broker's paused process.
     pub fn resume(&self) -> Result<(), Error> {
         self.node().resume()
     }
 
-    /// Makes each of its steps take longer.
+    /// Adds a delay to each of the broker's processing steps.
     #[track_caller]
     pub fn slow(&self, by: Duration) -> Result<FaultHandle<'a>, Error> {
         self.node().slow(by)
     }
 
-    /// Sets its wall clock so many milliseconds further, or back.
+    /// Offsets the broker's wall clock by `millis` milliseconds, which can be negative.
     #[track_caller]
     pub fn skew(&self, millis: i64) -> Result<FaultHandle<'a>, Error> {
         self.node().wall_clock(millis)
     }
 
-    /// The controller fences it until healed.
+    /// Makes the controller fence the broker until the fault is healed.
     #[track_caller]
     pub fn fence(&self) -> Result<FaultHandle<'a>, Error> {
         self.node().fault(&self.node().line("fence"))
     }
 
-    /// Clients that connect to it are shown a wrong certificate, until healed. It must have one
-    /// that klamm made: [`Builder::secure`](crate::Builder::secure).
+    /// Makes the broker present an invalid TLS certificate to clients until the fault is healed.
+    ///
+    /// The broker must use a certificate generated by klamm. See
+    /// [`Builder::secure`](crate::Builder::secure).
     #[track_caller]
     pub fn wrong_certificate(&self, wrong: WrongCertificate) -> Result<FaultHandle<'a>, Error> {
         let what = match wrong {
@@ -133,7 +140,7 @@ impl<'a> Broker<'a> {
         self.node().fault(&self.node().line("wrong-certificate").arg(&what))
     }
 
-    /// The controller finds its session expired, once.
+    /// Makes the controller expire the broker's session, once.
     pub fn expire_session(&self) -> Result<(), Error> {
         self.node().fault(&self.node().line("expire-session")).map(drop)
     }

@@ -1,5 +1,4 @@
-//! Faults of requests, as a sentence: which requests, then what happens to them. Its words are in
-//! `words.rs`.
+//! The builder for request faults. Its filters and actions are generated into `words.rs`.
 
 use std::fmt::Display;
 
@@ -8,24 +7,27 @@ use crate::error::Error;
 use crate::line::Line;
 use crate::live::Live;
 
-/// Which requests, so far; ends with what happens to them.
+/// A builder for a request fault. Add filters to select requests, then call an action method to
+/// inject the fault. A request must match every filter.
 ///
-/// Each of the last words injects the fault. Its only error is [`Error::Refused`]: a node or a
-/// topic that there is not.
+/// # Errors
+///
+/// The action methods return [`Error::Refused`] if the rule refers to a node or a topic that does
+/// not exist.
 #[derive(Debug, Clone)]
-#[must_use = "say what happens to the requests, with error(), drop_answer() and so on"]
+#[must_use = "a rule has no effect until an action is called, such as error() or drop_response()"]
 pub struct RequestRule<'a> {
     pub(super) live: &'a Live,
     pub(super) line: Line,
 }
 
 impl<'a> RequestRule<'a> {
-    /// Says more of the requests that are meant.
+    /// Adds a filter.
     pub(super) fn with(self, name: &str, value: impl Display) -> Self {
         Self { live: self.live, line: self.line.prop(name, &value) }
     }
 
-    /// Says what happens to them, from now on.
+    /// Adds the action and injects the fault.
     #[track_caller]
     pub(super) fn then(self, name: &str, value: impl Display) -> Result<FaultHandle<'a>, Error> {
         inject(self.live, self.line.prop(name, &value).text())

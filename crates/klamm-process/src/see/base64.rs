@@ -1,6 +1,6 @@
-//! Base64, which is too little to compile a crate for.
+//! A base64 decoder, which is too small to justify a dependency.
 
-/// The bytes of a text in the standard alphabet; `None` when it is none.
+/// Decodes base64 in the standard alphabet. Returns `None` if the input is invalid.
 pub(super) fn decode(text: &str) -> Option<Vec<u8>> {
     let mut out = Vec::with_capacity(text.len() / 4 * 3);
     let (mut bits, mut count) = (0_u32, 0);

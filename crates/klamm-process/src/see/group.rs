@@ -1,4 +1,4 @@
-//! Groups, as their coordinators have them.
+//! The status of groups, as seen by their coordinators.
 
 use std::collections::BTreeMap;
 
@@ -8,33 +8,33 @@ use super::{offset, place};
 use crate::ids::{NodeId, TopicPartition};
 use crate::json::{Json as _, sorted};
 
-/// One group.
+/// A group and its coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GroupStatus {
-    /// The broker that coordinates it.
+    /// The id of the group's coordinator.
     pub coordinator: NodeId,
-    /// The group, as its coordinator has it.
+    /// The group's state on its coordinator.
     pub group: GroupView,
 }
 
-/// A group, as its coordinator has it.
+/// The state of a group on its coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GroupView {
-    /// Kafka's name of its type: `classic`, `consumer`, `share` or `streams`.
+    /// The group type: `classic`, `consumer`, `share` or `streams`.
     pub kind: String,
-    /// Kafka's name of its state; `Empty` where there are only offsets.
+    /// The group state, using Kafka's name for it. A group that only has offsets is `Empty`.
     pub state: String,
-    /// Its generation, or its epoch.
+    /// The generation id or group epoch.
     pub generation: i32,
-    /// The protocol (assignor) that was chosen.
+    /// The selected protocol (assignor).
     pub protocol: Option<String>,
-    /// Its members' ids, in order, and their `client.id`s.
+    /// The `client.id` of each member, by member id.
     pub members: BTreeMap<String, String>,
-    /// The partitions of each member, by its id.
+    /// The partitions assigned to each member, by member id.
     pub assigned: BTreeMap<String, Vec<TopicPartition>>,
-    /// The positions that were committed.
+    /// The committed offsets.
     pub offsets: BTreeMap<TopicPartition, i64>,
 }
 

@@ -1,4 +1,4 @@
-//! What there is to see of a cluster, as the control API tells it.
+//! The status types, parsed from the control API's responses.
 
 mod base64;
 mod group;
@@ -25,7 +25,7 @@ fn place(value: &JsonValue) -> TopicPartition {
     TopicPartition::new(value.at("topic").words(), value.at("partition").id())
 }
 
-/// An offset; -1 where there is none.
+/// Returns an offset, or -1 if it is missing.
 fn offset(value: &JsonValue) -> i64 {
     value.number().unwrap_or(-1)
 }

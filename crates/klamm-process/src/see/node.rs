@@ -1,4 +1,4 @@
-//! Brokers and controllers, and how each is.
+//! The status of brokers and controllers.
 
 use std::fmt;
 
@@ -7,21 +7,21 @@ use tinyjson::JsonValue;
 use crate::ids::NodeId;
 use crate::json::Json as _;
 
-/// How a node is doing.
+/// The status of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NodeStatus {
-    /// The node.
+    /// The node id.
     pub node: NodeId,
-    /// What it is.
+    /// Whether the node is a broker or a controller.
     pub role: NodeRole,
-    /// Whether its process runs.
+    /// Whether the node's process is running.
     pub up: bool,
-    /// The same, and what keeps it from its work.
+    /// The node's state, which also shows why a running node is not serving.
     pub state: NodeState,
 }
 
-/// What a node is.
+/// The role of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeRole {
     /// A broker.
@@ -30,19 +30,19 @@ pub enum NodeRole {
     Controller,
 }
 
-/// How a node stands, in one word for a person.
+/// The state of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NodeState {
-    /// Its process does not run.
+    /// The process is not running.
     Down,
-    /// Its process is stopped, as by `SIGSTOP`: its connections are open, and nothing happens.
+    /// The process is paused, as by `SIGSTOP`. Its connections are open, but it processes nothing.
     Paused,
-    /// It is a broker that the controller has not let in since it started.
+    /// The broker has started and is waiting for the controller to admit it.
     Waiting,
-    /// It runs, and does not do its work.
+    /// The process is running but not ready to serve.
     NotReady,
-    /// It does its work.
+    /// The node is running and ready.
     Up,
 }
 

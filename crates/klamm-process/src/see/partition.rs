@@ -1,4 +1,4 @@
-//! Partitions and their replicas.
+//! The status of partitions and their replicas.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,39 +9,40 @@ use super::{node, offset};
 use crate::ids::NodeId;
 use crate::json::{Json as _, sorted};
 
-/// One partition, as the controller and each of its replicas have it.
+/// The status of a partition, as seen by the controller and by each replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PartitionStatus {
-    /// The leader; `None` for none.
+    /// The leader, or `None` if the partition has no leader.
     pub leader: Option<NodeId>,
-    /// The leader's epoch.
+    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The partition's epoch.
+    /// The partition epoch.
     pub partition_epoch: i32,
-    /// The replicas, the preferred leader first.
+    /// The replicas, starting with the preferred leader.
     pub replicas: Vec<NodeId>,
     /// The in-sync replicas.
     pub isr: Vec<NodeId>,
     /// The eligible leader replicas (KIP-966).
     pub elr: Vec<NodeId>,
-    /// The replicas whose broker runs and has the partition, by broker.
+    /// The status of each replica, by broker id. Only running brokers that host the partition are
+    /// included.
     pub logs: BTreeMap<NodeId, ReplicaStatus>,
 }
 
-/// One replica, as its broker has it. Offsets are exclusive ends.
+/// The status of a replica on its broker. End offsets are exclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReplicaStatus {
-    /// The leader's epoch that the broker knows.
+    /// The latest leader epoch that the broker knows.
     pub leader_epoch: i32,
-    /// The first offset of its log.
+    /// The log start offset.
     pub log_start: i64,
-    /// The next offset of its log.
+    /// The log end offset, which the next record will get.
     pub log_end: i64,
-    /// Its high watermark.
+    /// The high watermark.
     pub high_watermark: i64,
-    /// Its last stable offset: below it every transaction is decided.
+    /// The last stable offset, below which all transactions are complete.
     pub last_stable_offset: i64,
 }
 
@@ -60,17 +61,18 @@ impl PartitionStatus {
         }
     }
 
-    /// The high watermark, as the leader has it.
+    /// Returns the leader's high watermark, or `None` if no leader is running.
     pub fn high_watermark(&self) -> Option<i64> {
         Some(self.logs.get(&self.leader?)?.high_watermark)
     }
 
-    /// The log end, as the leader has it.
+    /// Returns the leader's log end offset, or `None` if no leader is running.
     pub fn log_end(&self) -> Option<i64> {
         Some(self.logs.get(&self.leader?)?.log_end)
     }
 
-    /// Whether every replica is in sync, and has all that the leader has.
+    /// Returns `true` if every replica is in the ISR, and its log end offset and high watermark
+    /// have reached the leader's log end offset.
     pub fn is_settled(&self) -> bool {
         let end = self.log_end();
         let has_all = |log: &ReplicaStatus| Some(log.log_end) == end && Some(log.high_watermark) == end;

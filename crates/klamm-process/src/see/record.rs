@@ -1,23 +1,23 @@
-//! What is in a replica's log.
+//! The records in a replica's log.
 
 use tinyjson::JsonValue;
 
 use super::{base64, offset};
 use crate::json::Json as _;
 
-/// A record as it lies in a log.
+/// A record as stored in a log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StoredRecord {
-    /// Its offset.
+    /// The record's offset.
     pub offset: i64,
-    /// The leader epoch that its batch is stamped with.
+    /// The leader epoch of the record's batch.
     pub leader_epoch: i32,
-    /// Whether it is a control record (a transaction's marker).
+    /// Whether it is a control record, such as a transaction marker.
     pub control: bool,
     /// The key, if there is one.
     pub key: Option<Vec<u8>>,
-    /// The value; `None` is a tombstone.
+    /// The value, or `None` for a tombstone.
     pub value: Option<Vec<u8>>,
 }
 
@@ -33,7 +33,8 @@ impl StoredRecord {
     }
 }
 
-/// Bytes are told as text, and where they are none in base64 too.
+/// Returns the bytes of a key or value. The API sends them as a string, and also as base64 if they
+/// are not valid UTF-8.
 fn bytes(text: &JsonValue, encoded: &JsonValue) -> Option<Vec<u8>> {
     encoded.text().and_then(base64::decode).or_else(|| Some(text.text()?.as_bytes().to_vec()))
 }

@@ -1,4 +1,4 @@
-//! The cluster at one moment.
+//! A snapshot of the cluster.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,13 +9,14 @@ use super::{GroupStatus, NodeStatus, PartitionStatus, node, place};
 use crate::ids::{NodeId, TopicPartition};
 use crate::json::{Json as _, sorted};
 
-/// Everything that there is to know of a cluster, at one moment. As a text it is for people.
+/// A snapshot of a cluster's nodes, partitions and groups. Its `Display` output is a human-readable
+/// summary.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct World {
     active_controller: Option<NodeId>,
     ready: bool,
     nodes: Vec<NodeStatus>,
-    /// In order.
+    /// Sorted by topic and partition index.
     partitions: Vec<(TopicPartition, PartitionStatus)>,
     groups: BTreeMap<String, GroupStatus>,
     connections: usize,
@@ -41,13 +42,13 @@ impl World {
         }
     }
 
-    /// A partition; `None` when there is none such.
+    /// Returns a partition's status, or `None` if it does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
         let is_meant = |at: &TopicPartition| at.topic == topic && at.partition == partition;
         self.partitions.iter().find(|(at, _)| is_meant(at)).map(|(_, status)| status.clone())
     }
 
-    /// Every topic with its number of partitions, Kafka's own among them.
+    /// Returns the partition count of every topic, including Kafka's internal topics.
     pub fn topics(&self) -> BTreeMap<String, i32> {
         let mut topics = BTreeMap::new();
         for (at, _) in &self.partitions {
@@ -56,38 +57,38 @@ impl World {
         topics
     }
 
-    /// Every node, in order of node ids.
+    /// Returns the status of all nodes, sorted by node id.
     pub fn nodes(&self) -> Vec<NodeStatus> {
         self.nodes.clone()
     }
 
-    /// Whether every node runs and does its work.
+    /// Returns `true` if every node is running and ready.
     pub const fn is_ready(&self) -> bool {
         self.ready
     }
 
-    /// Whether a node's process runs.
+    /// Returns `true` if the node's process is running.
     pub fn is_up(&self, node: NodeId) -> bool {
         self.nodes.iter().any(|status| status.node == node && status.up)
     }
 
-    /// The controller that decides for the cluster; `None` while none does.
+    /// Returns the id of the active controller, or `None` if there is none.
     pub const fn active_controller(&self) -> Option<NodeId> {
         self.active_controller
     }
 
-    /// Every group, by its id.
+    /// Returns the status of all groups, by group id.
     pub fn groups(&self) -> BTreeMap<String, GroupStatus> {
         self.groups.clone()
     }
 
-    /// How many connections of clients are open.
+    /// Returns the number of open client connections.
     pub const fn connections(&self) -> usize {
         self.connections
     }
 }
 
-/// A line for each node, for each partition but those of Kafka's own topics, and for each group.
+/// Writes one line for each node, partition and group. Kafka's internal topics are omitted.
 impl fmt::Display for World {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for node in &self.nodes {

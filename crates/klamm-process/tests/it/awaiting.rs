@@ -1,4 +1,4 @@
-//! The methods that await.
+//! Tests the async API.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -18,7 +18,8 @@ impl Wake for Parked {
     }
 }
 
-/// The smallest runtime. Others move what they run from thread to thread.
+/// A minimal executor. The `Send` bound checks that the future also works on multi-threaded
+/// runtimes.
 fn run<T>(what: impl Future<Output = T> + Send) -> T {
     let waker = Waker::from(Arc::new(Parked(std::thread::current())));
     let mut what = pin!(what);

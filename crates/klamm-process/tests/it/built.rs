@@ -1,16 +1,16 @@
-//! The program that this repository builds.
+//! Selects the klamm binary built from this repository.
 
 use std::sync::Once;
 
 use klamm_process::{Builder, Cluster};
 use klamm_tests::serve;
 
-/// Describes a cluster of that program, which `KLAMM` names from now on.
+/// Points `KLAMM` at the built binary and returns a cluster builder.
 pub(crate) fn cluster() -> Builder {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         let program = serve::binary().unwrap();
-        // SAFETY: whatever reads the environment here is Rust, and takes the same lock.
+        // SAFETY: only Rust code reads the environment in this process, and it takes the same lock.
         unsafe { std::env::set_var("KLAMM", program) };
     });
     Cluster::builder()

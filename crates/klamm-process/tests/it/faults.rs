@@ -1,4 +1,4 @@
-//! What is made to go wrong, and whether it did.
+//! Tests injecting faults and checking that they fired.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -7,7 +7,7 @@ use klamm_process::{ApiKey, Error, ErrorCode, Peer};
 
 use crate::built;
 
-/// What a panic says.
+/// Runs a closure and returns its panic message.
 fn panic(what: impl FnOnce()) -> String {
     *catch_unwind(AssertUnwindSafe(what)).unwrap_err().downcast::<String>().unwrap()
 }
@@ -43,7 +43,7 @@ fn a_fault_that_has_to_fire_fails_its_test() -> Result<(), Error> {
     let said = panic(|| drop(cluster));
     assert!(said.starts_with("1 fault never fired:\n  fault 0 (Produce about t: drop the answer)"), "{said}");
     assert!(said.contains(&format!(", injected at {}:", file!())), "{said}");
-    // A test that ends early with an error is told what it was.
+    // The panic includes the last error, in case the test returned early with it.
     assert!(said.contains("high watermark"), "{said}");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! What most tests do.
+//! Tests the most common uses of the API.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ fn a_clock_is_in_its_owners_hands() -> Result<(), Error> {
 #[test]
 fn controllers_are_nodes_too() -> Result<(), Error> {
     let cluster = built::cluster().controllers(3).start_blocking()?;
-    let active = cluster.active_controller().expect("a cluster that is up has one");
+    let active = cluster.active_controller().expect("a ready cluster has an active controller");
     cluster.controller(active)?.crash()?;
     cluster.clock().advance(Duration::from_secs(10));
     cluster.wait_until(|world| world.active_controller().is_some_and(|now| now != active))?;

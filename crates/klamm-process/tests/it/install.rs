@@ -1,4 +1,4 @@
-//! The crate as somebody has it who has just added it to a project.
+//! Tests the crate as a dependency of a new project.
 
 use klamm_tests::{install, serve};
 

@@ -1,4 +1,4 @@
-//! What there is to see.
+//! Tests inspecting a cluster.
 
 use klamm_process::{Error, NodeRole, TopicPartition, TopicSpec};
 
@@ -9,7 +9,7 @@ fn topics_groups_and_metrics_are_there_to_see() -> Result<(), Error> {
     let accounts = TopicSpec::new("accounts", 1, 3).config("cleanup.policy", "compact");
     let cluster = built::cluster().topic("orders", 2, 3).topic_spec(accounts).start_blocking()?;
     cluster.create_topic("late", 1, 1)?;
-    // A group begins three seconds after its first member came.
+    // The first rebalance starts three seconds after the first member joins.
     cluster.clock().scale(1_000.0);
     cluster.run("producer p\nproduce p a b to=orders-1\nconsumer c group=g\nsubscribe c orders\npoll c within=10s\ncommit c")?;
     let world = cluster.snapshot();

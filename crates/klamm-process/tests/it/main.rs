@@ -1,5 +1,5 @@
-//! Clusters of real processes, as a test has them.
-#![expect(clippy::unwrap_used, reason = "a test may unwrap, and so may its helpers")]
+//! Integration tests that start real klamm processes.
+#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod awaiting;
 mod built;

@@ -1,4 +1,5 @@
-//! The life of a cluster's process. Some tests are run by others, each in a process of its own.
+//! Tests the lifecycle of the klamm process. Some tests here are fixtures that another test runs in
+//! a subprocess.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
@@ -9,10 +10,10 @@ use klamm_tests::{PATIENCE, serve, wait_until};
 
 use crate::built;
 
-/// Says that a test was started by another one.
+/// The environment variable that marks a test as running in another test's subprocess.
 const INNER: &str = "KLAMM_TEST_INNER";
 
-/// Starts a test of this crate in a process of its own.
+/// Returns a command that runs one test of this crate in a subprocess.
 pub(crate) fn alone(test: &str) -> Command {
     let mut run = Command::new(std::env::current_exe().unwrap());
     run.args(["--exact", test, "--nocapture"]).env(INNER, "1");
@@ -23,12 +24,12 @@ pub(crate) fn alone(test: &str) -> Command {
     run
 }
 
-/// Whether this test was started so.
+/// Returns `true` if this test runs in another test's subprocess.
 pub(crate) fn is_alone() -> bool {
     std::env::var_os(INNER).is_some()
 }
 
-/// What a process printed.
+/// Returns a process's stdout followed by its stderr.
 pub(crate) fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
@@ -88,6 +89,6 @@ fn a_process_that_is_gone_is_told() {
     let output = test.env("KLAMM_BINARY", program).current_dir(home.path()).output().unwrap();
     let said = said(&output);
     assert_eq!(output.status.code(), Some(101), "{said}");
-    assert!(said.contains("not there any more: its process ended with signal: 9"), "{said}");
+    assert!(said.contains("no longer running: its process exited with signal: 9"), "{said}");
     assert!(said.contains(&format!("panicked at {}:", file!())), "{said}");
 }

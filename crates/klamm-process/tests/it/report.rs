@@ -1,4 +1,4 @@
-//! What a test leaves that fails while it has a cluster.
+//! Tests the report that a failing test writes.
 
 use klamm_process::Error;
 
@@ -24,7 +24,7 @@ fn a_page_is_left_where_one_is_wanted() {
     test.env("KLAMM_REPORT", "1").env("KLAMM_PAGE", page).current_dir(home.path());
     let output = test.output().unwrap();
     let file = home.path().join("klamm-report/report-two_orders.html");
-    let line = format!("what happened to the cluster is in {}", file.display());
+    let line = format!("the cluster report was written to {}", file.display());
     assert!(said(&output).contains(&line), "{}", said(&output));
     let html = std::fs::read_to_string(file).unwrap();
     assert!(html.contains("an order is lost"), "{html}");

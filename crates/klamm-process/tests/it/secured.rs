@@ -1,4 +1,4 @@
-//! Clients that log in and speak TLS.
+//! Tests clusters with SASL and TLS.
 
 use klamm_process::{Error, SecurityProtocol};
 
@@ -18,6 +18,6 @@ fn a_user_is_told_how_to_connect() -> Result<(), Error> {
     assert!(cluster.delete_user("alice").is_err());
     let _ = cluster.faults().inject("wrong-certificate 2 other-host")?;
     let error = cluster.client_config("bob").unwrap_err();
-    assert_eq!(error.to_string(), "there is no user bob; name those who can log in with Builder::user");
+    assert_eq!(error.to_string(), "user bob does not exist; add users with Builder::user");
     Ok(())
 }

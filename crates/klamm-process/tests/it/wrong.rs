@@ -1,4 +1,4 @@
-//! What a test's author is told who has asked for what cannot be.
+//! Tests error messages.
 
 use std::time::Duration;
 
@@ -11,13 +11,16 @@ fn what_is_not_there_is_told_with_what_is() -> Result<(), Error> {
     let cluster = built::cluster().topic("orders", 2, 3).start_blocking()?;
     let error = cluster.partition("order", 0).unwrap_err();
     assert_eq!(error.name(), "UNKNOWN_TOPIC_OR_PARTITION");
-    assert!(error.to_string().ends_with("there is no topic \"order\"; did you mean \"orders\"?"), "{error}");
+    assert!(
+        error.to_string().ends_with("topic \"order\" does not exist; did you mean \"orders\"?"),
+        "{error}"
+    );
     let error = cluster.partition("orders", 2).unwrap_err();
-    assert!(error.to_string().ends_with("it has 0 to 1"), "{error}");
+    assert!(error.to_string().ends_with("its partitions are 0 to 1"), "{error}");
     let error = cluster.broker(4).unwrap_err();
-    assert_eq!(error.to_string(), "there is no broker 4; the brokers are 1, 2, 3");
+    assert_eq!(error.to_string(), "broker 4 does not exist; the brokers are 1, 2, 3");
     let error = cluster.controller(1).unwrap_err();
-    assert_eq!(error.to_string(), "there is no controller 1; the controllers are 100");
+    assert_eq!(error.to_string(), "controller 1 does not exist; the controllers are 100");
     let error = cluster.create_topic("large", 1, 4).unwrap_err();
     assert_eq!(error.name(), "INVALID_REPLICATION_FACTOR");
     let error = cluster.metric("UnderReplicatedPartition").unwrap_err();

@@ -1,5 +1,5 @@
-//! The file that a failed Rust test leaves: whether there is one, what the test failed with, and
-//! where the file goes. What is in it is up to who has the cluster.
+//! Support for the report that a failed Rust test writes: whether it is enabled, the test's panic
+//! message, and the file's location. The crate that owns the cluster provides the content.
 
 mod name;
 mod said;
@@ -10,21 +10,23 @@ use std::{env, fs, io};
 use self::name::Name;
 pub use self::said::last as last_panic;
 
-/// Whether there are reports, whatever [`CI`] says.
+/// The environment variable that enables or disables reports. It overrides [`CI`].
 const WISH: &str = "KLAMM_REPORT";
-/// Set where nobody can look at a failure again.
+/// The environment variable that CI systems set. It enables reports, because a failure there is
+/// hard to reproduce.
 const CI: &str = "CI";
-/// Where they go.
+/// The environment variable that sets the report directory.
 const FOLDER: &str = "KLAMM_REPORT_DIR";
 
-/// The report of a cluster, should its test fail.
+/// The report to write for a cluster if its test fails.
 #[derive(Debug)]
 pub struct Report {
     test: String,
     name: Name,
 }
 
-/// Whether a cluster has a report, by what its test's author and the environment say.
+/// Returns `true` if reports are enabled. An explicit setting takes precedence over the
+/// environment.
 pub fn is_wanted(said: Option<bool>) -> bool {
     let variable = |name| env::var_os(name).map(|value| value.to_string_lossy().into_owned());
     decide(said, variable(WISH).as_deref(), variable(CI).as_deref())
@@ -37,8 +39,8 @@ fn decide(said: Option<bool>, wish: Option<&str>, ci: Option<&str>) -> bool {
 }
 
 impl Report {
-    /// The report of a cluster that this thread starts. From now on [`last_panic`] knows what
-    /// panics say.
+    /// Creates the report for a cluster started by the current thread's test. From now on,
+    /// [`last_panic`] returns the message of each thread's latest panic.
     pub fn of_this_test() -> Self {
         said::listen();
         let thread = std::thread::current();
@@ -46,16 +48,17 @@ impl Report {
         Self { name: Name::take(&test), test }
     }
 
-    /// What the test is called.
+    /// Returns the test's name.
     pub fn test(&self) -> &str {
         &self.test
     }
 
-    /// Writes a file of the report, in place of the one that the same test left before, and says
-    /// where it is.
+    /// Writes a report file with the given extension and returns its absolute path. An earlier
+    /// report of the same test is replaced.
     ///
     /// # Errors
-    /// When it cannot be written; with its name.
+    ///
+    /// Returns an error that includes the path if the file cannot be written.
     pub fn file(&self, ending: &str, bytes: &[u8]) -> io::Result<PathBuf> {
         let folder = env::var_os(FOLDER).filter(|folder| !folder.is_empty());
         let folder = folder.map_or_else(|| PathBuf::from("klamm-report"), PathBuf::from);
@@ -66,13 +69,13 @@ impl Report {
     }
 }
 
-/// Writes a file as a whole or not at all, however many do, and whenever they are killed.
+/// Writes a file atomically, so that concurrent writers or a kill never leave a partial file.
 fn replace(folder: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     let part = file.with_added_extension(format!("{}.part", std::process::id()));
     let written = fs::write(&part, bytes).and_then(|()| fs::rename(&part, file));
     if written.is_err() {
-        // What cannot be removed was not written.
+        // If the temporary file cannot be removed, it was never created.
         let _ = fs::remove_file(&part);
     }
     written

@@ -1,25 +1,25 @@
-//! What a report's file is called.
+//! File names for reports.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The longest name, in bytes: file systems take 255, with an ending.
+/// The maximum name length in bytes. File systems allow 255, including the extension.
 const LONGEST: usize = 200;
 
-/// The names of all living clusters.
+/// The names in use by this process's live clusters.
 static TAKEN: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 fn taken() -> MutexGuard<'static, Vec<String>> {
-    // A list is whole whoever panics.
+    // The list stays consistent even if a thread panics while holding the lock.
     TAKEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A name for a file that no other living cluster of this process has.
+/// A file name that is unique among this process's live clusters.
 #[derive(Debug)]
 pub(super) struct Name(String);
 
 impl Name {
-    /// Takes the name of a test, with a number behind it for each cluster of the test but the
-    /// first.
+    /// Reserves a name based on the test's name. If the test has several clusters, all but the
+    /// first get a numeric suffix.
     pub(super) fn take(test: &str) -> Self {
         let name = safe(test);
         let mut taken = taken();
@@ -43,13 +43,13 @@ impl Drop for Name {
     }
 }
 
-/// A test's name as every file system and every store of a CI's files takes it: `orders::survive`
-/// is `orders-survive`.
+/// Converts a test's name to one that all file systems and CI artifact stores accept:
+/// `orders::survive` becomes `orders-survive`.
 fn safe(test: &str) -> String {
     let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     let words: Vec<_> = test.split(|letter| !is_word(letter)).filter(|word| !word.is_empty()).collect();
     let name = words.join("-");
-    // The end says which test it is.
+    // Truncate at the front, because the end of the name identifies the test.
     let from = (name.len().saturating_sub(LONGEST)..).find(|at| name.is_char_boundary(*at)).unwrap_or(0);
     if name.is_empty() { "cluster".to_owned() } else { name[from..].to_owned() }
 }

@@ -1,7 +1,7 @@
-//! What the panic said that is passing.
+//! Captures the message of the current thread's panic.
 //!
-//! Only a panic hook is told. So the first cluster with a report puts one before the hook that is
-//! there, which is called as ever: what a test harness prints and captures stays as it is.
+//! Only a panic hook receives it, so the first cluster with a report installs one. It chains to the
+//! previous hook, which leaves the test harness's output capture unchanged.
 
 use std::cell::RefCell;
 use std::panic;
@@ -11,10 +11,10 @@ thread_local! {
     static SAID: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Remembers from now on what panics say, each for its own thread.
+/// Installs the hook that stores each thread's latest panic message.
 pub(super) fn listen() {
     static ONCE: Once = Once::new();
-    // A thread that panics may not set a hook.
+    // Setting a hook from a panicking thread is not allowed.
     if std::thread::panicking() {
         return;
     }
@@ -23,14 +23,15 @@ pub(super) fn listen() {
         panic::set_hook(Box::new(move |panic| {
             let text = panic.payload_as_str().unwrap_or("a panic without a message");
             let said = panic.location().map_or_else(|| text.to_owned(), |at| format!("{text}\nat {at}"));
-            // A thread that ends may have no place for it any more.
+            // The thread-local may already be destroyed if the thread is exiting.
             let _ = SAID.try_with(|place| place.replace(Some(said)));
             before(panic);
         }));
     });
 }
 
-/// What the last panic of this thread said, since the first [`Report`](crate::Report).
+/// Returns the message of this thread's latest panic since the first [`Report`](crate::Report) was
+/// created.
 pub fn last() -> Option<String> {
     SAID.try_with(|said| said.borrow().clone()).ok().flatten()
 }

@@ -1,7 +1,7 @@
-//! The studio as one HTML file, and what it is to show first.
+//! The studio as a single HTML file, with the data that it shows on startup.
 //!
-//! Releases have the page inside. A program that was built from the repository has it when
-//! `cargo xtask studio --keep` ran before, and else reads the file that `KLAMM_PAGE` names.
+//! Release builds embed the file. A build from the repository embeds it if
+//! `cargo xtask studio --keep` was run first. `KLAMM_PAGE` can name a file to use instead.
 
 mod plain;
 mod start;
@@ -15,23 +15,23 @@ use std::{env, fs, io};
 
 use flate2::read::GzDecoder;
 
-/// The page as it was built into this program; empty when it was not.
+/// The embedded, gzipped HTML file. It is empty if the web UI was not built.
 static INSIDE: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/page"));
 
-/// Names a file to take instead of the page inside.
+/// The environment variable that names a file to use instead of the embedded one.
 const VARIABLE: &str = "KLAMM_PAGE";
 
-/// Where the page has its start.
+/// The placeholder in the HTML that is replaced with the start data.
 const SLOT: &str = r#"<script type="application/json" id="start">null</script>"#;
 
-/// Why there is no page.
+/// The reason why the web UI is not available.
 #[derive(Debug)]
 pub enum Missing {
-    /// None was built into this program.
+    /// This build does not embed the web UI.
     NotInside,
     /// The file that `KLAMM_PAGE` names cannot be read.
     Unread(PathBuf, io::Error),
-    /// The file that `KLAMM_PAGE` names is another page.
+    /// The file that `KLAMM_PAGE` names is not klamm's studio.
     Other(PathBuf),
 }
 
@@ -40,15 +40,15 @@ impl std::fmt::Display for Missing {
         match self {
             Self::NotInside => write!(
                 f,
-                "this klamm was built without its page; `cargo xtask studio` in klamm's repository builds it, \
-                 and {VARIABLE}=FILE names it"
+                "this klamm was built without the web UI; build it with `cargo xtask studio` in the \
+                 klamm repository, and set {VARIABLE}=FILE to the resulting file"
             ),
             Self::Unread(file, error) => {
-                write!(f, "{VARIABLE} names {}, which cannot be read: {error}", file.display())
+                write!(f, "cannot read {VARIABLE} file {}: {error}", file.display())
             }
             Self::Other(file) => write!(
                 f,
-                "{VARIABLE} names {}, which is not klamm's studio; `cargo xtask studio` builds that",
+                "{VARIABLE} file {} is not klamm's studio; build the studio with `cargo xtask studio`",
                 file.display()
             ),
         }
@@ -57,10 +57,11 @@ impl std::fmt::Display for Missing {
 
 impl std::error::Error for Missing {}
 
-/// The page, which shows `start` when it is opened.
+/// Returns the studio's HTML, set up to show `start` when it is opened.
 ///
 /// # Errors
-/// When there is none.
+///
+/// Returns an error if the web UI is not available.
 pub fn page(start: &Start<'_>) -> Result<String, Missing> {
     let page = match env::var_os(VARIABLE).filter(|file| !file.is_empty()).map(PathBuf::from) {
         Some(file) => match fs::read_to_string(&file) {
@@ -72,7 +73,7 @@ pub fn page(start: &Start<'_>) -> Result<String, Missing> {
         None => {
             let mut page = String::new();
             let read = GzDecoder::new(INSIDE).read_to_string(&mut page);
-            read.map_err(|error| Missing::Unread(PathBuf::from("(inside)"), error))?;
+            read.map_err(|error| Missing::Unread(PathBuf::from("(embedded)"), error))?;
             page
         }
     };

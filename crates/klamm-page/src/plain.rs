@@ -1,4 +1,4 @@
-//! A page of nothing but text, for what the studio cannot show.
+//! A text-only HTML page, for reports that the studio cannot show.
 
 use std::fmt::Write as _;
 
@@ -11,12 +11,13 @@ const HEAD: &str = r#"<!doctype html>
 <style>body { font-family: system-ui, sans-serif; margin: 2rem } pre { overflow-x: auto }</style>
 "#;
 
-/// A page with a title, and texts as they are, each below what it is.
+/// Renders an HTML page with a title and sections, each given as a heading and preformatted text.
 pub fn plain(title: &str, texts: &[(&str, &str)]) -> String {
     let title = escaped(title);
     let mut page = format!("{HEAD}<title>{title}</title>\n<h1>{title}</h1>\n");
     for (what, text) in texts {
-        // A line that begins the element would be left out.
+        // HTML ignores a newline directly after `<pre>`, so add one to preserve a leading newline
+        // in the text.
         let _ = writeln!(page, "<h2>{}</h2>\n<pre>\n{}</pre>", escaped(what), escaped(text));
     }
     page

@@ -1,4 +1,4 @@
-//! What the page shows first, as JSON in a script element.
+//! The data that the web UI shows on startup, embedded as JSON in a script element.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -8,36 +8,35 @@ use base64::prelude::BASE64_STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// What the page shows first. The studio's `start.ts` reads it.
+/// The data that the web UI shows on startup. The studio's `start.ts` reads it.
 #[derive(Debug, Clone, Copy)]
 pub enum Start<'a> {
-    /// The running cluster whose control API is at the address that the page came from.
+    /// The running cluster whose control API served the web UI.
     Served,
-    /// A scenario, at its last step.
+    /// A scenario, opened at its last step.
     Text {
-        /// What the file is called.
+        /// The file name.
         name: &'a str,
-        /// What it says.
+        /// The scenario's source text.
         text: &'a str,
     },
-    /// A recorded run, at its end.
+    /// A recorded run, opened at its end.
     Recorded {
-        /// What ran: a test's name, or a file's.
+        /// The name of the test or file that was run.
         name: &'a str,
-        /// The recording.
         recording: &'a [u8],
-        /// Why it is shown: what the test failed with.
+        /// The test's failure message.
         said: Option<&'a str>,
     },
-    /// Runs of scenarios that are over.
+    /// The results of completed scenario runs.
     Reports {
-        /// What `klamm scenario run --json` prints of them.
+        /// The output of `klamm scenario run --json`.
         reports: &'a str,
     },
 }
 
 impl Start<'_> {
-    /// It as JSON that can stand in a script element.
+    /// Returns JSON that is safe to embed in a script element.
     pub(crate) fn json(&self) -> String {
         match self {
             Self::Served => object(&[("engine", Some("served"))]),
@@ -50,7 +49,7 @@ impl Start<'_> {
                 ("said", *said),
                 ("recording", Some(&packed(recording))),
             ]),
-            // JSON has the letter within strings only, and there it can be written so.
+            // In JSON, `<` can only occur inside strings, where it can be escaped.
             Self::Reports { reports } => {
                 format!(r#"{{"engine":"reports","reports":{}}}"#, reports.replace('<', "\\u003c"))
             }
@@ -58,11 +57,11 @@ impl Start<'_> {
     }
 }
 
-/// Compressed, as text.
+/// Compresses bytes with gzip and encodes them as base64.
 fn packed(bytes: &[u8]) -> String {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
     let packed = gzip.write_all(bytes).and_then(|()| gzip.finish());
-    BASE64_STANDARD.encode(packed.expect("memory takes what is written"))
+    BASE64_STANDARD.encode(packed.expect("writing to a Vec cannot fail"))
 }
 
 fn object(fields: &[(&str, Option<&str>)]) -> String {
@@ -76,7 +75,8 @@ fn object(fields: &[(&str, Option<&str>)]) -> String {
         for letter in value.chars() {
             match letter {
                 '"' | '\\' => json.extend(['\\', letter]),
-                // A script element ends at `</script`, and a comment begins in it with `<!--`.
+                // Escape `<`, because `</script` ends a script element and `<!--` starts a comment
+                // in it.
                 '<' | '\u{0}'..='\u{1f}' | '\u{2028}' | '\u{2029}' => {
                     let _ = write!(json, "\\u{:04x}", u32::from(letter));
                 }

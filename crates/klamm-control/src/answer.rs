@@ -1,4 +1,4 @@
-//! From a request to its answer: who asks, for what, and what comes of it.
+//! Request dispatch: checks the origin, finds the route, runs its handler and builds the response.
 
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,18 +16,20 @@ use crate::route::{Reply, Route};
 use crate::served::Behind;
 use crate::{guard, openapi, page, path};
 
-/// No body is longer: a scenario of the largest size as a string in JSON, and a little.
+/// The maximum size of a request body: the largest scenario as a JSON string, plus some overhead.
 const MAX_BODY: usize = 4 << 20;
-/// How much of a body that is too long is read. Without that its sender would not read the answer.
+/// The maximum number of bytes to drain from an oversized body. A client that cannot finish sending
+/// does not read the response.
 const MAX_UNREAD: usize = 64 << 20;
 
-/// A cluster, and what can be asked of it.
+/// The cluster and the route table.
 pub(crate) struct Api {
     pub(crate) behind: Behind,
     pub(crate) routes: Vec<Route>,
 }
 
-/// Tells that a caller has gone, or has its answer, when it is dropped.
+/// A guard that sets the request's cancellation flag when dropped, which happens when the client
+/// disconnects or the response is ready.
 struct Caller(Arc<AtomicBool>);
 
 impl Drop for Caller {
@@ -36,8 +38,8 @@ impl Drop for Caller {
     }
 }
 
-/// Answers a request. Whatever it does is given up when this is dropped, as it is when the caller
-/// hangs up.
+/// Handles an HTTP request. Dropping the future, as happens when the client disconnects, cancels
+/// the request.
 pub(crate) async fn answer(api: Arc<Api>, socket: Weak<TcpStream>, request: Request<Incoming>) -> Answer {
     let shows_page = request.method() == "GET" && request.uri().path() == "/" && api.behind.is_served();
     if shows_page && guard::check(request.headers()).is_ok() {
@@ -57,7 +59,8 @@ pub(crate) async fn answer(api: Arc<Api>, socket: Weak<TcpStream>, request: Requ
     }
 }
 
-/// The error is why not, and the methods that the path takes where the method is wrong.
+/// Routes and runs a request. If the method is not allowed, the error includes the value for the
+/// `Allow` header.
 async fn ask(
     api: Arc<Api>,
     socket: Weak<TcpStream>,
@@ -82,26 +85,27 @@ async fn ask(
         gone: caller.0.clone(),
         socket,
     };
-    // The connection gets to hear whether its caller has hung up since. Then this goes no further.
+    // Yield so that the connection can detect a client that has disconnected, which drops this
+    // future.
     tokio::task::yield_now().await;
     let done = tokio::task::spawn_blocking(move || api.behind.run(&api.routes[at], &ask)).await;
     let panicked = |_| {
-        let message = "klamm has a bug: it panicked over this request";
+        let message = "internal error: klamm panicked while handling this request; this is a bug";
         Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "UNKNOWN_SERVER_ERROR", message)
     };
     done.map_err(panicked).flatten().map_err(alone)
 }
 
-/// All of a body.
+/// Reads a whole request body.
 async fn read(mut body: Incoming) -> Result<Vec<u8>, Refusal> {
     match Limited::new(&mut body, MAX_BODY).collect().await {
         Ok(read) => Ok(read.to_bytes().to_vec()),
         Err(error) if error.is::<LengthLimitError>() => {
-            // A connection that is closed before all is read takes the answer with it.
+            // Drain the body, because closing a connection with unread data discards the response.
             let _ = Limited::new(body, MAX_UNREAD).collect().await;
-            let message = format!("the body is longer than {} MiB", MAX_BODY >> 20);
+            let message = format!("the request body exceeds the limit of {} MiB", MAX_BODY >> 20);
             Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "INVALID_REQUEST", message))
         }
-        Err(error) => Err(Refusal::invalid(format!("the body ends before it is whole: {error}"))),
+        Err(error) => Err(Refusal::invalid(format!("failed to read the request body: {error}"))),
     }
 }

@@ -1,4 +1,4 @@
-//! The bodies of answers: a value, a file, or lines that come as things happen.
+//! Response bodies: JSON values, files and streamed lines.
 
 use std::convert::Infallible;
 use std::fs::File;
@@ -18,20 +18,20 @@ use tokio::sync::mpsc;
 
 use crate::route::{Coming, Reply};
 
-/// An answer to a request.
+/// An HTTP response.
 pub(crate) type Answer = Response<BoxBody<Bytes, Infallible>>;
 
-/// How many pieces wait for a caller that reads slowly.
+/// The number of chunks to buffer for a slow client.
 const BACKLOG: usize = 64;
-/// How much of a file is a piece, in bytes.
+/// The size of a file chunk, in bytes.
 const PIECE: usize = 64 << 10;
 
-/// A value as an answer.
+/// Builds a JSON response.
 pub(crate) fn json(value: &Value) -> Answer {
     answer("application/json", Full::new(format!("{value}\n").into()).boxed())
 }
 
-/// What a request was replied with, as an answer. Must be called within a runtime.
+/// Converts a handler's reply to an HTTP response. Must be called within a tokio runtime.
 pub(crate) fn reply(reply: Reply) -> Answer {
     match reply {
         Reply::Json(value) => json(&value),
@@ -56,8 +56,8 @@ fn answer(kind: &'static str, body: BoxBody<Bytes, Infallible>) -> Answer {
     response
 }
 
-/// Sends the first `len` bytes of a file. A caller who goes, or a disk that fails, ends it early,
-/// which the length tells.
+/// Streams the first `len` bytes of a file. A client disconnect or a read error ends the stream
+/// early, which the client can detect from the content length.
 fn send(file: &Arc<File>, len: u64, to: &mpsc::Sender<Bytes>) {
     let mut at = 0;
     while at < len {
@@ -70,7 +70,7 @@ fn send(file: &Arc<File>, len: u64, to: &mpsc::Sender<Bytes>) {
     }
 }
 
-/// Tells lines until the caller goes, or there is nothing more.
+/// Streams lines until the client disconnects or the event stream ends.
 async fn tell(kept: String, coming: Option<Coming>, to: mpsc::Sender<Bytes>) {
     if !kept.is_empty() && to.send(kept.into()).await.is_err() {
         return;
@@ -102,10 +102,10 @@ async fn tell(kept: String, coming: Option<Coming>, to: mpsc::Sender<Bytes>) {
     }
 }
 
-/// A body that comes piece by piece.
+/// A body that is streamed from a channel.
 struct Pieces {
     pieces: mpsc::Receiver<Bytes>,
-    /// How many bytes are still to come, where that is known.
+    /// The number of bytes still to be sent, if known.
     left: Option<u64>,
 }
 

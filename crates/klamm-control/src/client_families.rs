@@ -1,21 +1,21 @@
-//! What clients pushed, as Prometheus reads it. The names are the clients' own, so that anything
-//! may stand in them; what comes out is always well-formed.
+//! Converts the metrics that clients pushed to Prometheus series. Clients choose the names, so they
+//! are sanitized to keep the output well-formed.
 
 use std::collections::BTreeMap;
 
 use klamm_node::NodeId;
 use klamm_world::ClientSeries;
 
-/// Labels, the names first.
+/// Label names and values.
 pub(crate) type Labels = Vec<(String, String)>;
 
-/// Values by name and labels.
+/// Client metric values, by metric name and labels.
 #[derive(Default)]
 pub(crate) struct ClientFamilies(BTreeMap<String, (bool, BTreeMap<Labels, f64>)>);
 
 impl ClientFamilies {
-    /// Adds what the clients of a broker pushed. With `node`, each series has a label that says
-    /// which broker.
+    /// Adds the metrics that a broker's clients pushed. If `node` is given, each series gets a
+    /// `node_id` label.
     pub(crate) fn add(&mut self, series: Vec<ClientSeries>, node: Option<NodeId>) {
         for ClientSeries { name, whose, labels, value, counts } in series {
             let of_node = node.map(|node| ("node_id".to_owned(), node.to_string()));
@@ -24,28 +24,31 @@ impl ClientFamilies {
             for (name, value) in labels {
                 let mut name = word(&name);
                 if ours.iter().any(|(taken, _)| *taken == name) {
-                    // As Prometheus calls a label of a target that it has a meaning of its own for.
+                    // Prometheus uses the same prefix for a scraped label that conflicts with one
+                    // of its own.
                     name.insert_str(0, "exported_");
                 }
-                // Two names that have become one share it, as OpenTelemetry has it.
+                // If two names sanitize to the same label, join their values, as OpenTelemetry
+                // does.
                 match clean.iter_mut().find(|(taken, _)| *taken == name) {
                     Some((_, values)) => *values = format!("{values};{value}"),
                     None => clean.push((name, value)),
                 }
             }
-            // The first says what it is: one name cannot be a counter here and a gauge there.
+            // The first series determines the type, because one name cannot be both a counter and a
+            // gauge.
             let (_, values) = self.0.entry(word(&name)).or_insert_with(|| (counts, BTreeMap::new()));
             values.insert(clean, value);
         }
     }
 
-    /// Each name, whether it counts, and its values.
+    /// Returns each metric's name, whether it is a counter, and its values.
     pub(crate) fn families(self) -> impl Iterator<Item = (String, bool, BTreeMap<Labels, f64>)> {
         self.0.into_iter().map(|(name, (counts, values))| (name, counts, values))
     }
 }
 
-/// A name of Prometheus's: letters, digits and underscores, a letter first.
+/// Sanitizes a name for Prometheus: letters, digits and underscores, starting with a letter.
 fn word(text: &str) -> String {
     let plain: String = text.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
     let plain = plain.trim_start_matches('_');
@@ -61,10 +64,10 @@ mod tests {
     use super::*;
     use crate::exposition::Exposition;
 
-    /// A name, labels and a value.
+    /// A metric name, labels and a value.
     type One<'a> = (&'a str, &'a [(&'a str, &'a str)], f64);
 
-    /// What Prometheus reads of series of one client.
+    /// Renders one client's series and returns the sample lines.
     fn read(series: &[One<'_>]) -> Vec<String> {
         let owned = |labels: &[(&str, &str)]| {
             labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()

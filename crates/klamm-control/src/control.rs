@@ -18,7 +18,8 @@ use crate::answer::{Api, answer};
 use crate::routes::{Proxied, routes};
 use crate::served::{Behind, Served};
 
-/// The API of a served cluster, at an address. Dropping it closes the address; the cluster goes on.
+/// The HTTP server for a cluster's control API. Dropping it closes the listener, and the cluster
+/// keeps running.
 pub struct Control {
     address: SocketAddr,
     api: Arc<Api>,
@@ -27,11 +28,11 @@ pub struct Control {
 }
 
 impl Control {
-    /// Serves the API of a cluster that was started with `settings`, at a listener.
+    /// Serves the API on `listener` for a cluster that was started with `settings`.
     ///
     /// # Errors
-    /// When the operating system gives no thread, or none of what a thread needs to wait for
-    /// sockets.
+    ///
+    /// Returns an error if the server's thread or async runtime cannot be created.
     pub fn open(
         listener: TcpListener,
         server: impl Into<Arc<Server>>,
@@ -40,10 +41,11 @@ impl Control {
         Self::of(listener, Behind::Served(Box::new(Served::new(server.into(), settings))))
     }
 
-    /// Serves the API of a cluster behind a proxy, at a listener.
+    /// Serves the API on `listener` for an external cluster behind a proxy.
     ///
     /// # Errors
-    /// As [`Control::open`], and when the cluster does not answer.
+    ///
+    /// See [`Control::open`]. Also returns an error if the cluster does not respond.
     pub fn open_before(listener: TcpListener, proxy: Arc<Proxy>) -> io::Result<Self> {
         let proxied = Proxied::new(proxy).map_err(io::Error::other)?;
         Self::of(listener, Behind::Proxied(Box::new(proxied)))
@@ -60,25 +62,25 @@ impl Control {
             runtime.block_on(async {
                 let listener = match tokio::net::TcpListener::from_std(listener) {
                     Ok(listener) => listener,
-                    Err(error) => return tracing::error!(%error, "the control API cannot listen"),
+                    Err(error) => return tracing::error!(%error, "the control API failed to listen"),
                 };
                 tokio::select! {
                     () = accept(&listener, &asked) => {}
                     _ = stopped.wait_for(|stopped| *stopped) => {}
                 }
             });
-            // What is still carried out for a caller is given up, and does not hold up the end.
+            // Abandon running handlers, so that they do not delay the shutdown.
             runtime.shutdown_background();
         })?;
         Ok(Self { address, api, stop, thread: Some(thread) })
     }
 
-    /// Where it is.
+    /// Returns the address that the server listens on.
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Closes the address, and ends the cluster.
+    /// Closes the listener and stops the cluster.
     pub fn stop(mut self) {
         self.close();
         self.api.behind.stop();
@@ -87,7 +89,7 @@ impl Control {
     fn close(&mut self) {
         self.stop.send_replace(true);
         if let Some(thread) = self.thread.take() {
-            // An error says that it panicked, which was told then.
+            // An error means that the thread panicked, which has already been reported.
             let _ = thread.join();
         }
     }
@@ -104,27 +106,27 @@ async fn accept(listener: &tokio::net::TcpListener, api: &Arc<Api>) {
         let stream = match listener.accept().await {
             Ok((stream, _)) => stream,
             Err(error) => {
-                tracing::warn!(%error, "the control API takes no connection");
+                tracing::warn!(%error, "the control API failed to accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             }
         };
         let _ = stream.set_nodelay(true);
         let api = api.clone();
-        // The same socket once more, to look whether the caller is there. It is closed with the
-        // connection.
+        // Duplicate the socket, so that handlers can check whether the client is still connected.
+        // The duplicate is closed with the connection.
         let socket = stream.as_fd().try_clone_to_owned().map(|socket| Arc::new(socket.into()));
         let service = service_fn(move |request| {
             let (api, socket) = (api.clone(), socket.as_ref().map(Arc::downgrade).unwrap_or_default());
             async move { Ok::<_, Infallible>(answer(api, socket, request).await) }
         });
         tokio::spawn(async move {
-            // Clients keep their connection for the next request, however long a test thinks about
-            // it.
+            // Disable the header timeout, because clients keep their connection open between
+            // requests for as long as a test takes.
             let connection = hyper::server::conn::http1::Builder::new()
                 .header_read_timeout(None)
                 .serve_connection(TokioIo::new(stream), service);
-            // A caller that hangs up is nothing to tell of.
+            // A client disconnect is not worth logging.
             let _ = connection.await;
         });
     }

@@ -1,4 +1,4 @@
-//! Metrics as Prometheus reads them: its text format, with the names that the JMX exporter gives
+//! Renders metrics in the Prometheus text format, with the names that the JMX exporter gives to
 //! Kafka's metrics.
 
 use std::collections::BTreeMap;
@@ -10,10 +10,10 @@ use prometheus::{Encoder as _, TextEncoder};
 
 use crate::client_families::ClientFamilies;
 
-/// The format's name in a header.
+/// The `Content-Type` of the Prometheus text format.
 pub(crate) const KIND: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Families of series, in order of their names.
+/// Metric families, sorted by name.
 #[derive(Default)]
 pub(crate) struct Exposition {
     families: BTreeMap<String, (MetricType, &'static str, Vec<Metric>)>,
@@ -21,7 +21,7 @@ pub(crate) struct Exposition {
 }
 
 impl Exposition {
-    /// Adds what a node tells. With `node`, each series has a label that says whose it is.
+    /// Adds a node's metrics. If `node` is given, each series gets a `node_id` label.
     pub(crate) fn add(&mut self, series: &[Series], node: Option<NodeId>) {
         let of_node = node.map(|node| ("node_id", node.to_string()));
         for Series { metric, tags, value } in series {
@@ -33,13 +33,13 @@ impl Exposition {
                     let kind = if metric.counts() { MetricType::COUNTER } else { MetricType::GAUGE };
                     self.push(name, kind, metric.doc, &labels, *number);
                 }
-                // The word is a label, as the exporter's rules have it.
+                // A string value becomes a label, as in the exporter's rules.
                 MetricValue::Word(word) => {
                     let labels: Vec<_> = labels.into_iter().chain([("current_state", *word)]).collect();
                     self.push(name, MetricType::GAUGE, metric.doc, &labels, 1.0);
                 }
                 MetricValue::Times { count, quantiles, .. } => {
-                    let counted = "How many of them there were.";
+                    let counted = "The number of samples.";
                     self.push(format!("{name}_count"), MetricType::COUNTER, counted, &labels, *count as f64);
                     for (quantile, time) in quantiles {
                         let labels: Vec<_> =
@@ -52,7 +52,7 @@ impl Exposition {
         }
     }
 
-    /// Adds what a broker's clients pushed, as [`Exposition::add`] does.
+    /// Like [`Exposition::add`], for the metrics that a broker's clients pushed.
     pub(crate) fn add_clients(&mut self, series: Vec<ClientSeries>, node: Option<NodeId>) {
         self.clients.add(series, node);
     }
@@ -84,10 +84,10 @@ impl Exposition {
         self.families.entry(name).or_insert_with(|| (kind, doc, Vec::new())).2.push(metric);
     }
 
-    /// The text.
+    /// Renders all metrics in the text format.
     pub(crate) fn text(mut self) -> Result<String, String> {
         for (name, counts, values) in std::mem::take(&mut self.clients).families() {
-            // No client speaks for a broker.
+            // A client metric must not override a broker metric with the same name.
             if self.families.contains_key(&name) {
                 continue;
             }

@@ -1,31 +1,33 @@
-//! The words of the scenario language as schemas, from that language's own table: a new word is
-//! described by itself.
+//! Generates JSON schemas from the scenario language's grammar table, so that new keywords are
+//! documented automatically.
 
 use klamm_scenario::syntax::grammar::{Count, Kind, Place, Word, words};
 use klamm_wire::ErrorCode;
 use serde_json::{Map, Value, json};
 
-/// The name of the schema of any step.
+/// The name of the schema that accepts any step.
 pub(crate) const STEP: &str = "Step";
-/// A time with its unit, as a pattern.
+/// The regular expression for a duration with its unit.
 pub(crate) const TIME: &str = r"^[0-9]+(\.[0-9]{1,9})?(ns|us|ms|s|m|h|d)$";
-/// Where a word of a step can stand: what the schema of any line there is called, and what it is.
+/// The scopes in which a keyword can appear, each with the name and description of the schema that
+/// accepts any line in it.
 const PLACES: [(Place, &str, &str); 4] = [
     (Place::Step, STEP, "A step of the scenario language."),
-    (Place::Expect, "Expectation", "Something that must hold."),
-    (Place::Topic, "PartitionLine", "A partition of a topic that is created."),
-    (Place::PowerLoss, "KeepsLine", "What stays of a log when power is lost."),
+    (Place::Expect, "Expectation", "A condition that is checked in an `expect` step."),
+    (Place::Topic, "PartitionLine", "The replica placement of one partition of a new topic."),
+    (Place::PowerLoss, "KeepsLine", "The part of a partition's log that survives a power loss."),
 ];
-/// The end of Kafka's names of errors where a step did not get an answer, or not yet.
+/// Results that a step can expect in addition to Kafka's error names, such as when it has received
+/// no response.
 const OTHER_RESULTS: [&str; 3] = ["PENDING", "DISCONNECTED", "DIVERGING_EPOCH"];
 
-/// A schema by its name.
+/// Returns a `$ref` to the named schema.
 pub(crate) fn refer(name: &str) -> Value {
     json!({ "$ref": format!("#/components/schemas/{name}") })
 }
 
-/// The schema of every word that can be said to a cluster that is there, of any line in each place,
-/// and of each kind of value.
+/// Returns the schemas of all keywords that work on a running cluster, of each scope and of each
+/// value type.
 pub(crate) fn schemas() -> Map<String, Value> {
     let mut schemas = Map::new();
     for (place, ending, description) in PLACES {
@@ -47,7 +49,7 @@ pub(crate) fn schemas() -> Map<String, Value> {
     schemas
 }
 
-/// `expect-always` as `ExpectAlways`.
+/// Converts `expect-always` to `ExpectAlways`.
 fn pascal(name: &str) -> String {
     let capital = |part: &str| part[..1].to_ascii_uppercase() + &part[1..];
     name.split('-').map(capital).collect()
@@ -57,16 +59,17 @@ fn kind_name(kind: Kind) -> String {
     format!("{kind:?}Value")
 }
 
-/// A line that begins with a word.
+/// Returns the schema of a line that starts with this keyword.
 fn line(word: &Word) -> Value {
     let open = |count| matches!(count, Count::Some | Count::Any);
     let fixed = word.args.iter().take_while(|arg| !open(arg.count));
     let fixed: Vec<_> =
         fixed.map(|arg| json!({ "title": arg.name, "allOf": [refer(&kind_name(arg.kind))] })).collect();
-    // The number of what follows is open.
+    // The remaining arguments are variadic.
     let rest: Vec<_> = word.args[fixed.len()..].iter().map(|arg| refer(&kind_name(arg.kind))).collect();
     let least = word.args.iter().filter(|arg| matches!(arg.count, Count::One | Count::Some)).count();
-    let mut args = json!({ "type": "array", "minItems": least, "description": "Its arguments, in order." });
+    let mut args =
+        json!({ "type": "array", "minItems": least, "description": "The positional arguments, in order." });
     if !fixed.is_empty() {
         args["prefixItems"] = fixed.into();
     }
@@ -77,31 +80,30 @@ fn line(word: &Word) -> Value {
     };
     let mut props = json!({
         "type": "object",
-        "description": "Its properties.",
+        "description": "The named properties.",
         "properties": word.props.iter().map(prop).collect::<Map<_, _>>(),
         "additionalProperties": false,
     });
     if word.configs {
-        // Configuration by Kafka's names, such as `retention.ms`.
+        // Kafka config names, such as `retention.ms`.
         props["patternProperties"] = json!({ r"\.": refer(&kind_name(Kind::Any)) });
     }
     let mut fields = json!({ "word": { "const": word.name }, "args": args, "props": props });
     let block = word.block.and_then(|place| PLACES.iter().find(|(known, ..)| *known == place));
     if let Some((_, any, _)) = block {
-        fields["block"] =
-            json!({ "type": "array", "items": refer(any), "description": "The lines in its block." });
+        fields["block"] = json!({ "type": "array", "items": refer(any), "description": "The nested lines." });
     }
     json!({
         "type": "object",
         "title": word.name,
-        "description": format!("{}\n\nAs text:\n\n    {}", word.doc, word.example.replace('\n', "\n    ")),
+        "description": format!("{}\n\nExample:\n\n    {}", word.doc, word.example.replace('\n', "\n    ")),
         "properties": fields,
         "required": if least > 0 { vec!["word", "args"] } else { vec!["word"] },
         "additionalProperties": false,
     })
 }
 
-/// A value of a kind.
+/// Returns the schema of a value type.
 fn value(kind: Kind) -> Value {
     let node = json!({ "type": "integer", "minimum": 0, "maximum": i32::MAX });
     let or = |words: &[&str]| json!({ "anyOf": [node, { "enum": words }] });
@@ -133,10 +135,10 @@ fn value(kind: Kind) -> Value {
         Kind::Any => json!({ "type": ["string", "number", "boolean"] }),
     };
     let description = match kind {
-        // As values of JSON are written.
+        // These types are written differently in JSON than in scenario syntax.
         Kind::Flag => "true or false",
-        Kind::Version => "a Kafka release, such as 3.6",
-        Kind::Any => "text, a number, true or false",
+        Kind::Version => "a Kafka version, such as 3.6",
+        Kind::Any => "a string, a number, true or false",
         _ => kind.describe(),
     };
     schema["description"] = description.into();

@@ -1,8 +1,8 @@
-//! Who may ask: no page that a browser loaded from elsewhere.
+//! Rejects cross-origin and DNS rebinding requests from browsers.
 //!
-//! A page can send requests to any address that the browser reaches, this machine's own among them.
-//! It cannot choose the headers `Host` and `Origin`: the first has the name that the page was found
-//! by, the second says where the page is from.
+//! A web page can send requests to any address that the browser can reach, including the local
+//! machine. It cannot set the `Host` and `Origin` headers: `Host` has the name that the request was
+//! sent to, and `Origin` identifies the page's site.
 
 use std::net::IpAddr;
 
@@ -11,26 +11,27 @@ use hyper::header::{HOST, ORIGIN};
 
 use crate::refusal::Refusal;
 
-/// Refuses what a browser sends for a page from elsewhere.
+/// Returns an error if the `Host` header is not a local name, or if the `Origin` header is from
+/// another site.
 pub(crate) fn check(headers: &HeaderMap) -> Result<(), Refusal> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     let refuse = |message: String| Err(Refusal::new(hyper::StatusCode::FORBIDDEN, "FORBIDDEN", message));
     let host = text(HOST).unwrap_or_default();
     if !is_own_name(host) {
         return refuse(format!(
-            "the request is for {host:?}: ask by an IP address, by localhost or by a name without dots"
+            "host {host:?} is not allowed; use an IP address, localhost or a host name without dots"
         ));
     }
     match text(ORIGIN) {
         Some(origin) if origin.split_once("://").map(|(_, from)| from) != Some(host) => {
-            refuse(format!("a page from {origin:?} may not drive this cluster"))
+            refuse(format!("cross-origin requests from {origin:?} are not allowed"))
         }
         _ => Ok(()),
     }
 }
 
-/// Whether a name can only be this machine's, or one that its owner gave it: nobody can have a
-/// public name without dots lead here.
+/// Returns `true` if the host is an IP address, a `localhost` name or a name without dots. A third
+/// party cannot make such a name resolve to this machine through public DNS.
 fn is_own_name(host: &str) -> bool {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default(),

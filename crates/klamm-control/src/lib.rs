@@ -1,9 +1,9 @@
-//! The control API: whoever speaks HTTP does to a served cluster, and sees of it, what a Rust test
-//! can.
+//! The HTTP control API, which lets a test in any language control and inspect a running cluster as
+//! a Rust test can.
 //!
-//! Every request is a row of one table (`routes`): its path, what it takes, what it answers and
-//! what it does. The server finds the row, and the OpenAPI description is written from the rows.
-//! Steps are the words of the scenario language, from that language's own table.
+//! Each endpoint is an entry in one route table (`routes`), with its path, input, output and
+//! handler. Both request dispatch and the OpenAPI description use that table. The schemas of steps
+//! are generated from the scenario language's grammar table.
 
 mod answer;
 mod ask;

@@ -1,4 +1,4 @@
-//! The description of the API, written from its table and from that of the scenario language.
+//! Generates the OpenAPI description from the route table and the scenario grammar.
 
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
@@ -9,21 +9,22 @@ use crate::refusal::Refusal;
 use crate::route::{Answer, Route};
 use crate::routes::routes;
 
-/// What stands in paths: its type, and what it is.
+/// The name, type and description of each path parameter.
 const NAMES: [(&str, &str, &str); 6] = [
-    ("node", "integer", "A node's id, as `GET /v1/nodes` has it."),
-    ("topic", "string", "A topic's name."),
-    ("partition", "integer", "A partition's number, from 0."),
-    ("group", "string", "A group's id."),
+    ("node", "integer", "The node id, as listed by `GET /v1/nodes`."),
+    ("topic", "string", "The topic name."),
+    ("partition", "integer", "The partition index, starting at 0."),
+    ("group", "string", "The group id."),
     (
         "metric",
         "string",
-        "A metric's name, as Kafka's MBeans have it, and tags if any: `MessagesInPerSec,topic=orders`.",
+        "The metric name as in Kafka's MBeans, optionally with tags, such as \
+         `MessagesInPerSec,topic=orders`.",
     ),
-    ("fault", "integer", "A fault's id, as it was answered when the fault was injected."),
+    ("fault", "integer", "The fault id that was returned when the fault was injected."),
 ];
 
-/// The description, as OpenAPI 3.1 has it.
+/// Returns the API's OpenAPI 3.1 description.
 pub fn openapi() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| {
         settings.definitions_path = "/components/schemas".into();
@@ -43,7 +44,7 @@ pub fn openapi() -> Value {
         "info": {
             "title": "klamm",
             "version": env!("CARGO_PKG_VERSION"),
-            "description": "Does things to a Kafka cluster for tests, and looks at it.",
+            "description": "Controls and inspects a Kafka-compatible cluster for tests.",
         },
         "paths": paths,
         "components": { "schemas": schemas },
@@ -79,8 +80,8 @@ fn operation(route: &Route, refusal: &Value, generator: &mut SchemaGenerator) ->
         "summary": route.doc,
         "parameters": parameters,
         "responses": {
-            "200": { "description": "It is done.", "content": content },
-            "default": { "description": "Why not.", "content": schema("application/json", refusal.clone()) },
+            "200": { "description": "Success.", "content": content },
+            "default": { "description": "Error.", "content": schema("application/json", refusal.clone()) },
         },
     });
     if let Some(body) = route.body {
@@ -93,14 +94,14 @@ fn operation(route: &Route, refusal: &Value, generator: &mut SchemaGenerator) ->
     operation
 }
 
-/// The fields of a query, each as a parameter.
+/// Converts each field of a query schema to a parameter.
 fn query_parameters(schema: Value, generator: &SchemaGenerator) -> Vec<Value> {
     let name = schema["$ref"].as_str().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
     let fields = generator.definitions().get(name).and_then(|schema| schema.get("properties")?.as_object());
     let parameter = |(name, schema): (&String, &Value)| {
         let mut schema = schema.clone();
         let doc = schema.as_object_mut().and_then(|schema| schema.remove("description"));
-        // What is not given is absent: a query has no null.
+        // A query string has no null: an unset parameter is omitted.
         if let Some(types) = schema.get_mut("type").and_then(Value::as_array_mut) {
             types.retain(|kind| kind != "null");
         }

@@ -1,4 +1,4 @@
-//! The page in which a person sees the cluster, at the address of the API.
+//! Serves the web UI at the root of the API's address.
 
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
@@ -10,13 +10,16 @@ use klamm_page::Start;
 
 use crate::body::Answer;
 
-/// What the page says by itself, wherever it is opened: it asks nobody.
+/// The directive in the web UI's built-in Content Security Policy that forbids all network
+/// requests.
 const ASKS_NOBODY: &str = "connect-src 'none'";
-/// What it may do here: ask this address. No other page may show it and have people click in it.
+/// The Content Security Policy when the web UI is served here. It may connect to this origin only,
+/// and may not be framed, which prevents clickjacking.
 const POLICY: &str = "default-src 'none'; connect-src 'self'; script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; \
                       worker-src blob:; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// The studio, which follows this cluster; a few words instead where this klamm has no page inside.
+/// Returns the studio, which shows this cluster live, or a short notice if this build does not
+/// include the web UI.
 pub(crate) fn page() -> Answer {
     let page = match klamm_page::page(&Start::Served) {
         Ok(page) => page.replacen(ASKS_NOBODY, "connect-src 'self'", 1),
@@ -27,7 +30,7 @@ pub(crate) fn page() -> Answer {
         (CONTENT_TYPE, "text/html; charset=utf-8"),
         (CONTENT_SECURITY_POLICY, POLICY),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        // The next klamm at this address may have another.
+        // The next klamm process at this address may serve a different version.
         (CACHE_CONTROL, "no-store"),
     ];
     response.headers_mut().extend(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
@@ -37,8 +40,9 @@ pub(crate) fn page() -> Answer {
 fn plain(why: &str) -> String {
     let why = why.replace('&', "&amp;").replace('<', "&lt;");
     format!(
-        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<meta name=\"color-scheme\" content=\"light dark\">\n\
-         <title>klamm</title>\n<h1>klamm</h1>\n<p>The cluster runs, and this is its control API: \
-         <a href=\"/v1/openapi.json\">what can be asked</a>.</p>\n<p>There is no page to see it in: {why}.</p>\n"
+        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<meta name=\"color-scheme\" \
+         content=\"light dark\">\n<title>klamm</title>\n<h1>klamm</h1>\n<p>The cluster is running, and \
+         this is its control API. See the <a href=\"/v1/openapi.json\">OpenAPI \
+         description</a>.</p>\n<p>The web UI is not available: {why}.</p>\n"
     )
 }

@@ -1,12 +1,12 @@
-//! Paths: which request of the table one is for, and the names in it.
+//! Matches request paths to routes and extracts path parameters.
 
 use hyper::StatusCode;
 
 use crate::refusal::Refusal;
 use crate::route::Route;
 
-/// The request that a path and a method are for, and the names in the path. Where only the method
-/// is wrong, the error has those that the path takes.
+/// Returns the index of the route for a method and path, and the path parameters. If only the
+/// method does not match, the error includes the allowed methods.
 pub(crate) fn find(
     routes: &[Route],
     method: &str,
@@ -21,15 +21,16 @@ pub(crate) fn find(
         allowed.push(route.method);
     }
     if allowed.is_empty() {
-        let message = format!("there is no {path}; GET /v1/openapi.json describes what there is");
+        let message = format!("unknown path {path}; GET /v1/openapi.json lists all endpoints");
         return Err((Refusal::unknown("NOT_FOUND", message), None));
     }
     let allowed = allowed.join(", ");
-    let message = format!("{path} takes {allowed}, not {method}");
+    let message = format!("method {method} is not allowed for {path}; use {allowed}");
     Err((Refusal::new(StatusCode::METHOD_NOT_ALLOWED, "METHOD_NOT_ALLOWED", message), Some(allowed)))
 }
 
-/// What stands in the places of a route's `{…}`; `None` when the path is another.
+/// Returns the values of a route's `{…}` parameters, or `None` if the path does not match the
+/// route.
 fn names(route: &str, path: &str) -> Option<Vec<String>> {
     let (mut route, mut path) = (route.split('/'), path.split('/'));
     let mut names = Vec::new();
@@ -43,7 +44,7 @@ fn names(route: &str, path: &str) -> Option<Vec<String>> {
     }
 }
 
-/// A part of a path with its `%41` as the bytes that they stand for.
+/// Percent-decodes a path segment.
 fn unescaped(text: &str) -> Option<String> {
     let mut bytes = Vec::new();
     let mut rest = text.as_bytes();

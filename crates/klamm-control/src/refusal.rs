@@ -1,39 +1,40 @@
-//! Why a request is not served, for a program and for a person.
+//! The API's error response, with a machine-readable name and a human-readable message.
 
 use hyper::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
-/// Why a request was not served.
+/// The body of an error response.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[schemars(rename = "Error")]
 pub(crate) struct Refusal {
     #[serde(skip)]
     pub(crate) status: u16,
-    /// What is wrong, as a name: Kafka's where Kafka has one.
+    /// The error name. Kafka's error name is used if there is one.
     pub(crate) error: String,
-    /// What was asked, what is wrong and what would be right.
+    /// A human-readable description of the error, usually with a way to fix it.
     pub(crate) message: String,
-    /// Each mistake in steps.
+    /// The individual errors, if the request contained invalid steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Vec<Mistake>>")]
     pub(crate) mistakes: Option<Value>,
 }
 
-/// A mistake in steps: what the scenario language's own report says of it.
+/// A syntax or validation error in a step, as reported by the scenario language.
 #[derive(JsonSchema)]
-#[expect(dead_code, reason = "only the schema is wanted")]
+#[expect(dead_code, reason = "only the schema is used")]
+#[schemars(rename = "Mistake")]
 struct Mistake {
-    /// What the text is called.
+    /// The name of the input that contains the step.
     file: String,
-    /// Where it is, counted from 1.
+    /// The line number, starting at 1.
     line: usize,
     column: usize,
     message: String,
-    /// What is at this place.
+    /// A short label for the error's location.
     label: String,
-    /// What would be right.
+    /// A suggested fix.
     help: Option<String>,
 }
 
@@ -42,17 +43,18 @@ impl Refusal {
         Self { status: status.as_u16(), error: error.to_owned(), message: message.into(), mistakes: None }
     }
 
-    /// The request says something that cannot be.
+    /// Creates a 400 error for a malformed or invalid request.
     pub(crate) fn invalid(message: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, "INVALID_REQUEST", message)
     }
 
-    /// There is nothing by that name.
+    /// Creates a 404 error for a resource that does not exist.
     pub(crate) fn unknown(error: &str, message: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, error, message)
     }
 
-    /// It is well said, and the cluster as it is cannot do it.
+    /// Creates a 409 error for a valid request that the cluster cannot carry out in its current
+    /// state.
     pub(crate) fn impossible(error: &str, message: impl Into<String>) -> Self {
         Self::new(StatusCode::CONFLICT, error, message)
     }

@@ -1,4 +1,4 @@
-//! A row of the API's table: how it is asked, what it takes and answers, and what it does.
+//! An entry of the route table: its method and path, its input and output schemas, and its handler.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -15,66 +15,67 @@ use crate::ask::Ask;
 use crate::refusal::Refusal;
 use crate::served::Served;
 
-/// What a request is answered with.
+/// The result of a handler.
 pub(crate) enum Reply {
     Json(Value),
-    /// Lines: those that there are, and those that come as things happen.
+    /// Newline-delimited JSON: the initial lines, followed by live lines as events occur.
     Lines {
         kept: String,
         coming: Option<Coming>,
     },
-    /// Text of a kind.
+    /// Text with its content type.
     Text(&'static str, String),
-    /// The beginning of a file, of so many bytes.
+    /// The first bytes of a file, up to the given length.
     File(Arc<File>, u64),
-    /// What would be in a file.
+    /// The contents of a file, in memory.
     Bytes(Vec<u8>),
 }
 
-/// The line that tells of an event, or of what has happened by now, if one does.
+/// Returns the next line to stream, if any. It is called with each event, and with `None` on each
+/// tick.
 type Tell = Box<dyn FnMut(Option<Arc<TraceEvent>>) -> Option<String> + Send>;
 
-/// Events that come, and the lines that tell of them.
+/// A stream of events and the function that renders them as lines.
 pub(crate) struct Coming {
     pub(crate) events: TraceStream,
     pub(crate) line: Tell,
-    /// How often there may be a line without an event.
+    /// The interval of ticks, at which a line can be sent without an event.
     pub(crate) every: Option<Duration>,
 }
 
 type Run = Box<dyn Fn(&Served, &Ask) -> Result<Reply, Refusal> + Send + Sync>;
 type Shape = fn(&mut SchemaGenerator) -> Schema;
 
-/// One request of the API.
+/// An endpoint of the API.
 pub(crate) struct Route {
     pub(crate) method: &'static str,
-    /// The path, with `{name}` for what the caller puts in.
+    /// The path, with `{name}` for each parameter.
     pub(crate) path: &'static str,
-    /// What it is called in the description.
+    /// The OpenAPI `operationId`.
     pub(crate) name: &'static str,
     pub(crate) doc: &'static str,
     pub(crate) query: Option<Shape>,
     pub(crate) body: Option<Shape>,
-    /// The field that a body of plain text stands for.
+    /// The field that a plain-text body is assigned to.
     pub(crate) plain: Option<&'static str>,
     pub(crate) answer: Answer,
     pub(crate) run: Run,
 }
 
-/// The kind of an answer.
+/// The format of a successful response.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Answer {
     Json(Shape),
-    /// One JSON value a line.
+    /// Newline-delimited JSON.
     Lines(Shape),
-    /// What Prometheus reads.
+    /// The Prometheus text format.
     Text,
-    /// HTML for a browser.
+    /// An HTML document.
     Page,
     File,
 }
 
-/// A request that takes nothing but its path.
+/// Creates a route that takes only path parameters and returns JSON.
 pub(crate) fn get<A: Serialize + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
@@ -82,7 +83,7 @@ pub(crate) fn get<A: Serialize + JsonSchema>(
     run: impl Fn(&Served, &Ask) -> Result<A, Refusal> + Send + Sync + 'static,
 ) -> Route {
     let run = move |served: &Served, ask: &Ask| {
-        // A mistyped field must not go unnoticed where none is taken.
+        // Reject all query and body fields, so that a typo does not go unnoticed.
         ask.query::<Nothing>()?;
         ask.body::<Nothing>(None)?;
         json(run(served, ask)?)
@@ -100,7 +101,7 @@ pub(crate) fn get<A: Serialize + JsonSchema>(
     }
 }
 
-/// A request with a body.
+/// Creates a route that takes a body and returns JSON.
 pub(crate) fn post<B: DeserializeOwned + JsonSchema, A: Serialize + JsonSchema>(
     at: (&'static str, &'static str),
     name: &'static str,
@@ -112,7 +113,7 @@ pub(crate) fn post<B: DeserializeOwned + JsonSchema, A: Serialize + JsonSchema>(
     body(at, name, doc, plain, answer, move |served, ask, body| json(run(served, ask, body)?))
 }
 
-/// A request with a body, whose answer is what `run` makes of it.
+/// Creates a route that takes a body and whose handler builds the reply.
 pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
@@ -138,7 +139,7 @@ pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
     }
 }
 
-/// A request with a query, whose answer is what `run` makes of it.
+/// Creates a route that takes query parameters and whose handler builds the reply.
 pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
@@ -163,12 +164,12 @@ pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
     }
 }
 
-/// What takes no fields.
+/// A query or body with no fields.
 #[derive(Debug, serde::Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Nothing {}
 
-/// A value as an answer.
+/// Serializes a value as a JSON reply.
 pub(crate) fn json(value: impl Serialize) -> Result<Reply, Refusal> {
     serde_json::to_value(value).map(Reply::Json).map_err(|error| Refusal::invalid(error.to_string()))
 }

@@ -1,4 +1,4 @@
-//! The cluster behind the API, which can be made anew, and the steps that are taken in it.
+//! The cluster behind the API, with its reset, recording and step session.
 
 use std::fs::File;
 use std::path::Path;
@@ -18,19 +18,19 @@ use crate::route::{Reply, Route};
 use crate::routes::Proxied;
 use crate::stage::Stage;
 
-/// How long the end of klamm waits for a cluster that is just made anew.
+/// How long shutdown waits for a reset that is in progress.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The cluster that the API is of.
+/// The cluster that the API controls.
 pub(crate) enum Behind {
-    /// One of klamm's own.
+    /// A klamm cluster in this process.
     Served(Box<Served>),
-    /// Somebody else's, behind a proxy.
+    /// An external cluster behind a proxy.
     Proxied(Box<Proxied>),
 }
 
 impl Behind {
-    /// Does what a request asks for.
+    /// Runs a route's handler.
     pub(crate) fn run(&self, route: &Route, ask: &Ask) -> Result<Reply, Refusal> {
         match self {
             Self::Served(served) => (route.run)(served, ask),
@@ -38,12 +38,12 @@ impl Behind {
         }
     }
 
-    /// Whether it is one of klamm's own.
+    /// Returns `true` for a klamm cluster in this process.
     pub(crate) const fn is_served(&self) -> bool {
         matches!(self, Self::Served(_))
     }
 
-    /// Ends the cluster, where it is klamm's to end.
+    /// Stops the cluster, unless it is external.
     pub(crate) fn stop(&self) {
         if let Self::Served(served) = self {
             served.stop();
@@ -51,21 +51,21 @@ impl Behind {
     }
 }
 
-/// A served cluster.
+/// A klamm cluster in this process, which the API can reset.
 pub(crate) struct Served {
-    /// How it was started, and is again.
+    /// The startup settings, which a reset uses again.
     settings: ServerSettings,
     stage: RwLock<Arc<Stage>>,
-    /// Held while another cluster takes its place.
+    /// Held while the cluster is being replaced.
     renewal: Mutex<()>,
     recording: Mutex<Option<Recording>>,
 }
 
-/// What is recorded of a cluster's life. Its file has no name, so that nothing of it is left
-/// behind, however klamm ends.
+/// A recording of the cluster's run. Its file is unlinked, so that nothing is left behind even if
+/// klamm is killed.
 struct Recording {
     file: Arc<File>,
-    /// Whether all of it is in the file.
+    /// Whether the recording has ended and is completely written.
     ended: bool,
 }
 
@@ -79,12 +79,12 @@ impl Served {
         }
     }
 
-    /// The cluster as it is, or was when it died.
+    /// Returns the current server, even if it is no longer running.
     pub(crate) fn server(&self) -> Arc<Server> {
         self.stage.read().server.clone()
     }
 
-    /// The cluster, while it lives.
+    /// Returns the current server, or an error if it is no longer running.
     pub(crate) fn alive(&self) -> Result<Arc<Server>, Refusal> {
         self.living().map(|stage| stage.server.clone())
     }
@@ -94,13 +94,13 @@ impl Served {
         if stage.server.death().is_none() {
             return Ok(stage);
         }
-        // It may be about to be another.
+        // A reset may be in progress. Wait for it and check again.
         drop(self.renewal.lock());
         let stage = self.stage.read().clone();
         stage.server.death().map_or(Ok(stage), |why| Err(dead(&why)))
     }
 
-    /// Has steps taken, one request's after another's.
+    /// Runs steps in the shared session, one request at a time.
     pub(crate) fn steps<T>(
         &self,
         ask: &Ask,
@@ -111,21 +111,22 @@ impl Served {
         match (taken, stage.server.death()) {
             (Some(taken), None) => Ok(taken),
             (_, Some(why)) => Err(dead(&why)),
-            (None, None) => Err(Refusal::invalid("nobody waits for these steps any more")),
+            (None, None) => Err(Refusal::invalid("the steps were cancelled because the client disconnected")),
         }
     }
 
-    /// Makes the cluster anew, as it was started and at the same addresses: nothing is left of
-    /// topics, records and faults.
+    /// Replaces the cluster with a new one that has the same settings and addresses. All topics,
+    /// records and faults are discarded.
     pub(crate) fn renew(&self) -> Result<(), Refusal> {
         let _one = self.renewal.lock();
         self.replace(None)
     }
 
-    /// Makes the cluster anew, and records it from its first moment on.
+    /// Resets the cluster and records the new one from its start.
     pub(crate) fn record(&self) -> Result<(), Refusal> {
-        let failed =
-            |error| Refusal::impossible("RECORDING_FAILED", format!("nothing can be recorded: {error}"));
+        let failed = |error| {
+            Refusal::impossible("RECORDING_FAILED", format!("failed to create the recording: {error}"))
+        };
         let folder = tempfile::tempdir().map_err(failed)?;
         let path = folder.path().join("recording");
         let _one = self.renewal.lock();
@@ -135,14 +136,14 @@ impl Served {
         Ok(())
     }
 
-    /// The caller holds `renewal`.
+    /// Replaces the cluster. The caller must hold `reset_lock`.
     fn replace(&self, record: Option<&Path>) -> Result<(), Refusal> {
         if let Some(why) = once(&self.settings) {
             let message =
-                format!("this cluster cannot be made anew: {why}; start another klamm serve instead");
+                format!("this cluster cannot be reset: {why}; start a new klamm serve process instead");
             return Err(Refusal::impossible("IMPOSSIBLE", message));
         }
-        // It keeps the ports until the next one has them.
+        // The old instance keeps its ports reserved until the new one has bound them.
         let before = self.stage.read().clone();
         before.server.close();
         if let Some(recording) = &mut *self.recording.lock() {
@@ -150,15 +151,14 @@ impl Served {
         }
         let settings = ServerSettings { record: record.map(Path::to_owned), ..self.settings.clone() };
         let server = Server::start(settings).map_err(|error| {
-            let message =
-                format!("the cluster does not start again: {error}; POST /v1/reset tries once more");
+            let message = format!("the cluster failed to restart: {error}; retry with POST /v1/reset");
             Refusal::impossible("IMPOSSIBLE", message)
         })?;
         *self.stage.write() = Stage::new(Arc::new(server));
         Ok(())
     }
 
-    /// Ends the recording. The cluster goes on. Returns how long the recording is, in bytes.
+    /// Ends the recording and returns its size in bytes. The cluster keeps running.
     pub(crate) fn end_recording(&self) -> Result<u64, Refusal> {
         let mut recording = self.recording.lock();
         let recording = recording.as_mut().ok_or_else(unrecorded)?;
@@ -169,23 +169,23 @@ impl Served {
         recording.len()
     }
 
-    /// The recording, when it has ended, and its length.
+    /// Returns the file and length of the recording, or an error if it has not ended.
     pub(crate) fn recording(&self) -> Result<(Arc<File>, u64), Refusal> {
         let recording = self.recording.lock();
         let recording = recording.as_ref().ok_or_else(unrecorded)?;
         if !recording.ended {
-            let message = "the recording goes on; POST /v1/recording/end ends it";
+            let message = "the recording is still in progress; end it with POST /v1/recording/end";
             return Err(Refusal::impossible("RECORDING_GOES_ON", message));
         }
         Ok((recording.file.clone(), recording.len()?))
     }
 
-    /// Ends the cluster.
+    /// Stops the cluster.
     pub(crate) fn stop(&self) {
-        // One that is made anew at this moment has no files, and ends with the process.
+        // A cluster that is being reset has no data directory, so it can end with the process.
         let Some(_one) = self.renewal.try_lock_for(PATIENCE) else { return };
         let server = self.server();
-        // Logs on files are closed in order, which takes nodes that run and time that passes.
+        // Closing file-backed logs cleanly requires running nodes and a running clock.
         server.command(Command::HealAll);
         server.scale_clock(1.0);
         server.resume_clock();
@@ -201,20 +201,23 @@ impl Recording {
 }
 
 fn unrecorded() -> Refusal {
-    let message = "nothing is recorded; POST /v1/recording makes the cluster anew and records it";
+    let message = "there is no recording; POST /v1/recording resets the cluster and starts one";
     Refusal::unknown("RECORDING_NOT_FOUND", message)
 }
 
 fn dead(why: &str) -> Refusal {
-    let message = format!("the cluster is dead: {why}; POST /v1/reset makes another at the same addresses");
+    let message = format!(
+        "the cluster is no longer running: {why}; POST /v1/reset starts a new one at the same addresses"
+    );
     Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", message)
 }
 
-/// Why a cluster with these settings can be started only once.
+/// Returns the reason why a cluster with these settings cannot be reset, if there is one.
 fn once(settings: &ServerSettings) -> Option<String> {
     let (files, record) = (&settings.data_dir, &settings.record);
-    let files = files.as_ref().map(|path| format!("its logs are on files, in {}", path.display()));
-    let record = || Some(format!("it is recorded into {} as a whole", record.as_ref()?.display()));
-    let listen = || settings.listen.then(|| "its trace is written down as a whole".to_owned());
+    let files =
+        files.as_ref().map(|path| format!("its logs are stored in the data directory {}", path.display()));
+    let record = || Some(format!("its whole run is being recorded to {}", record.as_ref()?.display()));
+    let listen = || settings.listen.then(|| "its whole trace is being written out".to_owned());
     files.or_else(record).or_else(listen)
 }

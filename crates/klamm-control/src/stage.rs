@@ -1,4 +1,4 @@
-//! One cluster's life, and the steps that are taken in it.
+//! One instance of a cluster, from its start to the next reset, with its step session.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

@@ -1,4 +1,4 @@
-//! Steps that are taken in one session, one request after another.
+//! Runs steps in a shared session, one request at a time.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,15 +10,14 @@ use parking_lot::Mutex;
 
 use crate::ask::Ask;
 
-/// How long a request waits for the steps of others before it looks whether it is still wanted.
+/// How often a request that waits for the session checks whether it was cancelled.
 const TURN: Duration = Duration::from_millis(100);
-/// How often clients of steps get to do something between two requests.
+/// The interval at which the steps' clients are polled between requests.
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// Where steps are taken for somebody who may leave before they are done.
+/// A scenario backend whose steps can be cancelled.
 pub(crate) trait Place: Theatre + Send + 'static {
-    /// Whoever asks for the next steps. They are given up once `gone` says that nobody waits for
-    /// them any more.
+    /// Sets the cancellation flag for the next steps. They are abandoned once it is set.
     fn ask_for(&mut self, gone: Arc<AtomicBool>);
 }
 
@@ -26,9 +25,9 @@ pub(crate) struct Turns<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
     session: Mutex<Session<T>>,
-    /// Whether a thread has the clients go on between two requests.
+    /// Whether a background thread is polling the clients between requests.
     tended: AtomicBool,
-    /// Whether nothing can happen any more.
+    /// Returns `true` if the cluster is no longer running.
     is_dead: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
@@ -38,8 +37,9 @@ impl<T: Place> Turns<T> {
         Self(Arc::new(Inner { session, tended: AtomicBool::new(false), is_dead: Box::new(is_dead) }))
     }
 
-    /// Has steps taken when it is their turn; `None` when the caller or the cluster was gone
-    /// before. Of steps that are given up nothing stays: what they have begun is ended.
+    /// Waits for the session and runs steps in it. Returns `None` if the client disconnected or the
+    /// cluster stopped before that. If the steps are cancelled while they run, the session is
+    /// ended, which undoes what they started.
     pub(crate) fn take<R>(&self, ask: &Ask, take: impl FnOnce(&mut Session<T>) -> R) -> Option<R> {
         let mut session = loop {
             match self.0.session.try_lock_for(TURN) {
@@ -53,7 +53,7 @@ impl<T: Place> Turns<T> {
         if ask.is_given_up() {
             session.end();
         }
-        // The answer is on its way: what goes on now is nobody's.
+        // The request is complete, so background work must not use its cancellation flag.
         session.stage().ask_for(Arc::default());
         if session.go_on() && !self.0.tended.swap(true, Ordering::Relaxed) {
             self.tend();
@@ -61,14 +61,14 @@ impl<T: Place> Turns<T> {
         Some(taken)
     }
 
-    /// Has the clients of steps go on as long as they wait for something: an answer, a retry, the
-    /// next record of a load.
+    /// Starts a thread that polls the steps' clients as long as they are waiting for a response, a
+    /// retry or the next record of a load.
     fn tend(&self) {
         let turns = Arc::downgrade(&self.0);
         let tend = move || {
             while let Some(turns) = turns.upgrade() {
-                // A step that is carried out does the same. No other begins before it is known that
-                // nobody tends them.
+                // If the session is locked, the running step polls the clients. Clear the flag
+                // while holding the lock, so that the next step sees that no thread is polling.
                 if let Some(mut session) = turns.session.try_lock()
                     && ((turns.is_dead)() || !session.go_on())
                 {
@@ -80,7 +80,7 @@ impl<T: Place> Turns<T> {
             }
         };
         if let Err(error) = std::thread::Builder::new().name("klamm steps".to_owned()).spawn(tend) {
-            tracing::error!(%error, "clients of steps stand still between two requests");
+            tracing::error!(%error, "failed to start the thread that polls step clients between requests");
         }
     }
 }

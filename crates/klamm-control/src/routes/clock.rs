@@ -1,4 +1,4 @@
-//! The cluster's time.
+//! Endpoints for the cluster's clock.
 
 use std::time::Duration;
 
@@ -12,11 +12,12 @@ use crate::grammar;
 use crate::refusal::Refusal;
 use crate::route::{Route, get, post};
 
-/// In seconds.
+/// The length of a year, in seconds.
 const YEAR: u64 = 365 * 24 * 3600;
-/// A cluster counts nanoseconds in 64 bits, and deadlines lie ahead of now.
+/// The maximum cluster time. Time is counted in 64-bit nanoseconds, and deadlines must fit beyond
+/// the current time.
 const MOST: Duration = Duration::from_secs(500 * YEAR);
-/// Faster than that, no machine lives through a cluster's time.
+/// The maximum clock scale. No machine can simulate a cluster faster than this.
 const MOST_SCALE: f64 = 1e6;
 
 fn clock(server: &Server) -> Clock {
@@ -24,61 +25,61 @@ fn clock(server: &Server) -> Clock {
     server.look(|world| Clock::new(world, elapsed, paused, scale))
 }
 
-/// How far to move the clock.
+/// The duration to advance the clock by.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Advance {
-    /// A time with its unit, such as `10s` or `250ms`.
+    /// A duration with a unit, such as `10s` or `250ms`.
     #[schemars(regex(pattern = grammar::TIME))]
     by: String,
 }
 
-/// How fast time is to pass.
+/// The speed of the cluster's clock.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Scale {
-    /// How many times as fast as real time.
+    /// The speed as a multiple of real time.
     #[schemars(extend("exclusiveMinimum" = 0, "maximum" = MOST_SCALE))]
     scale: f64,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        get(("GET", "/v1/clock"), "clock", "The cluster's clock.", |served, _| Ok(clock(&served.server()))),
+        get(("GET", "/v1/clock"), "clock", "Returns the state of the cluster's clock.", |served, _| {
+            Ok(clock(&served.server()))
+        }),
         get(
             ("POST", "/v1/clock/pause"),
             "pauseClock",
-            "Stops the cluster's time. Requests are still served.",
+            "Pauses the cluster's clock. Requests are still served.",
             |served, _| {
                 served.alive()?.pause_clock();
                 Ok(clock(&served.server()))
             },
         ),
-        get(
-            ("POST", "/v1/clock/resume"),
-            "resumeClock",
-            "Lets the cluster's time pass again.",
-            |served, _| {
-                served.alive()?.resume_clock();
-                Ok(clock(&served.server()))
-            },
-        ),
+        get(("POST", "/v1/clock/resume"), "resumeClock", "Resumes the cluster's clock.", |served, _| {
+            served.alive()?.resume_clock();
+            Ok(clock(&served.server()))
+        }),
         post(
             ("POST", "/v1/clock/advance"),
             "advanceClock",
-            "Lets time pass at once. Everything that is due in it happens, each at its own time.",
+            "Advances the cluster's clock immediately. Every timer in that period fires at its \
+             scheduled time.",
             None,
             |served, ask, advance: Advance| {
                 let by = syntax::time(advance.by.trim()).ok_or_else(|| {
                     Refusal::invalid(format!(
-                        "a time has a unit, such as 10s or 250ms; this is {:?}",
+                        "invalid duration {:?}; expected a number with a unit, such as 10s or 250ms",
                         advance.by
                     ))
                 })?;
                 let server = served.alive()?;
                 if server.elapsed().saturating_add(by) > MOST {
                     let years = MOST.as_secs() / YEAR;
-                    return Err(Refusal::invalid(format!("a cluster's time ends after {years} years")));
+                    return Err(Refusal::invalid(format!(
+                        "the clock cannot be advanced beyond {years} years"
+                    )));
                 }
                 server.advance_clock_while(by, || !ask.is_given_up());
                 Ok(clock(&served.server()))
@@ -87,11 +88,12 @@ pub(super) fn routes() -> Vec<Route> {
         post(
             ("POST", "/v1/clock/scale"),
             "scaleClock",
-            "Lets the cluster's time pass faster or slower than real time.",
+            "Runs the cluster's clock faster or slower than real time.",
             None,
             |served, _, Scale { scale }: Scale| {
                 if !(scale > 0.0 && scale <= MOST_SCALE) {
-                    let message = format!("a scale is more than 0 and at most {MOST_SCALE}; this is {scale}");
+                    let message =
+                        format!("scale must be greater than 0 and at most {MOST_SCALE}, got {scale}");
                     return Err(Refusal::invalid(message));
                 }
                 served.alive()?.scale_clock(scale);

@@ -1,4 +1,4 @@
-//! The cluster as a whole.
+//! Endpoints for the cluster as a whole.
 
 use klamm_shapes::{Cluster, Snapshot};
 
@@ -14,13 +14,13 @@ fn cluster(served: &Served) -> Result<Cluster, Refusal> {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        get(("GET", "/v1/cluster"), "cluster", "The cluster, its address and its nodes.", |served, _| {
+        get(("GET", "/v1/cluster"), "cluster", "Returns the cluster's addresses and nodes.", |served, _| {
             cluster(served)
         }),
         get(
             ("GET", "/v1/snapshot"),
             "snapshot",
-            "Everything there is, with every partition and group.",
+            "Returns a snapshot of the whole cluster, including every partition and group.",
             |served, _| {
                 let server = served.server();
                 Ok(server.look(|world| Snapshot::new(world, &addresses(&server))))
@@ -29,8 +29,9 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("POST", "/v1/reset"),
             "reset",
-            "Makes the cluster anew, as it was started and at the same addresses. Nothing is left of topics, records, groups, faults and steps, \
-             and the clock runs. Clients have to connect again.",
+            "Resets the cluster to its startup configuration, at the same addresses. All topics, \
+             records, groups, faults and step state are discarded, and the clock runs again. Clients \
+             must reconnect.",
             |served, _| {
                 served.renew()?;
                 cluster(served)

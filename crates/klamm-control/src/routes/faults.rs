@@ -1,4 +1,4 @@
-//! Faults: made, looked at and healed.
+//! Endpoints to inject, inspect and heal faults.
 
 use klamm_server::Server;
 use klamm_world::{Command, FaultId, FaultStatus, World};
@@ -11,24 +11,24 @@ use crate::refusal::Refusal;
 use crate::route::{Route, get, post};
 use crate::served::Served;
 
-/// A step that makes something go wrong.
+/// A step that injects a fault.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewFault {
     pub(super) step: Script,
 }
 
-/// A fault that was injected.
+/// An injected fault.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Fault {
     id: u32,
-    /// What it does, in words.
+    /// A human-readable description of the fault.
     text: String,
-    /// Whether it may still fire.
+    /// Whether the fault can still fire.
     armed: bool,
-    /// How often it fired.
+    /// The number of times the fault has fired.
     fired: u64,
-    /// How many messages it holds right now.
+    /// The number of messages that the fault is currently holding.
     held: usize,
 }
 
@@ -49,9 +49,9 @@ fn faults(server: &Server) -> Vec<Fault> {
 }
 
 fn fault(served: &Served, ask: &Ask) -> Result<Fault, Refusal> {
-    let id = ask.number(0, "a fault's id")?;
+    let id = ask.number(0, "the fault id")?;
     let found = faults(&served.server()).into_iter().find(|fault| i64::from(fault.id) == i64::from(id));
-    found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("there is no fault {id}")))
+    found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -59,13 +59,14 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("GET", "/v1/faults"),
             "faults",
-            "Every fault that was injected, those that are over among them.",
+            "Lists all injected faults, including those that have ended.",
             |served, _| Ok(faults(&served.server())),
         ),
         post(
             ("POST", "/v1/faults"),
             "injectFault",
-            "Makes something go wrong, by a step such as `fault`, `cut` or `disk`. Answers with the faults that came of it.",
+            "Injects a fault, given as a step such as `fault`, `cut` or `disk`. Returns the resulting \
+             faults.",
             Some("step"),
             |served, ask, NewFault { step }: NewFault| {
                 let text = step.text();
@@ -82,22 +83,27 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("DELETE", "/v1/faults"),
             "healFaults",
-            "Heals every fault: whatever they hold goes on.",
+            "Heals all faults and releases everything that they hold.",
             |served, _| {
                 served.alive()?.command(Command::HealAll);
                 Ok(faults(&served.server()))
             },
         ),
-        get(("GET", "/v1/faults/{fault}"), "fault", "A fault: whether it fired, and what it holds.", fault),
+        get(
+            ("GET", "/v1/faults/{fault}"),
+            "fault",
+            "Returns a fault, including how often it has fired and how many messages it holds.",
+            fault,
+        ),
         get(
             ("DELETE", "/v1/faults/{fault}"),
             "healFault",
-            "Heals a fault: whatever it holds goes on.",
+            "Heals a fault and releases everything that it holds.",
             |served, ask| {
                 let found = fault(served, ask)?;
                 let server = served.alive()?;
                 if found.armed {
-                    // The only error there is says that it is over by now.
+                    // The only possible error means that the fault has ended in the meantime.
                     let _ = server.heal(FaultId(found.id));
                 }
                 fault(served, ask)

@@ -1,4 +1,4 @@
-//! Metrics: for Prometheus, and one at a time for a test.
+//! Endpoints for Prometheus scrapes and for reading single metrics.
 
 use hyper::StatusCode;
 use klamm_node::NodeId;
@@ -13,16 +13,16 @@ use crate::refusal::Refusal;
 use crate::route::{Answer, Nothing, Reply, Route, get, query};
 use crate::served::Served;
 
-/// A place that Prometheus scrapes, as its HTTP service discovery reads it.
+/// A scrape target in the format of Prometheus HTTP service discovery.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Target {
-    /// Where it is: `host:port`.
+    /// The target's address as `host:port`.
     targets: [String; 1],
     labels: Labels,
 }
 
-/// What is said of each series of a target. The names are those that Strimzi's pods come with,
-/// which its dashboards ask for.
+/// The labels that Prometheus adds to every series of a target. They are the labels of Strimzi's
+/// pods, which Strimzi's dashboards query.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Labels {
     #[serde(rename = "__metrics_path__")]
@@ -61,7 +61,7 @@ fn targets(served: &Served, ask: &Ask) -> Vec<Target> {
 }
 
 fn all(served: &Served) -> Exposition {
-    // What clients pushed may be much: the cluster goes on while it is written down.
+    // Client metrics can be large, so render them after releasing the cluster's lock.
     let (nodes, exporter) = served.server().look(|world| {
         let of_node = |node| (node, world.metrics(node), world.client_metrics(node));
         let nodes: Vec<_> = world.nodes().iter().map(|status| of_node(status.node)).collect();
@@ -77,17 +77,17 @@ fn all(served: &Served) -> Exposition {
 }
 
 fn of_node(served: &Served, ask: &Ask) -> Result<Exposition, Refusal> {
-    let id = NodeId(ask.number(0, "a node's id")?);
+    let id = NodeId(ask.number(0, "the node id")?);
     let look = |world: &World| (world.metrics(id), world.client_metrics(id), world.nodes());
     let (series, of_clients, nodes) = served.server().look(look);
     let Some(status) = nodes.iter().find(|status| status.node == id) else {
         let ids: Vec<_> = nodes.iter().map(|status| status.node.to_string()).collect();
-        let message = format!("there is no node {id}; there are {}", ids.join(", "));
+        let message = format!("node {id} does not exist; the nodes are {}", ids.join(", "));
         return Err(Refusal::unknown("BROKER_ID_NOT_REGISTERED", message));
     };
     let series = series.ok_or_else(|| {
         let role = if status.role == NodeRole::Broker { "broker" } else { "controller" };
-        let message = format!("{role} {id} is {}: nobody is there to be scraped", status.state);
+        let message = format!("{role} {id} is {} and cannot be scraped", status.state);
         Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "NODE_DOWN", message)
     })?;
     let mut exposition = Exposition::default();
@@ -96,7 +96,7 @@ fn of_node(served: &Served, ask: &Ask) -> Result<Exposition, Refusal> {
     Ok(exposition)
 }
 
-/// A request that Prometheus makes.
+/// Creates a route that Prometheus scrapes.
 fn scrape(
     path: &'static str,
     name: &'static str,
@@ -104,18 +104,18 @@ fn scrape(
     run: impl Fn(&Served, &Ask) -> Result<Exposition, Refusal> + Send + Sync + 'static,
 ) -> Route {
     query::<Nothing>(("GET", path), name, doc, Answer::Text, move |served, ask, _| {
-        // A cluster that is dead has no metrics, which is what an alert should hear.
+        // Fail the scrape if the cluster is no longer running, so that alerts fire.
         served.alive()?;
         let text = run(served, ask)?.text().map_err(Refusal::invalid)?;
         Ok(Reply::Text(KIND, text))
     })
 }
 
-/// Whose metric.
+/// The filter for a metric.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Whose {
-    /// Only this node's.
+    /// Returns only this node's value.
     node: Option<i32>,
 }
 
@@ -131,19 +131,20 @@ pub(super) fn routes() -> Vec<Route> {
         scrape(
             "/metrics",
             "metrics",
-            "The metrics of every node that runs, for Prometheus, with the label `node_id`; and what `kafka_exporter` tells.",
+            "Returns the metrics of all running nodes in Prometheus format, with a `node_id` label, \
+             and the `kafka_exporter` metrics.",
             |served, _| Ok(all(served)),
         ),
         get(
             ("GET", "/metrics/targets"),
             "metricTargets",
-            "Where Prometheus finds each node, for its `http_sd_configs`.",
+            "Lists a scrape target for each node, for Prometheus's `http_sd_configs`.",
             |served, ask| Ok(targets(served, ask)),
         ),
         scrape(
             "/metrics/exporter",
             "exporterMetrics",
-            "Topics, partitions and groups, as `kafka_exporter` tells them.",
+            "Returns topic, partition and group metrics in the format of `kafka_exporter`.",
             |served, _| {
                 let mut exposition = Exposition::default();
                 exposition.add(&served.server().look(World::exporter_metrics), None);
@@ -153,19 +154,21 @@ pub(super) fn routes() -> Vec<Route> {
         scrape(
             "/metrics/{node}",
             "nodeMetrics",
-            "The metrics of one node, for Prometheus. A node that does not run answers with status 503.",
+            "Returns one node's metrics in Prometheus format. Responds with status 503 if the node is \
+             not running.",
             of_node,
         ),
         get(
             ("GET", "/v1/metrics"),
             "allMetrics",
-            "Every metric that has a value now, by Kafka's name.",
+            "Lists all metrics that currently have a value, by their Kafka names.",
             |served, _| Ok(served.server().look(klamm_shapes::metrics)),
         ),
         query(
             ("GET", "/v1/metrics/{metric}"),
             "metric",
-            "A metric by Kafka's name, such as `UnderReplicatedPartitions` or `MessagesInPerSec,topic=orders`.",
+            "Returns a metric by its Kafka name, such as `UnderReplicatedPartitions` or \
+             `MessagesInPerSec,topic=orders`.",
             Answer::Json(|generator| generator.subschema_for::<Measured>()),
             |served, ask, whose: Whose| {
                 let measured =

@@ -1,4 +1,4 @@
-//! The API's table: every request, in the order of the description.
+//! The route table, in the order of the OpenAPI description.
 
 mod clock;
 mod cluster;
@@ -20,7 +20,7 @@ mod why;
 pub(crate) use self::proxied::Proxied;
 use crate::route::Route;
 
-/// Every request.
+/// Returns all routes.
 pub(crate) fn routes() -> Vec<Route> {
     let parts = [
         cluster::routes(),

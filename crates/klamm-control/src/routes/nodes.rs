@@ -1,4 +1,4 @@
-//! Brokers and controllers: how each is, and what its owner does to its process.
+//! Endpoints to inspect brokers and controllers and to control their processes.
 
 use klamm_node::NodeId;
 use klamm_server::{NodeError, Server, block_on};
@@ -11,7 +11,7 @@ use crate::refusal::Refusal;
 use crate::route::{Route, get};
 use crate::served::Served;
 
-/// Where clients reach each broker: `host:port` by its id.
+/// Returns each broker's id and advertised `host:port`.
 pub(super) fn addresses(server: &Server) -> Vec<(i32, String)> {
     let brokers = server.brokers().iter();
     brokers.map(|at| (at.id, klamm_node::host_port(&at.host, at.port))).collect()
@@ -23,14 +23,14 @@ fn all(served: &Served) -> Vec<Node> {
 }
 
 fn node(served: &Served, ask: &Ask) -> Result<Node, Refusal> {
-    let id = ask.number(0, "a node's id")?;
+    let id = ask.number(0, "the node id")?;
     let all = all(served);
     let ids: Vec<_> = all.iter().map(|node| node.id.to_string()).collect();
     let found = all.into_iter().find(|node| node.id == id);
     found.ok_or_else(|| {
         Refusal::unknown(
             "BROKER_ID_NOT_REGISTERED",
-            format!("there is no node {id}; there are {}", ids.join(", ")),
+            format!("node {id} does not exist; the nodes are {}", ids.join(", ")),
         )
     })
 }
@@ -39,7 +39,7 @@ fn refused(error: NodeError) -> Refusal {
     Refusal::impossible("NODE_FAILED", error.to_string())
 }
 
-/// A request that does something to a node's process, and answers with the node.
+/// Creates a route that applies an action to a node's process and returns the node's new state.
 fn act(
     path: &'static str,
     name: &'static str,
@@ -60,24 +60,26 @@ fn inject(server: &Server, node: &Node, fault: NodeFault) -> Result<(), Refusal>
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        get(("GET", "/v1/nodes"), "nodes", "Every broker and controller.", |served, _| Ok(all(served))),
-        get(("GET", "/v1/nodes/{node}"), "node", "A broker or controller.", node),
+        get(("GET", "/v1/nodes"), "nodes", "Lists all brokers and controllers.", |served, _| Ok(all(served))),
+        get(("GET", "/v1/nodes/{node}"), "node", "Returns a broker or controller.", node),
         act(
             "/v1/nodes/{node}/stop",
             "stopNode",
-            "Stops a node in order: a broker hands its leaderships over first. Answers when it is down.",
+            "Shuts a node down gracefully. A broker hands over its leaderships first. Responds once \
+             the node is down.",
             |server, node| block_on(server.stop_node(node.id)).map_err(refused),
         ),
         act(
             "/v1/nodes/{node}/start",
             "startNode",
-            "Starts a node that is down, on its old disk and port.",
+            "Starts a stopped node with its existing disk and port.",
             |server, node| block_on(server.start_node(node.id)).map_err(refused),
         ),
         act(
             "/v1/nodes/{node}/restart",
             "restartNode",
-            "Starts a node again, on its old disk and port; stops it in order first if it runs.",
+            "Restarts a node with its existing disk and port. A running node is shut down gracefully \
+             first.",
             |server, node| {
                 if node.up {
                     block_on(server.stop_node(node.id)).map_err(refused)?;
@@ -88,25 +90,26 @@ pub(super) fn routes() -> Vec<Route> {
         act(
             "/v1/nodes/{node}/crash",
             "crashNode",
-            "Kills a node's process. What it had written stays.",
+            "Kills a node's process. All written data survives.",
             |server, node| block_on(server.crash_node(node.id)).map_err(refused),
         ),
         act(
             "/v1/nodes/{node}/power-loss",
             "powerLoss",
-            "Cuts a node's power. What it had flushed stays.",
+            "Simulates a power loss on a node. Only flushed data is guaranteed to survive.",
             |server, node| block_on(server.power_loss(node.id)).map_err(refused),
         ),
         act(
             "/v1/nodes/{node}/pause",
             "pauseNode",
-            "Stops a node's process as SIGSTOP does: its connections stay open, and nothing moves.",
+            "Pauses a node's process, like SIGSTOP. Its connections stay open, but it processes \
+             nothing.",
             |server, node| inject(server, node, NodeFault::Pause),
         ),
         act(
             "/v1/nodes/{node}/resume",
             "resumeNode",
-            "Lets a paused node go on. Everything that waited for it arrives.",
+            "Resumes a paused node, which then processes all queued messages.",
             |server, node| inject(server, node, NodeFault::Resume),
         ),
     ]

@@ -1,16 +1,16 @@
-//! A recording of the cluster's life, from its first moment on.
+//! Endpoints to record a cluster's run from its start.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::route::{Answer, Nothing, Reply, Route, get, query};
 
-/// A recording.
+/// The status of a recording.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Recording {
-    /// Whether it goes on.
+    /// Whether the recording is in progress.
     recording: bool,
-    /// How long it is, in bytes, once it has ended.
+    /// The size of the recording in bytes, once it has ended.
     bytes: Option<u64>,
 }
 
@@ -19,8 +19,8 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("POST", "/v1/recording"),
             "beginRecording",
-            "Makes the cluster anew, as `POST /v1/reset` does, and records it. A recording has a cluster's whole life: what was before \
-             cannot be part of it.",
+            "Resets the cluster, as `POST /v1/reset` does, and starts recording it. The reset is \
+             required because a recording must cover a cluster's run from its start.",
             |served, _| {
                 served.record()?;
                 Ok(Recording { recording: true, bytes: None })
@@ -29,13 +29,13 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("POST", "/v1/recording/end"),
             "endRecording",
-            "Ends the recording. The cluster goes on.",
+            "Ends the recording. The cluster keeps running.",
             |served, _| Ok(Recording { recording: false, bytes: Some(served.end_recording()?) }),
         ),
         query(
             ("GET", "/v1/recording"),
             "recording",
-            "The recording that ended last, as a file for `klamm replay` and `klamm trace`.",
+            "Downloads the last completed recording, as a file for `klamm replay` and `klamm trace`.",
             Answer::File,
             |served, _, Nothing {}: Nothing| {
                 let (file, len) = served.recording()?;

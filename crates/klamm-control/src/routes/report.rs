@@ -1,4 +1,4 @@
-//! What a failed test leaves: a page with the cluster's life until now.
+//! Endpoints for the failure report, an HTML file that replays the cluster's history.
 
 use klamm_page::Start;
 use klamm_server::NotKept;
@@ -9,26 +9,27 @@ use crate::refusal::Refusal;
 use crate::route::{Answer, Nothing, Reply, Route, body, query};
 use crate::served::Served;
 
-/// What the page says beside the cluster's life.
+/// The details to show in a report.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewReport {
-    /// What ran: a test's name.
+    /// The name of the test.
     name: String,
-    /// What it failed with.
+    /// The test's failure message.
     said: Option<String>,
 }
 
-/// The cluster's life until now.
+/// Returns the in-memory recording of the cluster's run so far.
 fn recording(served: &Served) -> Result<Vec<u8>, Refusal> {
     served.server().recording().map_err(|why| match why {
-        NotKept::Off => {
-            Refusal::impossible("REPORT_OFF", format!("{why}; klamm serve --http PORT --report has it do so"))
-        }
+        NotKept::Off => Refusal::impossible(
+            "REPORT_OFF",
+            format!("{why}; enable it with klamm serve --http PORT --report"),
+        ),
         NotKept::OldData => Refusal::impossible("REPORT_OFF", why.to_string()),
         NotKept::TooLarge => Refusal::impossible(
             "REPORT_TOO_LARGE",
-            format!("{why}; klamm serve --record FILE records a life of any length"),
+            format!("{why}; use klamm serve --record FILE to record a run of any length"),
         ),
     })
 }
@@ -38,7 +39,8 @@ pub(super) fn routes() -> Vec<Route> {
         body(
             ("POST", "/v1/report"),
             "report",
-            "A page with all that happened to the cluster until now, which any browser opens, offline too. Needs `klamm serve --report`.",
+            "Returns a self-contained HTML report of the cluster's history, which also works offline. \
+             Requires `klamm serve --report`.",
             None,
             Answer::Page,
             |served, _, NewReport { name, said }| {
@@ -52,7 +54,8 @@ pub(super) fn routes() -> Vec<Route> {
         query(
             ("GET", "/v1/report/recording"),
             "reportRecording",
-            "What that page shows, as a file for `klamm view`, `klamm replay` and `klamm trace`.",
+            "Downloads the recording that the report is based on, as a file for `klamm view`, `klamm \
+             replay` and `klamm trace`.",
             Answer::File,
             |served, _, Nothing {}: Nothing| Ok(Reply::Bytes(recording(served)?)),
         ),

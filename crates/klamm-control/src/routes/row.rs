@@ -1,79 +1,80 @@
-//! What a step's row looks like: the scenario language's own report writes it, and this describes
-//! it.
-#![expect(dead_code, reason = "only the schemas are wanted")]
+//! The JSON schema of a timeline entry. The scenario crate's report serializes the entries, and
+//! these types only describe them.
+#![expect(dead_code, reason = "only the schemas are used")]
 
 use klamm_shapes::Message;
 use schemars::JsonSchema;
 
 use super::steps::Unmet;
 
-/// A step, and what came of it.
+/// A timeline entry: a step and its result, or an event.
 #[derive(JsonSchema)]
+#[schemars(rename = "Row")]
 pub(super) struct Row {
     kind: Kind,
-    /// When it was over, in milliseconds of the cluster's time since the first step; of an event,
-    /// since the cluster began.
+    /// The cluster time in milliseconds at which the step finished, counted from the first step.
+    /// For an event, it is counted from the cluster's start.
     at_ms: f64,
-    /// The line of the text that it stands in, from 1.
+    /// The step's line number, starting at 1.
     line: usize,
-    /// The line as it reads.
+    /// The step's source text.
     text: String,
-    /// The lines of its block, where that is not steps.
+    /// The lines of the step's block, unless they are steps themselves.
     block: Vec<String>,
-    /// Whether it went as it should.
+    /// Whether the step passed.
     held: bool,
-    /// What clients and administrators were told during it.
+    /// The results that producers, consumers and admin clients received during the step.
     told: Vec<String>,
-    /// What did not hold.
+    /// The checks that failed.
     failures: Vec<Unmet>,
-    /// What the cluster decided since the row before: the newest 200 events.
+    /// The trace events since the previous entry, limited to the latest 200.
     trace: Vec<Event>,
-    /// The requests and answers that left since the row before, where somebody asks for them.
+    /// The requests and responses sent since the previous entry. Only present if requested.
     messages: Option<Vec<Message>>,
-    /// The cluster after it.
+    /// The cluster's state after the step.
     state: State,
 }
 
-/// What a line is.
+/// The type of a timeline entry.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowKind", rename_all = "kebab-case")]
 enum Kind {
-    /// Something that happened, whoever brought it about.
+    /// Something that happened in the cluster, regardless of its cause.
     Event,
     Note,
     Expectation,
     Step,
 }
 
-/// An event of the trace.
+/// A trace event.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowEvent")]
 struct Event {
     id: u64,
-    /// The event that led to it.
+    /// The id of the event that caused this one.
     cause: Option<u64>,
-    /// When, in milliseconds since the first step.
+    /// The cluster time in milliseconds since the first step.
     at_ms: f64,
-    /// The node that decided it.
+    /// The node that emitted the event.
     node: Option<i32>,
-    /// What was decided, such as `LeaderElected`.
+    /// The event kind, such as `LeaderElected`.
     kind: String,
     text: String,
-    /// The same for a person.
+    /// A human-readable description of the event.
     sentence: String,
 }
 
-/// The cluster at one moment.
+/// The state of the cluster at one point in time.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowState")]
 struct State {
     brokers: Vec<Broker>,
     controllers: Vec<Controller>,
-    /// Every partition of every topic that is not Kafka's own.
+    /// All partitions, except those of Kafka's internal topics.
     partitions: Vec<Partition>,
 }
 
-/// A broker at one moment.
+/// The state of a broker.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowBroker")]
 struct Broker {
@@ -81,28 +82,28 @@ struct Broker {
     up: bool,
     fenced: bool,
     paused: bool,
-    /// Whether the controller has not let it in since it started.
+    /// Whether the broker is still waiting for the controller to admit it after startup.
     waiting: bool,
-    /// All of that for a person.
+    /// A human-readable summary of the broker's state.
     words: String,
 }
 
-/// A controller at one moment.
+/// The state of a controller.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowController")]
 struct Controller {
     id: i32,
     up: bool,
     paused: bool,
-    /// Whether it decides for the cluster.
+    /// Whether this is the active controller.
     active: bool,
 }
 
-/// A partition at one moment.
+/// The state of a partition.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowPartition")]
 struct Partition {
-    /// Topic and number: `orders-0`.
+    /// The topic name and partition index, such as `orders-0`.
     name: String,
     leader: Option<i32>,
     leader_epoch: i32,
@@ -114,25 +115,25 @@ struct Partition {
     replicas: Vec<Replica>,
 }
 
-/// A replica at one moment.
+/// The state of a replica.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowReplica")]
 struct Replica {
     broker: i32,
-    /// Its log; none while its broker is down.
+    /// The replica's log, or null while its broker is down.
     log: Option<Log>,
 }
 
-/// A replica's log at one moment.
+/// The state of a replica's log.
 #[derive(JsonSchema)]
 #[schemars(rename = "RowLog")]
 struct Log {
     start: i64,
     end: i64,
     high_watermark: i64,
-    /// Below it every transaction is decided.
+    /// The offset below which all transactions are complete.
     last_stable_offset: i64,
-    /// The newest of them. Rows of steps have none: `GET
-    /// /v1/topics/{topic}/partitions/{partition}/records` has them.
+    /// The latest records. Empty in step results: use `GET
+    /// /v1/topics/{topic}/partitions/{partition}/records` instead.
     records: Vec<serde_json::Value>,
 }

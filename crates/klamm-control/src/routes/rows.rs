@@ -1,4 +1,4 @@
-//! What happens to the cluster, as a person follows it.
+//! The endpoint that streams the cluster's timeline, which the web UI shows.
 
 use std::time::Duration;
 
@@ -14,23 +14,25 @@ use serde_json::json;
 use super::row::Row;
 use crate::route::{Answer, Coming, Reply, Route, query};
 
-/// How often it is looked whether there is something to tell.
+/// The interval at which to check for a new timeline entry.
 const EVERY: Duration = Duration::from_millis(50);
 
-/// How many rows.
+/// The options for the timeline.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Which {
-    /// Goes on with a row whenever something happens, until the caller hangs up.
+    /// Keeps the response open and streams an entry whenever something happens, until the client
+    /// disconnects.
     #[serde(default)]
     follow: bool,
-    /// Each row also has the requests and answers that left since the row before, as `messages`:
-    /// the newest 2,000.
+    /// Includes the requests and responses sent since the previous entry in `messages`, limited to
+    /// the latest 2,000.
     #[serde(default)]
     messages: bool,
 }
 
-/// A row as a line. Messages count their time from the cluster's beginning, as rows do.
+/// Renders a timeline entry as a JSON line. Like entries, messages are timed from the cluster's
+/// start.
 fn line(row: report::Row, network: Option<&mut Network>) -> String {
     let mut told = json::rows(&[row]).remove(0);
     if let Some(network) = network {
@@ -43,8 +45,9 @@ pub(super) fn routes() -> Vec<Route> {
     vec![query(
         ("GET", "/v1/rows"),
         "rows",
-        "The cluster as it is now, with the newest records of each log, as a row like those of steps. With `follow`, a row more whenever \
-         something was decided or clients have written something, until the caller hangs up or the cluster ends.",
+        "Returns the cluster's current state, with the latest records of each log, as a timeline \
+         entry in the format of a step result. With `follow`, streams another entry whenever a trace \
+         event occurs or clients write records, until the client disconnects or the cluster stops.",
         Answer::Lines(|generator| generator.subschema_for::<Row>()),
         |served, _, Which { follow, messages }: Which| {
             let server = served.server();

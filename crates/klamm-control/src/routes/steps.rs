@@ -1,4 +1,4 @@
-//! Steps and expectations in the words of the scenario language.
+//! Endpoints that run steps and expectations written in the scenario language.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,59 +16,60 @@ use crate::grammar;
 use crate::refusal::Refusal;
 use crate::route::{Route, get, post};
 
-/// Steps to carry out.
+/// The steps to run.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Steps {
     pub(super) steps: Script,
 }
 
-/// Steps as a scenario file has them, or as values.
+/// Steps in scenario syntax or as JSON objects.
 #[derive(Debug, JsonSchema)]
 #[schemars(untagged)]
 pub(super) enum Script {
-    /// Lines of the scenario language.
+    /// Lines in scenario syntax.
     Text(String),
-    /// The same as values: no text needs quotes.
+    /// A list of steps as JSON objects, whose strings need no scenario quoting.
     Lines(Vec<Step>),
-    /// A single line as a value.
+    /// A single step as a JSON object.
     Line(Step),
 }
 
-/// Said by hand, for serde's own words for one of several say nothing of what is wrong within.
+/// Implemented by hand, because serde's error for an untagged enum does not report what is invalid
+/// inside a variant.
 impl<'de> Deserialize<'de> for Script {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let script = match Value::deserialize(deserializer)? {
             Value::String(text) => Ok(Self::Text(text)),
             lines @ Value::Array(_) => serde_json::from_value(lines).map(Self::Lines),
             line @ Value::Object(_) => serde_json::from_value(line).map(Self::Line),
-            _ => {
-                Err(Error::custom("steps are text, or objects such as {\"word\": \"crash\", \"args\": [1]}"))
-            }
+            _ => Err(Error::custom(
+                "steps must be a string, or objects such as {\"word\": \"crash\", \"args\": [1]}",
+            )),
         };
         script.map_err(Error::custom)
     }
 }
 
-/// A line of the scenario language.
+/// A line of the scenario language as a JSON object.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Step {
-    /// What it is about: `crash`, `produce`, `expect`.
+    /// The keyword, such as `crash`, `produce` or `expect`.
     #[serde(deserialize_with = "word")]
     word: String,
-    /// Its arguments, in order.
+    /// The positional arguments, in order.
     #[serde(default)]
     args: Vec<Scalar>,
-    /// Its properties.
+    /// The named properties.
     #[serde(default)]
     props: BTreeMap<String, Scalar>,
-    /// The lines in its block.
+    /// The nested lines.
     #[serde(default)]
     block: Vec<Self>,
 }
 
-/// Each word has a schema of its own.
+/// Refers to the generated schema, in which each keyword has its own variant.
 impl JsonSchema for Step {
     fn inline_schema() -> bool {
         true
@@ -83,18 +84,19 @@ impl JsonSchema for Step {
     }
 }
 
-/// A word: in the language's text, anything else would be a remark.
+/// Deserializes a keyword. Other characters are rejected, because they could turn the line into a
+/// comment when it is rendered as scenario text.
 fn word<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let word = String::deserialize(deserializer)?;
     if !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic() || c == '-') {
         return Ok(word);
     }
     Err(Error::custom(format!(
-        "{word:?} is no word of a step, such as crash; what it is about stands in `args`"
+        "invalid step keyword {word:?}; expected a keyword such as crash, with its arguments in `args`"
     )))
 }
 
-/// A value in a line. A time is a text with its unit: `10s`.
+/// An argument or property value. A duration is a string with a unit, such as `10s`.
 #[derive(Debug)]
 enum Scalar {
     Flag(bool),
@@ -114,7 +116,7 @@ impl<'de> Deserialize<'de> for Scalar {
             }
             _ => None,
         };
-        let message = || format!("a value in a step is text, a number, true or false, not {value}");
+        let message = || format!("a step value must be a string, a number or a boolean, got {value}");
         known.ok_or_else(|| Error::custom(message()))
     }
 }
@@ -139,7 +141,7 @@ impl From<Step> for Line {
 }
 
 impl Script {
-    /// The text that is carried out.
+    /// Returns the steps as scenario text.
     pub(super) fn text(self) -> String {
         match self {
             Self::Text(text) => text,
@@ -153,16 +155,17 @@ fn written(lines: Vec<Step>) -> String {
     Scenario { lines: syntax::typed(lines.into_iter().map(Line::from).collect()) }.to_kdl()
 }
 
-/// What came of steps.
+/// The result of running steps.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Outcome {
-    /// Whether every step went as it should, and every expectation held.
+    /// Whether all steps and expectations passed.
     held: bool,
-    /// A row for each step, as `klamm scenario run --json` has them. The last is the one that
-    /// failed, if one has.
+    /// A result for each step that ran, in the format of `klamm scenario run --json`. If a step
+    /// failed, it is the last one.
     #[schemars(with = "Vec<Row>")]
     steps: Vec<Value>,
-    /// The failure for a person: expected, actual, and what happened since the step before.
+    /// A human-readable failure message, with the expected and actual values and the events since
+    /// the previous step.
     message: Option<String>,
 }
 
@@ -176,7 +179,7 @@ impl Outcome {
     }
 }
 
-/// What failed, for a person: the last row.
+/// Returns the human-readable failure message if the last step failed.
 pub(super) fn message(rows: &[report::Row]) -> Option<String> {
     let last = rows.last().filter(|row| !row.failures.is_empty())?;
     Some(text::rows(std::slice::from_ref(last)).trim_end().to_owned())
@@ -192,23 +195,25 @@ pub(super) fn wrong(mistakes: &Mistakes) -> Refusal {
     refusal
 }
 
-/// Something that was expected and is not so.
+/// A failed check.
 #[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Unmet")]
 pub(super) struct Unmet {
-    /// Of what.
+    /// The subject of the check.
     what: String,
     expected: String,
     actual: String,
 }
 
-/// What came of the steps until now.
+/// The result of ending the step session.
 #[derive(Debug, Serialize, JsonSchema)]
+#[schemars(rename = "Ended")]
 pub(super) struct Ended {
-    /// Whether every fault fired that had to.
+    /// Whether all faults that were required to fire did so.
     held: bool,
     /// The faults that never fired.
     failures: Vec<Unmet>,
-    /// The same for a person.
+    /// A human-readable description of the failures.
     message: Option<String>,
 }
 
@@ -232,7 +237,7 @@ pub(super) fn routes() -> Vec<Route> {
         post(
             ("POST", "/v1/steps"),
             "steps",
-            "Carries out steps in the words of the scenario language, one after another, until one fails.",
+            "Runs steps of the scenario language in order, and stops at the first failure.",
             Some("steps"),
             |served, ask, Steps { steps }: Steps| {
                 let text = steps.text();
@@ -244,7 +249,8 @@ pub(super) fn routes() -> Vec<Route> {
         get(
             ("POST", "/v1/steps/end"),
             "endSteps",
-            "Ends what steps have begun: heals their faults, ends their clients and frees their names. Tells the faults that never fired.",
+            "Ends the step session: heals the faults and closes the clients that steps created, and \
+             frees their names. Reports the faults that never fired.",
             |served, ask| served.steps(ask, Session::end).map(Ended::from),
         ),
     ]

@@ -1,4 +1,4 @@
-//! Topics and their partitions.
+//! Endpoints for topics and partitions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,10 +16,10 @@ use crate::refusal::Refusal;
 use crate::route::{Route, get, post};
 use crate::served::Served;
 
-/// How long a topic may take to come to be, or to go, in real time.
+/// The timeout for creating or deleting a topic, in real time.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// How many partitions a topic has, by its name in the path.
+/// Returns the partition count of the topic named in the path, or an error if it does not exist.
 pub(super) fn known(served: &Served, ask: &Ask) -> Result<i32, Refusal> {
     let (name, topics) = (ask.name(0), served.server().look(World::topics));
     if let Some((_, count)) = topics.iter().find(|(known, _)| ***known == *name) {
@@ -28,10 +28,10 @@ pub(super) fn known(served: &Served, ask: &Ask) -> Result<i32, Refusal> {
     let names: Vec<_> = topics.keys().map(|name| &**name).collect();
     let hint = match nearest(name, names.iter().copied()) {
         Some(nearest) => format!("; did you mean {nearest:?}?"),
-        None if names.is_empty() => "; there are no topics".to_owned(),
+        None if names.is_empty() => "; the cluster has no topics".to_owned(),
         None => String::new(),
     };
-    Err(Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("there is no topic {name:?}{hint}")))
+    Err(Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist{hint}")))
 }
 
 fn topic(served: &Served, ask: &Ask) -> Result<Topic, Refusal> {
@@ -39,13 +39,13 @@ fn topic(served: &Served, ask: &Ask) -> Result<Topic, Refusal> {
     Ok(served.server().look(|world| Topic::new(world, ask.name(0), count)))
 }
 
-/// The partition that a path names.
+/// Returns the partition named in the path.
 pub(super) fn partition(served: &Served, ask: &Ask) -> Result<Partition, Refusal> {
     let (count, name) = (known(served, ask)?, ask.name(0));
-    let at = ask.number(1, "a partition")?;
+    let at = ask.number(1, "the partition index")?;
     let status = served.server().look(|world| world.partition(name, at));
     status.map(|status| Partition::new(name, at, &status)).ok_or_else(|| {
-        let message = format!("topic {name:?} has no partition {at}; it has 0 to {}", count - 1);
+        let message = format!("topic {name:?} has no partition {at}; its partitions are 0 to {}", count - 1);
         Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", message)
     })
 }
@@ -54,21 +54,21 @@ pub(super) fn partition(served: &Served, ask: &Ask) -> Result<Partition, Refusal
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewTopic {
-    /// Letters, digits, dots, underscores and hyphens.
+    /// The topic name, which may contain letters, digits, dots, underscores and hyphens.
     #[schemars(regex(pattern = r"^[a-zA-Z0-9._-]{1,249}$"))]
     pub(super) name: String,
-    /// How many partitions; the broker's default when absent.
+    /// The number of partitions. Defaults to the broker's setting.
     #[schemars(range(min = 1, max = 10_000))]
     pub(super) partitions: Option<i32>,
-    /// How many replicas each has; the broker's default when absent.
+    /// The replication factor. Defaults to the broker's setting.
     #[schemars(range(min = 1))]
     pub(super) replication_factor: Option<i16>,
-    /// Its configuration, by Kafka's names.
+    /// Topic configs, by their Kafka names.
     #[serde(default)]
     pub(super) configs: BTreeMap<String, String>,
 }
 
-/// Kafka's name of the error is in the message.
+/// Converts a topic error to an API error, extracting Kafka's error name from the message.
 fn refused(error: &StartError) -> Refusal {
     let message = error.to_string();
     let words = message.split(|c: char| !c.is_ascii_uppercase() && c != '_');
@@ -79,13 +79,16 @@ fn refused(error: &StartError) -> Refusal {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        get(("GET", "/v1/topics"), "topics", "Every topic, Kafka's own among them.", |served, _| {
-            Ok(served.server().look(topics))
-        }),
+        get(
+            ("GET", "/v1/topics"),
+            "topics",
+            "Lists all topics, including Kafka's internal topics.",
+            |served, _| Ok(served.server().look(topics)),
+        ),
         post(
             ("POST", "/v1/topics"),
             "createTopic",
-            "Creates a topic. Answers when each of its partitions has a leader.",
+            "Creates a topic. Responds once every partition has a leader.",
             None,
             |served, _, new: NewTopic| {
                 let spec = TopicSpec {
@@ -99,11 +102,11 @@ pub(super) fn routes() -> Vec<Route> {
                 topic(served, &ask)
             },
         ),
-        get(("GET", "/v1/topics/{topic}"), "topic", "A topic with its partitions.", topic),
+        get(("GET", "/v1/topics/{topic}"), "topic", "Returns a topic with its partitions.", topic),
         get(
             ("DELETE", "/v1/topics/{topic}"),
             "deleteTopic",
-            "Deletes a topic. Answers with what it was.",
+            "Deletes a topic and returns its state before the deletion.",
             |served, ask| {
                 let was = topic(served, ask)?;
                 block_on(served.alive()?.delete_topic(ask.name(0), PATIENCE))
@@ -111,6 +114,11 @@ pub(super) fn routes() -> Vec<Route> {
                 Ok(was)
             },
         ),
-        get(("GET", "/v1/topics/{topic}/partitions/{partition}"), "partition", "A partition.", partition),
+        get(
+            ("GET", "/v1/topics/{topic}/partitions/{partition}"),
+            "partition",
+            "Returns a partition.",
+            partition,
+        ),
     ]
 }

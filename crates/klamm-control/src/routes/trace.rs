@@ -1,4 +1,4 @@
-//! What the cluster decides, event by event.
+//! The endpoint that streams trace events.
 
 use std::sync::Arc;
 
@@ -9,21 +9,21 @@ use serde::Deserialize;
 
 use crate::route::{Answer, Coming, Reply, Route, query};
 
-/// Which events.
+/// The filters for trace events.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Which {
-    /// Only events of this kind, such as `LeaderElected`.
+    /// Returns only events of this kind, such as `LeaderElected`.
     kind: Option<String>,
-    /// Only what this node decided.
+    /// Returns only events from this node.
     node: Option<i32>,
-    /// Only events about this topic.
+    /// Returns only events about this topic.
     topic: Option<String>,
-    /// Only events about this partition of a topic.
+    /// Returns only events about this partition index.
     partition: Option<i32>,
-    /// Only events after this one, by its id.
+    /// Returns only events after the event with this id.
     after: Option<u64>,
-    /// Goes on with what happens from now on, until the caller hangs up.
+    /// Keeps the response open and streams new events, until the client disconnects.
     #[serde(default)]
     follow: bool,
 }
@@ -48,12 +48,14 @@ pub(super) fn routes() -> Vec<Route> {
     vec![query(
         ("GET", "/v1/trace"),
         "trace",
-        "What the cluster decided, one event a line: the newest that are kept, and with `follow` what comes until the caller hangs up or the \
-         cluster ends. A caller that reads too slowly misses some.",
+        "Returns the retained trace events, one per line. With `follow`, also streams new events \
+         until the client disconnects or the cluster stops. A client that reads too slowly misses \
+         events.",
         Answer::Lines(|generator| generator.subschema_for::<Event>()),
         |served, _, which: Which| {
             let server = served.server();
-            // Listening begins first: nothing is lost between, and what is in both is told once.
+            // Subscribe before reading the retained events, so that none is lost in between.
+            // Duplicates are filtered by id.
             let events = which.follow.then(|| server.trace());
             let (kept, last) = server.look(|world| {
                 let last = world.trace().events().next_back().map_or(0, |event| event.id.0);

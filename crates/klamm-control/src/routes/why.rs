@@ -1,4 +1,4 @@
-//! Why the cluster is as it is, in sentences.
+//! The endpoint that explains the cluster's state in plain sentences.
 
 use klamm_node::{EventId, NodeId, Scene, story};
 use klamm_server::Server;
@@ -14,24 +14,24 @@ use crate::refusal::Refusal;
 use crate::route::{Answer, Route, json, query};
 use crate::served::Served;
 
-/// A question: about a partition, a group or a trace event.
+/// The subject to explain: a partition, a group or a trace event.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Asked {
-    /// The partition, such as `orders-0`.
+    /// The partition to explain, such as `orders-0`.
     partition: Option<String>,
-    /// What of the partition: `high-watermark`, which it is when absent, `leader`, `isr`, `produce`
-    /// or `consume`.
+    /// The aspect of the partition to explain: `high-watermark` (the default), `leader`, `isr`,
+    /// `produce` or `consume`.
     about: Option<About>,
-    /// With `about=isr`: this replica, by its broker's id.
+    /// With `about=isr`, the broker id of the replica to explain.
     replica: Option<i32>,
-    /// With `about=consume`: the record's offset.
+    /// With `about=consume`, the offset of the record.
     offset: Option<i64>,
-    /// With `about=consume`: whether the consumer has `isolation.level=read_committed`.
+    /// With `about=consume`, whether the consumer uses `isolation.level=read_committed`.
     read_committed: Option<bool>,
-    /// Instead of a partition: why this group rebalances, or stands still.
+    /// Instead of a partition, a group. Explains why it is rebalancing or not making progress.
     group: Option<String>,
-    /// Instead of a partition: what led to this trace event, by its id.
+    /// Instead of a partition, the id of a trace event. Explains what caused it.
     event: Option<u64>,
 }
 
@@ -45,7 +45,7 @@ impl Asked {
                 let question = Question::Group(StrBytes::from(group.clone()));
                 let answer = server.look(|world| world.why(&question));
                 answer.map(Why::from).ok_or_else(|| {
-                    Refusal::unknown("GROUP_ID_NOT_FOUND", format!("there is no group {group:?}"))
+                    Refusal::unknown("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
                 })
             }
             (None, None, Some(event)) => {
@@ -53,12 +53,13 @@ impl Asked {
                 led_to(&server, EventId(event))
             }
             _ => Err(Refusal::invalid(
-                "ask about one thing: ?partition=orders-0, ?group=billing or ?event=12, the id of a trace event",
+                "specify exactly one subject: ?partition=orders-0, ?group=billing or ?event=12 (a \
+                 trace event id)",
             )),
         }
     }
 
-    /// Refuses what says more about a partition where none is asked about.
+    /// Returns an error if a partition-only parameter is given without a partition.
     fn only_of_partitions(&self) -> Result<(), Refusal> {
         let said = [
             ("about", self.about.is_some()),
@@ -67,7 +68,7 @@ impl Asked {
             ("read_committed", self.read_committed.is_some()),
         ];
         match said.iter().find(|(_, is_said)| *is_said) {
-            Some((name, _)) => Err(Refusal::invalid(format!("`{name}` goes with a partition"))),
+            Some((name, _)) => Err(Refusal::invalid(format!("`{name}` requires `partition`"))),
             None => Ok(()),
         }
     }
@@ -81,10 +82,12 @@ impl Asked {
         ];
         if let Some((name, _, _, with)) = said.iter().find(|(_, is_said, with, _)| *is_said && *with != about)
         {
-            return Err(Refusal::invalid(format!("`{name}` goes with about={with}")));
+            return Err(Refusal::invalid(format!("`{name}` requires about={with}")));
         }
         let Some(at) = partition(name) else {
-            return Err(Refusal::invalid(format!("a partition is written like orders-0, not {name:?}")));
+            return Err(Refusal::invalid(format!(
+                "invalid partition {name:?}; expected TOPIC-INDEX, such as orders-0"
+            )));
         };
         let names = vec![at.topic.to_string(), at.partition.to_string()];
         let question = match about {
@@ -99,24 +102,25 @@ impl Asked {
         if let Some(answer) = served.server().look(|world| world.why(&question)) {
             return Ok(answer.into());
         }
-        // It says what is wrong with the name.
+        // Look the partition up for its error, which reports whether the topic or the index is
+        // unknown.
         let ask = Ask { names, ..Ask::default() };
         topics::partition(served, &ask)?;
         Err(Refusal::impossible(
             "UNKNOWN_TOPIC_OR_PARTITION",
-            format!("no controller that runs knows {name}"),
+            format!("no running controller has metadata for {name}"),
         ))
     }
 }
 
-/// What led to an event, as a story.
+/// Explains an event by its chain of causes.
 fn led_to(server: &Server, id: EventId) -> Result<Why, Refusal> {
     let chain = server.look(|world| {
         let chain = world.trace().why(id).into_iter().rev();
         chain.map(|event| (event.id.0, Scene::from(event))).collect::<Vec<_>>()
     });
     if chain.is_empty() {
-        let message = format!("event {} is not kept; GET /v1/trace shows those that are", id.0);
+        let message = format!("event {} is not retained; GET /v1/trace lists the retained events", id.0);
         return Err(Refusal::unknown("RESOURCE_NOT_FOUND", message));
     }
     let (ids, scenes): (Vec<_>, Vec<_>) = chain.into_iter().unzip();
@@ -128,7 +132,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![query(
         ("GET", "/v1/why"),
         "why",
-        "Says in sentences why a partition or a group is as it is now, or what led to a trace event.",
+        "Explains the current state of a partition or group, or the causes of a trace event, in plain \
+         sentences.",
         Answer::Json(|generator| generator.subschema_for::<Why>()),
         |served, _, asked: Asked| json(asked.answer(served)?),
     )]

@@ -1,5 +1,4 @@
-//! The alert rules that klamm ships, judged by Prometheus: each fires for its fault, and for no
-//! other.
+//! Tests klamm's alert rules with Prometheus: each alert must fire for its fault and for no other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -16,25 +15,25 @@ use serde_json::Value;
 
 use crate::life::{ask, get, open_with};
 
-/// How often a cluster is scraped, on its own clock.
+/// The scrape interval, in cluster time.
 const INTERVAL: &str = "15s";
-/// Scrapes of a cluster before anything happens to it.
+/// The number of scrapes before the fault.
 const BEFORE: usize = 8;
-/// Scrapes after that: eight minutes.
+/// The number of scrapes after the fault, which cover eight minutes.
 const AFTER: usize = 32;
 
-/// Something that happens to a cluster.
+/// A test case: a fault and the alerts that it must trigger.
 struct Trouble {
     name: &'static str,
-    /// The cluster's configuration.
+    /// The cluster's server properties.
     config: &'static [(&'static str, &'static str)],
-    /// What is there before.
+    /// The setup steps.
     begin: &'static str,
-    /// What happens.
+    /// The steps that inject the fault.
     fault: &'static str,
-    /// What goes on before each scrape from then on.
+    /// The steps to run before each scrape after the fault.
     meanwhile: &'static str,
-    /// The alerts that fire at the end.
+    /// The alerts that must be firing at the end.
     alerts: &'static [&'static str],
 }
 
@@ -58,7 +57,7 @@ const TROUBLES: [Trouble; 8] = [
         alerts: &["KafkaUnderReplicated"],
     },
     Trouble {
-        name: "a leader that is left alone",
+        name: "a leader that is cut off from all followers",
         config: &[("min.insync.replicas", "2")],
         begin: TOPIC,
         fault: "cut 1 2 3\nproduce p more acks=1",
@@ -66,7 +65,7 @@ const TROUBLES: [Trouble; 8] = [
         alerts: &["KafkaUnderMinIsr"],
     },
     Trouble {
-        name: "the only replica is gone",
+        name: "the only replica crashes",
         config: &[],
         begin: "create-topic t { partition 0 replicas=\"2\"; }",
         fault: "crash 2",
@@ -74,7 +73,7 @@ const TROUBLES: [Trouble; 8] = [
         alerts: &["KafkaOfflinePartitions"],
     },
     Trouble {
-        name: "the controller is gone",
+        name: "the controller crashes",
         config: &[],
         begin: TOPIC,
         fault: "crash 100",
@@ -82,7 +81,7 @@ const TROUBLES: [Trouble; 8] = [
         alerts: &["KafkaNoController"],
     },
     Trouble {
-        name: "a group that stands still",
+        name: "a stalled group",
         config: &[],
         begin: TOPIC,
         fault: "consumer c group=g\nassign c t-0\ncommit c t-0 offset=0",
@@ -107,7 +106,6 @@ const TROUBLES: [Trouble; 8] = [
     },
 ];
 
-/// A cluster with its control API.
 struct Api {
     control: Control,
     at: SocketAddr,
@@ -120,7 +118,7 @@ impl Api {
         Self { at: control.address(), control }
     }
 
-    /// Steps that hold.
+    /// Runs steps and asserts that they pass.
     fn held(&self, steps: &str) {
         let (status, said) = ask(self.at, "POST /v1/steps", steps);
         assert!(status == 200 && said["held"] == true, "{steps}: {said:#}");
@@ -136,7 +134,7 @@ fn rules() -> PathBuf {
     workspace::root().join("docs/reference/alerts.yml")
 }
 
-/// The series that the rules are about, each with what it was at each scrape.
+/// The value at each scrape of every series that the rules use.
 #[derive(Default)]
 struct Samples(BTreeMap<String, Vec<Option<String>>>);
 
@@ -165,7 +163,7 @@ impl Samples {
         }
     }
 
-    /// As promtool reads them.
+    /// Writes the samples in promtool's input format.
     fn write(&self, out: &mut String, scrapes: usize) {
         for (series, values) in &self.0 {
             let mut was_there = false;
@@ -174,7 +172,7 @@ impl Samples {
                     was_there = true;
                     value
                 }
-                // What Prometheus notes when a series is not told any more.
+                // Prometheus records a staleness marker when a series disappears.
                 None if std::mem::take(&mut was_there) => "stale".to_owned(),
                 None => "_".to_owned(),
             });
@@ -184,7 +182,7 @@ impl Samples {
     }
 }
 
-/// Lets a trouble happen, and writes it down as a test of the rules.
+/// Runs a test case against a cluster and returns it as a promtool unit test.
 fn tell(trouble: &Trouble, rules: &str) -> String {
     let api = Api::start(trouble.config, Vec::new());
     ask(api.at, "POST /v1/clock/pause", "");
@@ -230,7 +228,7 @@ fn each_alert_fires_for_its_fault_and_for_no_other() {
     let named: BTreeSet<&str> =
         text.lines().filter_map(|line| line.split_once("- alert: ")).map(|(_, name)| name).collect();
     let fired: BTreeSet<&str> = TROUBLES.iter().flat_map(|trouble| trouble.alerts).copied().collect();
-    assert_eq!(named, fired, "every rule has its fault");
+    assert_eq!(named, fired, "every alert rule has a test case");
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("tests.yml");
@@ -242,7 +240,7 @@ fn each_alert_fires_for_its_fault_and_for_no_other() {
     judged.unwrap_or_else(|error| panic!("{error:#}"));
 }
 
-/// Prometheus, which scrapes a cluster every second.
+/// A Prometheus process that scrapes a cluster every second.
 struct Prometheus {
     _process: Running,
     address: SocketAddr,
@@ -268,10 +266,10 @@ impl Prometheus {
         Self { _process: process, address }
     }
 
-    /// The label of each series that an expression gives now.
+    /// Evaluates a PromQL expression and returns the value of `label` for each resulting series.
     fn ask(&self, expression: &str, label: &str) -> Option<BTreeSet<String>> {
         let escaped: String = expression.bytes().map(|byte| format!("%{byte:02X}")).collect();
-        // It may not listen yet.
+        // Prometheus may not be listening yet.
         TcpStream::connect(self.address).ok()?;
         let (_, body) = get(self.address, &format!("/api/v1/query?query={escaped}"));
         let said: Value = serde_json::from_str(&body).ok()?;
@@ -295,7 +293,7 @@ fn prometheus_finds_every_node_and_an_alert_fires() {
             last = prometheus.ask(expression, label);
             (last.as_ref() == Some(&wanted)).then_some(())
         });
-        assert!(found.is_some(), "{expression} gives {last:?}, not {wanted:?}");
+        assert!(found.is_some(), "{expression} returned {last:?}, expected {wanted:?}");
     };
     let nodes =
         ["klamm-kafka-1", "klamm-kafka-2", "klamm-kafka-3", "klamm-kafka-100", "klamm-kafka-exporter-0"];

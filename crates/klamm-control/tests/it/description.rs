@@ -1,10 +1,10 @@
-//! The OpenAPI description: whole, and with every word of the scenario language.
+//! Tests that the OpenAPI description is complete and covers every scenario keyword.
 
 use klamm_control::openapi;
 use klamm_scenario::syntax::grammar::{Place, words};
 use serde_json::Value;
 
-/// Every value of a description with its place.
+/// Visits every JSON value with its JSON pointer.
 fn walk<'a>(at: &str, value: &'a Value, see: &mut impl FnMut(&str, &'a Value)) {
     see(at, value);
     match value {
@@ -26,7 +26,7 @@ fn every_reference_leads_somewhere() {
         if let Some(target) = value.get("$ref").and_then(Value::as_str) {
             count += 1;
             let pointer = target.strip_prefix('#').unwrap();
-            assert!(description.pointer(pointer).is_some(), "{at} leads to {target}");
+            assert!(description.pointer(pointer).is_some(), "{at} refers to missing {target}");
         }
     });
     assert!(count > 500, "{count}");
@@ -37,7 +37,7 @@ fn each_word_says_what_it_takes() {
     let description = openapi();
     let schemas = description["components"]["schemas"].as_object().unwrap();
     for word in words().filter(|word| word.place == Place::Step && word.is_live()) {
-        // An expectation may go by the same word.
+        // An expectation may have the same keyword as a step.
         let mut named = schemas.values().filter(|schema| schema["properties"]["word"]["const"] == word.name);
         let is_said = |schema: &Value| schema["description"].as_str().unwrap().starts_with(word.doc);
         assert!(named.any(is_said), "{} is not described", word.name);

@@ -1,4 +1,5 @@
-//! What is said of a cluster that is dead, and what makes another of it.
+//! Tests the API of a cluster that has died, and resetting it. Also has the HTTP helpers for the
+//! other tests.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -29,14 +30,14 @@ pub(crate) fn ask(at: SocketAddr, line: &str, body: &str) -> (u16, Value) {
     (head.split(' ').nth(1).unwrap().parse().unwrap(), serde_json::from_str(&body).unwrap())
 }
 
-/// What is at a path: the answer's head, and its body.
+/// Sends a GET request and returns the response's head and body.
 pub(crate) fn get(at: SocketAddr, path: &str) -> (String, String) {
     request(at, &format!("GET {path}"), "")
 }
 
 fn request(at: SocketAddr, line: &str, body: &str) -> (String, String) {
     let mut stream = TcpStream::connect(at).unwrap();
-    // Nothing that is asked here takes longer, unless something hangs.
+    // No request in these tests takes this long unless something hangs.
     stream.set_read_timeout(Some(Duration::from_secs(100))).unwrap();
     write!(stream, "{line} HTTP/1.0\r\nHost: {at}\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
     let mut answer = String::new();
@@ -49,18 +50,21 @@ fn request(at: SocketAddr, line: &str, body: &str) -> (String, String) {
 fn a_dead_cluster_says_so_and_can_be_replaced() {
     let (control, server) = open();
     let at = control.address();
-    // Only a bug ends a world.
-    catch_unwind(AssertUnwindSafe(|| server.look(|_| panic!("a bug, on purpose")))).unwrap_err();
+    // Only a panic can kill a world.
+    catch_unwind(AssertUnwindSafe(|| server.look(|_| panic!("intentional panic")))).unwrap_err();
     drop(server);
     ask(at, "GET /v1/clock", "");
     for line in ["POST /v1/nodes/1/crash", "POST /v1/clock/pause", "POST /v1/steps", "POST /v1/steps/end"] {
         let (status, said) = ask(at, line, "");
         assert_eq!((status, &said["error"]), (503, &"CLUSTER_DEAD".into()), "{line}: {said}");
         assert!(
-            said["message"].as_str().unwrap().ends_with("POST /v1/reset makes another at the same addresses")
+            said["message"]
+                .as_str()
+                .unwrap()
+                .ends_with("POST /v1/reset starts a new one at the same addresses")
         );
     }
-    // It can still be looked at.
+    // Read-only requests still work.
     assert_eq!(ask(at, "GET /v1/topics", "").0, 200);
     assert_eq!(ask(at, "POST /v1/reset", "").0, 200);
     let (_, said) = ask(at, "POST /v1/steps", "crash 1");

@@ -1,4 +1,4 @@
-//! Steps in a cluster where everybody has to log in.
+//! Tests steps on a cluster that requires SASL authentication.
 
 use klamm_server::{ServerSettings, TopicSpec};
 
@@ -12,7 +12,8 @@ fn steps_log_in_where_everybody_has_to() {
         trace_capacity: 1_000,
         ..ServerSettings::default()
     });
-    // Whoever names no user is the cluster's first; so is the administrator.
+    // A client without `user` authenticates as the cluster's first user, and so does the admin
+    // client.
     let steps = "create-topic u\nproducer p\nproduce p a to=t-0 offset=0\n\
                  producer q user=alice password=guessed\nproduce q b to=t-0 error=SASL_AUTHENTICATION_FAILED\n\
                  alter-user bob password=\"new word\"\nproducer r user=bob\nproduce r c to=t-0 offset=1";

@@ -1,5 +1,6 @@
-//! The control API from outside, and what is written from its tables.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Integration tests of the control API, and the generators for the code and docs derived from its
+//! tables.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod alerts;
 mod description;

@@ -1,4 +1,4 @@
-//! Metrics over HTTP: what dashboards ask for, and the page that tells of them.
+//! Tests the metrics endpoints against Strimzi's dashboards, and generates the metrics reference.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -18,7 +18,7 @@ fn page() -> (PathBuf, String) {
     (path, text)
 }
 
-/// The names and labels of a scrape's series.
+/// Returns the name and label names of each series in a scrape.
 fn series(text: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
     text.lines().filter(|line| !line.starts_with('#')).map(|line| {
         let (name, rest) = line.split_once(['{', ' ']).unwrap();
@@ -52,7 +52,7 @@ fn strimzis_dashboards_and_alerts_find_their_series() {
             known.entry(name.to_owned()).or_default().push(all);
         }
     }
-    // The first column of the page's table of what has no counterpart, such as `jvm_*`.
+    // Read the first column of the reference's table of unsupported series, such as `jvm_*`.
     let (_, page) = page();
     let (_, impossible) = page.split_once("| series | why not |").unwrap();
     let impossible: Vec<&str> = impossible
@@ -70,7 +70,10 @@ fn strimzis_dashboards_and_alerts_find_their_series() {
         let name = words.next().unwrap();
         let labels: Vec<_> = words.collect();
         if impossible.iter().any(|prefix| name.starts_with(prefix)) {
-            assert!(!known.contains_key(name), "{name} is there, and the page says that it cannot be");
+            assert!(
+                !known.contains_key(name),
+                "{name} is exported, but the reference lists it as unsupported"
+            );
             continue;
         }
         let has = |series: &BTreeSet<String>| labels.iter().all(|label| series.contains(*label));
@@ -80,7 +83,7 @@ fn strimzis_dashboards_and_alerts_find_their_series() {
             let _ = writeln!(missing, "{line}");
         }
     }
-    assert!(missing.is_empty(), "not there:\n{missing}");
+    assert!(missing.is_empty(), "missing series:\n{missing}");
     assert!(found > 40, "{found}");
     control.stop();
 }
@@ -93,13 +96,20 @@ fn a_node_that_is_down_is_no_target_that_answers() {
     let (status, said) = ask(at, "GET /metrics/2", "");
     assert_eq!((status, &said["error"]), (503, &"NODE_DOWN".into()), "{said}");
     let (status, said) = ask(at, "GET /metrics/9", "");
-    assert_eq!((status, said["message"].as_str()), (404, Some("there is no node 9; there are 1, 2, 3, 100")));
+    assert_eq!(
+        (status, said["message"].as_str()),
+        (404, Some("node 9 does not exist; the nodes are 1, 2, 3, 100"))
+    );
     let (_, all) = get(at, "/metrics");
     assert!(all.contains("kafka_server_replicamanager_leadercount{node_id=\"1\"}"), "{all}");
     assert!(!all.contains("node_id=\"2\""));
 
     let (status, said) = ask(at, "GET /v1/metrics/ActiveBrokerCount", "");
-    assert_eq!((status, &said["value"]), (200, &3.0.into()), "its session has not ended: {said}");
+    assert_eq!(
+        (status, &said["value"]),
+        (200, &3.0.into()),
+        "the crashed broker's session has not expired yet: {said}"
+    );
     ask(at, "POST /v1/clock/advance", r#"{"by": "12s"}"#);
     let (_, said) = ask(at, "GET /v1/metrics/UnderReplicatedPartitions", "");
     assert_eq!(said["value"], 1.0, "{said}");
@@ -116,10 +126,10 @@ fn the_page_has_every_series() {
         if metric.kind != last {
             last = metric.kind;
             let title = match metric.shape {
-                Shape::Exporter => "Of `kafka_exporter`".to_owned(),
+                Shape::Exporter => "`kafka_exporter` metrics".to_owned(),
                 _ => format!("`{}:type={}`", metric.domain, metric.kind),
             };
-            let _ = write!(table, "\n### {title}\n\n| name | series | |\n|---|---|---|\n");
+            let _ = write!(table, "\n### {title}\n\n| Name | Series | Description |\n|---|---|---|\n");
         }
         let labels = match metric.shape {
             Shape::Times => "`, `…_count",
@@ -128,11 +138,15 @@ fn the_page_has_every_series() {
         let _ = writeln!(table, "| `{}` | `{}{labels}` | {} |", metric.name, metric.exposed(), metric.doc);
     }
     let (path, text) = page();
-    let (head, _) = text.split_once(BEGIN).expect("the page has the mark where the series begin");
+    let (head, _) =
+        text.split_once(BEGIN).expect("the reference contains the marker for the generated series");
     let expected = format!("{head}{BEGIN}{table}");
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(&path, &expected).unwrap();
         return;
     }
-    assert!(text == expected, "docs/reference/metrics.md is not the table's: run this test with KLAMM_WRITE_DOCS=1");
+    assert!(
+        text == expected,
+        "docs/reference/metrics.md is out of date; run this test with KLAMM_WRITE_DOCS=1"
+    );
 }

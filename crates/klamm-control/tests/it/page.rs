@@ -1,4 +1,4 @@
-//! `docs/reference/control-api.md`: its requests are those of the description.
+//! Generates the endpoint tables of `docs/reference/control-api.md` from the OpenAPI description.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -10,8 +10,7 @@ use serde_json::Value;
 const BEGIN: &str =
     "<!-- requests: written from the API's description; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
 
-/// What stands before a request's name in a table, by the beginning of its path; the rest is about
-/// the cluster as a whole.
+/// The section headings, by path prefix. All other paths go in the section "Cluster".
 const SUBJECTS: [(&str, &str); 12] = [
     ("Nodes", "/v1/nodes"),
     ("Topics", "/v1/topics"),
@@ -27,12 +26,13 @@ const SUBJECTS: [(&str, &str); 12] = [
     ("Report", "/v1/report"),
 ];
 
-/// The fields of an object by their names: how JSON is put together decides no order here.
+/// Returns an object's fields sorted by name, so that the output does not depend on the JSON map's
+/// order.
 fn sorted(object: &Value) -> BTreeMap<&str, &Value> {
     object.as_object().unwrap().iter().map(|(name, value)| (name.as_str(), value)).collect()
 }
 
-/// The fields of a request's body or query; those that may be left out have a question mark.
+/// Lists the fields of a request's body or query. Optional fields have a question mark.
 fn fields(description: &Value, operation: &Value) -> String {
     let mut fields = Vec::new();
     let schema = &operation["requestBody"]["content"]["application/json"]["schema"];
@@ -54,8 +54,11 @@ fn requests() -> String {
     let mut out = String::new();
     let of = |path: &str| SUBJECTS.iter().find(|(_, prefix)| path.starts_with(prefix)).map(|(name, _)| *name);
     for subject in std::iter::once(None).chain(SUBJECTS.iter().map(|(name, _)| Some(*name))) {
-        let _ =
-            writeln!(out, "\n### {}\n\n| request | fields | |\n|---|---|---|", subject.unwrap_or("Cluster"));
+        let _ = writeln!(
+            out,
+            "\n### {}\n\n| Request | Fields | Description |\n|---|---|---|",
+            subject.unwrap_or("Cluster")
+        );
         let paths = sorted(&description["paths"]);
         for (path, methods) in paths.iter().filter(|(path, _)| of(path) == subject) {
             for (method, operation) in sorted(methods) {
@@ -71,13 +74,14 @@ fn requests() -> String {
 fn the_page_has_the_requests_of_the_description() {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/control-api.md");
     let text = std::fs::read_to_string(&path).unwrap();
-    let (head, _) = text.split_once(BEGIN).expect("the page has the mark where the requests begin");
+    let (head, _) =
+        text.split_once(BEGIN).expect("the reference contains the marker for the generated endpoints");
     let expected = format!("{head}{BEGIN}{}", requests());
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(&path, &expected).unwrap();
     }
     assert!(
         text == expected || std::env::var("KLAMM_WRITE_DOCS").is_ok(),
-        "docs/reference/control-api.md is not the description's: run this test with KLAMM_WRITE_DOCS=1"
+        "docs/reference/control-api.md is out of date; run this test with KLAMM_WRITE_DOCS=1"
     );
 }

@@ -1,4 +1,4 @@
-//! The cluster as a person follows it: row by row, and in a page.
+//! Tests the timeline stream and the web UI endpoint.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
@@ -44,7 +44,7 @@ fn the_address_itself_shows_a_page_that_asks_only_there() {
     let (head, body) = get(control.address(), "/");
     assert!(head.starts_with("HTTP/1.0 200") && head.contains("text/html"), "{head}");
     assert!(head.contains("connect-src 'self'") && head.contains("frame-ancestors 'none'"), "{head}");
-    // A klamm without the page says how to get one.
+    // A build without the web UI explains how to get it.
     assert!(body.contains("\"engine\":\"served\"") || body.contains("cargo xtask studio"), "{body:.500}");
     assert!(!body.contains("connect-src 'none'"));
 }

@@ -1,4 +1,4 @@
-//! Questions over HTTP, and answers in sentences.
+//! Tests the explanations of `GET /v1/why`.
 
 use std::net::SocketAddr;
 
@@ -36,7 +36,7 @@ fn a_cluster_says_why_it_is_as_it_is() {
     assert!(seen[0].starts_with("A consumer does not see offset 0 of t-0 yet"), "{seen:?}");
     assert_eq!(sentences(at, &format!("partition=t-0&about=isr&replica={leader}")).len(), 1);
 
-    // An event, with what led to it.
+    // Explain an event by its causes.
     let (_, events) = crate::life::get(at, "/v1/trace?kind=BecameLeader&topic=t");
     let event: Value = serde_json::from_str(events.lines().next().unwrap()).unwrap();
     let story = sentences(at, &format!("event={}", event["id"]));
@@ -53,16 +53,16 @@ fn a_question_that_makes_no_sense_says_what_would() {
         (status, said["message"].as_str().unwrap().to_owned())
     };
     for (query, status, message) in [
-        ("", 400, "ask about one thing: "),
-        ("partition=t-0&group=g", 400, "ask about one thing: "),
-        ("partition=t", 400, "a partition is written like orders-0, not \"t\""),
-        ("partition=t-0&offset=3", 400, "`offset` goes with about=consume"),
-        ("group=g&about=isr", 400, "`about` goes with a partition"),
-        ("partition=t-0&about=everything", 400, "the query: unknown variant `everything`"),
-        ("partition=t-7", 404, "topic \"t\" has no partition 7; it has 0 to 0"),
-        ("partition=u-0", 404, "there is no topic \"u\""),
-        ("group=g", 404, "there is no group \"g\""),
-        ("event=1000000", 404, "event 1000000 is not kept"),
+        ("", 400, "specify exactly one subject: "),
+        ("partition=t-0&group=g", 400, "specify exactly one subject: "),
+        ("partition=t", 400, "invalid partition \"t\"; expected TOPIC-INDEX, such as orders-0"),
+        ("partition=t-0&offset=3", 400, "`offset` requires about=consume"),
+        ("group=g&about=isr", 400, "`about` requires `partition`"),
+        ("partition=t-0&about=everything", 400, "invalid query: unknown variant `everything`"),
+        ("partition=t-7", 404, "topic \"t\" has no partition 7; its partitions are 0 to 0"),
+        ("partition=u-0", 404, "topic \"u\" does not exist"),
+        ("group=g", 404, "group \"g\" does not exist"),
+        ("event=1000000", 404, "event 1000000 is not retained"),
     ] {
         let said = wrong(query);
         assert!(said.0 == status && said.1.starts_with(message), "{query}: {said:?}");

@@ -1,5 +1,5 @@
-//! A cluster that is somebody else's, behind a proxy: steps come to it through the proxy's
-//! listeners, beside real clients.
+//! The scenario backend for an external cluster. Steps connect through the proxy's listeners,
+//! alongside real clients.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,29 +15,32 @@ use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
 
 use crate::turns::Place;
 
-/// How long a look around waits for the next.
+/// The interval at which the sockets are polled.
 const PAUSE: Duration = Duration::from_millis(1);
-/// How much later than said something may come to be.
+/// The time by which an expectation may be late.
 const LEEWAY: Duration = Duration::from_secs(1);
 
-/// Where steps happen.
+/// A backend that runs steps through a proxy.
 pub(super) struct Before {
     proxy: Arc<Proxy>,
     began: Instant,
-    /// The clients of steps, which meet faults as all others do.
+    /// The connections of the steps' clients. Faults affect them like any other client.
     sockets: Sockets,
-    /// What looks at the cluster goes past the proxy, so that no fault hits it.
+    /// A client that inspects the cluster directly, so that no fault affects it.
     onlooker: Remote,
     refusals: Vec<String>,
-    /// Whether whoever asked for the steps has gone.
+    /// Whether the request that submitted the steps was cancelled.
     gone: Arc<AtomicBool>,
-    /// How much time steps did not wait for that nobody waits for any more.
+    /// The waiting time that cancelled steps skipped.
     skipped: Duration,
 }
 
 impl Before {
+    /// Connects to the proxy's upstream cluster.
+    ///
     /// # Errors
-    /// When the cluster does not answer.
+    ///
+    /// Returns an error if the cluster does not respond.
     pub(super) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
         let onlooker = Remote::open(proxy.upstream(), proxy.access())?;
         Ok(Self {
@@ -129,12 +132,12 @@ impl Theatre for Before {
                 }
             }
             Command::Heal(id) => {
-                // The only errors there are say that there is nothing to heal.
+                // The only possible errors mean that there is nothing to heal.
                 let _ = self.proxy.heal(id);
             }
             Command::HealAll => self.proxy.heal_all(),
-            // Every other step that is one was refused before anything was carried out.
-            _ => self.refusals.push("a proxy cannot do this to a cluster".to_owned()),
+            // Steps that produce any other command were rejected during validation.
+            _ => self.refusals.push("this step is not supported through a proxy".to_owned()),
         }
     }
 

@@ -1,5 +1,5 @@
-//! What a client sees of a cluster, in the shapes that the API has for klamm's own. What no client
-//! sees is null or empty.
+//! Builds the API's JSON views from what a Kafka client can see of an external cluster. Fields that
+//! a client cannot see are null or empty.
 
 use std::collections::BTreeMap;
 
@@ -14,28 +14,28 @@ use serde_json::{Value, json};
 
 use crate::refusal::Refusal;
 
-/// What ListOffsets takes for the end of what consumers may read.
+/// The ListOffsets timestamp that requests the latest offset visible to consumers.
 const LATEST: i64 = -1;
 const LIST_OFFSETS: (ApiKey, i16) = (ApiKey::ListOffsets, 5);
 
-/// The cluster, its address and its brokers.
+/// Returns the view of the cluster, with its address and brokers.
 pub(super) fn cluster(proxy: &Proxy, seen: &MetadataResponse) -> Value {
     json!({
         "bootstrap_servers": proxy.bootstrap_servers(),
-        // A proxy leads to brokers only.
+        // The proxy only forwards to brokers.
         "bootstrap_controllers": "",
         "cluster_id": seen.cluster_id.as_deref().unwrap_or_default(),
         "kafka_version": "unknown",
         "klamm_version": env!("CARGO_PKG_VERSION"),
-        // In KRaft, clients are told of any broker instead.
+        // In KRaft mode, Metadata responses name an arbitrary broker as the controller.
         "active_controller": null,
         "ready": seen.brokers.len() == proxy.brokers().len(),
         "nodes": nodes(proxy, seen),
     })
 }
 
-/// Every broker that ever was there. One that the cluster does not name now is down for its
-/// clients.
+/// Returns every broker that the proxy has seen. A broker that is missing from the current metadata
+/// is reported as down.
 pub(super) fn nodes(proxy: &Proxy, seen: &MetadataResponse) -> Vec<Value> {
     let node = |endpoint: klamm_server::BrokerEndpoint| {
         let named = seen.brokers.iter().find(|broker| broker.node_id.0 == endpoint.id);
@@ -52,13 +52,13 @@ pub(super) fn nodes(proxy: &Proxy, seen: &MetadataResponse) -> Vec<Value> {
     proxy.brokers().into_iter().map(node).collect()
 }
 
-/// Every topic.
+/// Returns the views of all topics.
 pub(super) fn topics(cluster: &Remote, seen: &MetadataResponse) -> Vec<Value> {
     let known = seen.topics.iter().filter(|topic| topic.error_code == 0);
     known.map(|topic| self::topic(cluster, topic)).collect()
 }
 
-/// A topic with its partitions.
+/// Returns the view of a topic with its partitions.
 pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
     let name = topic.name.as_ref().map(|name| name.0.clone()).unwrap_or_default();
     let mut partitions: Vec<_> = topic.partitions.iter().collect();
@@ -87,7 +87,7 @@ pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
     })
 }
 
-/// The high watermark of each partition, as its leader tells.
+/// Fetches each partition's high watermark from its leader.
 fn ends(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
     let mut by_leader: BTreeMap<i32, Vec<_>> = BTreeMap::new();
     for partition in partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
@@ -111,16 +111,17 @@ fn ends(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataResponsePartit
     ends
 }
 
-/// Kafka's refusal of what was asked.
+/// Converts a Kafka error code to an API error, unless it is `NONE`.
 pub(super) fn refused(code: i16, message: Option<&str>) -> Result<(), Refusal> {
     match ErrorCode::from_code(code) {
         Some(ErrorCode::None) => Ok(()),
         Some(error) => {
-            let why = message.or_else(|| error.message()).unwrap_or("the cluster refused");
+            let why = message.or_else(|| error.message()).unwrap_or("the cluster rejected the request");
             Err(Refusal::impossible(error.name(), format!("{why} ({})", error.name())))
         }
-        None => {
-            Err(Refusal::impossible("UNKNOWN_SERVER_ERROR", format!("the cluster refused with error {code}")))
-        }
+        None => Err(Refusal::impossible(
+            "UNKNOWN_SERVER_ERROR",
+            format!("the cluster rejected the request with error code {code}"),
+        )),
     }
 }

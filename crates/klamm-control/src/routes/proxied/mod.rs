@@ -1,5 +1,5 @@
-//! The API before a cluster that is somebody else's: what a client and a proxy can do, under the
-//! same requests. What only klamm's own brokers can do is refused by name.
+//! The API for an external cluster behind `klamm proxy`. It serves the endpoints that a client or a
+//! proxy can implement. Endpoints that need klamm's own brokers return `NEEDS_KLAMM`.
 
 mod before;
 mod looks;
@@ -29,24 +29,24 @@ use crate::routes::steps::{Ended, Outcome, Steps, message, wrong};
 use crate::routes::topics::NewTopic;
 use crate::turns::Turns;
 
-/// How long a topic may take to come to be, or to go.
+/// The timeout for creating or deleting a topic.
 const PATIENCE: Duration = Duration::from_secs(30);
 const TIMEOUT_MS: i32 = 30_000;
 const PAUSE: Duration = Duration::from_millis(20);
 const CREATE_TOPICS: (ApiKey, i16) = (ApiKey::CreateTopics, 5);
 const DELETE_TOPICS: (ApiKey, i16) = (ApiKey::DeleteTopics, 5);
 
-/// A cluster behind a proxy.
+/// An external cluster behind a proxy.
 pub(crate) struct Proxied {
     proxy: Arc<Proxy>,
-    /// What looks at the cluster, past the proxy and its faults.
+    /// A client that inspects the cluster directly, bypassing the proxy and its faults.
     cluster: Mutex<Remote>,
     turns: Turns<Before>,
 }
 
 type Run = fn(&Proxied, &Ask) -> Result<Reply, Refusal>;
 
-/// What can be asked, by the names that requests have in the description.
+/// The handlers of the supported endpoints, by `operationId`.
 const ROWS: &[(&str, Run)] = &[
     ("cluster", |of, _| json(looks::cluster(&of.proxy, &of.seen(Some(Vec::new()))?))),
     ("nodes", |of, _| json(of.nodes()?)),
@@ -81,46 +81,50 @@ const ROWS: &[(&str, Run)] = &[
         json(of.faults())
     }),
     ("healFault", |of, ask| {
-        // The only error there is says that it is over already.
+        // The only possible error means that the fault has already ended.
         let _ = of.proxy.heal(of.fault(ask)?.id);
         json(Fault::from(of.fault(ask)?))
     }),
 ];
 
 impl Proxied {
+    /// Connects to the proxy's upstream cluster.
+    ///
     /// # Errors
-    /// When the cluster does not answer.
+    ///
+    /// Returns an error if the cluster does not respond.
     pub(crate) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
         let cluster = Mutex::new(Remote::open(proxy.upstream(), proxy.access())?);
         let turns = Turns::new(Before::new(proxy.clone())?, || false);
         Ok(Self { proxy, cluster, turns })
     }
 
-    /// Answers a request, or says what works here.
+    /// Handles a request, or returns an error that lists what is supported behind a proxy.
     pub(crate) fn run(&self, route: &Route, ask: &Ask) -> Result<Reply, Refusal> {
         if let Some((_, run)) = ROWS.iter().find(|(name, _)| *name == route.name) {
             return run(self, ask);
         }
-        let can = "topics and partitions can be seen and changed, steps taken that a client or a proxy can do, and faults \
-                   made between clients and brokers";
+        let can = "you can inspect and change topics and partitions, run steps that need only a client or a \
+             proxy, and inject faults between clients and brokers";
         let message = format!(
-            "{} {} needs klamm's own brokers, and this cluster is behind a proxy; here {can}",
+            "{} {} requires klamm's own brokers, but this is an external cluster; through the proxy, \
+             {can}",
             route.method, route.path
         );
         Err(Refusal::impossible("NEEDS_KLAMM", message))
     }
 
-    /// Has steps taken, one request's after another's.
+    /// Runs steps in the shared session, one request at a time.
     fn take<T>(&self, ask: &Ask, take: impl FnOnce(&mut Session<Before>) -> T) -> Result<T, Refusal> {
         let taken = self.turns.take(ask, take);
-        taken.ok_or_else(|| Refusal::invalid("nobody waits for these steps any more"))
+        taken.ok_or_else(|| Refusal::invalid("the steps were cancelled because the client disconnected"))
     }
 
-    /// What the cluster tells every client of these topics, or of all.
+    /// Fetches the metadata of these topics, or of all topics if `topics` is `None`.
     fn seen(&self, topics: Option<Vec<&str>>) -> Result<MetadataResponse, Refusal> {
         self.cluster.lock().metadata(topics).ok_or_else(|| {
             let message =
-                format!("no broker of the cluster answers at {}; start it again", self.proxy.upstream());
+                format!("no broker responds at {}; restart the upstream cluster", self.proxy.upstream());
             Refusal::new(hyper::StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", message)
         })
     }
@@ -130,11 +134,10 @@ impl Proxied {
     }
 
     fn node(&self, ask: &Ask) -> Result<Value, Refusal> {
-        let id = ask.number(0, "a node's id")?;
-        self.nodes()?
-            .into_iter()
-            .find(|node| node["id"] == id)
-            .ok_or_else(|| Refusal::unknown("NODE_NOT_FOUND", format!("the proxy knows no broker {id}")))
+        let id = ask.number(0, "the node id")?;
+        self.nodes()?.into_iter().find(|node| node["id"] == id).ok_or_else(|| {
+            Refusal::unknown("NODE_NOT_FOUND", format!("broker {id} is not known to the proxy"))
+        })
     }
 
     fn topic(&self, name: &str) -> Result<Value, Refusal> {
@@ -145,12 +148,12 @@ impl Proxied {
     fn known(&self, name: &str) -> Result<MetadataResponseTopic, Refusal> {
         let found = self.seen(Some(vec![name]))?.topics.into_iter().find(|topic| topic.error_code == 0);
         found.ok_or_else(|| {
-            Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("there is no topic {name:?}"))
+            Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist"))
         })
     }
 
     fn partition(&self, ask: &Ask) -> Result<Value, Refusal> {
-        let (mut topic, at) = (self.topic(ask.name(0))?, ask.number(1, "a partition")?);
+        let (mut topic, at) = (self.topic(ask.name(0))?, ask.number(1, "the partition index")?);
         let partitions = topic["partitions"].as_array_mut();
         let found = partitions.and_then(|all| all.iter_mut().find(|partition| partition["partition"] == at));
         found.map(Value::take).ok_or_else(|| {
@@ -159,13 +162,16 @@ impl Proxied {
         })
     }
 
-    /// Asks any broker: it hands on what the controller decides.
+    /// Sends a request to any broker, which forwards it to the controller.
     fn ask(&self, api: (ApiKey, i16), request: impl Into<Request>) -> Result<ResponseKind, Refusal> {
         let answer = self.cluster.lock().ask_broker(None, api, &request.into());
         match answer {
             Some(Response::Other(kind)) => Ok(*kind),
             _ => self.seen(Some(Vec::new())).and_then(|_| {
-                Err(Refusal::impossible("REQUEST_TIMED_OUT", format!("{:?} is not answered", api.0)))
+                Err(Refusal::impossible(
+                    "REQUEST_TIMED_OUT",
+                    format!("the {:?} request received no response", api.0),
+                ))
             }),
         }
     }
@@ -211,7 +217,8 @@ impl Proxied {
         let began = Instant::now();
         while !done() {
             if began.elapsed() > PATIENCE {
-                let message = format!("not every broker knows of it after {PATIENCE:?}");
+                let message =
+                    format!("timed out after {PATIENCE:?} waiting for the topic change to reach the brokers");
                 return Err(Refusal::impossible("REQUEST_TIMED_OUT", message));
             }
             std::thread::sleep(PAUSE);
@@ -224,9 +231,9 @@ impl Proxied {
     }
 
     fn fault(&self, ask: &Ask) -> Result<FaultStatus, Refusal> {
-        let id = ask.number(0, "a fault's id")?;
+        let id = ask.number(0, "the fault id")?;
         let found = u32::try_from(id).ok().and_then(|id| self.proxy.fault(FaultId(id)));
-        found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("there is no fault {id}")))
+        found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
     }
 }
 
@@ -239,7 +246,7 @@ mod tests {
     fn every_row_is_a_request_of_the_description() {
         let routes = routes();
         for (name, _) in ROWS {
-            assert!(routes.iter().any(|route| route.name == *name), "there is no request {name}");
+            assert!(routes.iter().any(|route| route.name == *name), "no route is named {name}");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Go: the packages `steps` and `expected`, and the chain behind `On`, in `packages/go`.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Generates the Go packages `steps` and `expected` and the `On` builder in `packages/go`.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 use std::fmt::Write as _;
 
@@ -7,25 +7,25 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word};
 
 use super::shared::{self, DO, agrees, fault, is_action, is_many, words_of, wrapped};
 
-/// How wide a line of prose may be.
+/// The maximum width of a comment line.
 const WIDTH: usize = 130;
 
 const MARK: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
 
-/// What the lines of a place are: the interface that they have.
+/// The Go interface for the lines of each scope, with its doc comment.
 const LINES: [(Place, &str, &str); 4] = [
-    (Place::Step, "Step", "is something that is done to a cluster, or that must hold."),
-    (Place::Expect, "Expectation", "is something that must hold."),
-    (Place::PowerLoss, "Keep", "is what a power loss leaves of a partition."),
-    (Place::Topic, "Placement", "is where the replicas of a partition are."),
+    (Place::Step, "Step", "is an action on a cluster or a check of its state."),
+    (Place::Expect, "Expectation", "is a condition to check."),
+    (Place::PowerLoss, "Keep", "is the part of a partition's log that survives a power loss."),
+    (Place::Topic, "Placement", "is the replica placement of a partition."),
 ];
 
 #[test]
 fn the_go_module_has_the_grammars_words() {
-    let steps = "steps has every step of the scenario language, for klamm.Cluster.Do.";
+    let steps = "steps provides every step of the scenario language, for use with klamm.Cluster.Do.";
     let places = [Place::Step, Place::PowerLoss, Place::Topic];
     agrees("packages/go/steps/steps.go", &package("steps", steps, &places));
-    let expected = "expected has everything that can be expected of a cluster, for steps.Expect.";
+    let expected = "expected provides every expectation of the scenario language, for use with steps.Expect.";
     agrees("packages/go/expected/expected.go", &package("expected", expected, &[Place::Expect]));
     agrees("packages/go/on.go", &chain());
 }
@@ -34,7 +34,7 @@ fn interface(place: Place) -> &'static str {
     LINES.iter().find(|(of, ..)| *of == place).unwrap().1
 }
 
-/// A word as Go writes it: abbreviations are large.
+/// Converts a keyword to an exported Go name, with initialisms in upper case.
 fn pascal(word: &str) -> String {
     let part = |part: &str| match part {
         "id" | "isr" | "elr" => part.to_uppercase(),
@@ -43,14 +43,15 @@ fn pascal(word: &str) -> String {
     word.split(['-', '_', '.']).map(part).collect()
 }
 
-/// An argument as Go writes it.
+/// Converts an argument name to a Go parameter name.
 fn camel(word: &str) -> String {
     let name = shared::pascal(word);
     let (first, rest) = name.split_at(1);
     format!("{}{rest}", first.to_lowercase())
 }
 
-/// The type of a value, and what turns it into one of the API's: `$` is its name.
+/// Returns the Go type of a value and the expression that converts it for the API, in which `$`
+/// stands for the variable.
 fn typed(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
@@ -68,14 +69,14 @@ fn typed(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
-/// What a value is, where Go has it otherwise than the language.
+/// Describes a value type, using Go's notation where it differs from the scenario language.
 fn describe(kind: Kind) -> &'static str {
     match kind {
-        Kind::Time => "a time",
+        Kind::Time => "a duration",
         Kind::Flag => "true or false",
-        Kind::Nodes => "the nodes' ids; none for none",
-        Kind::NodeOrNone => "a node's id, or -1 for none",
-        Kind::Peer => "a node's id, Clients or Anyone",
+        Kind::Nodes => "node ids, or no arguments for an empty list",
+        Kind::NodeOrNone => "a node id, or -1 for none",
+        Kind::Peer => "a node id, Clients or Anyone",
         _ => kind.describe(),
     }
 }
@@ -88,11 +89,11 @@ fn comment(text: &str, out: &mut String) {
     let _ = writeln!(out, "{}", wrapped(text, "// ", WIDTH));
 }
 
-/// A parameter, and the value that it gives.
+/// Returns an argument's parameter declaration and the expression for its value.
 fn parameter(arg: &Arg, is_last: bool) -> (String, String) {
     let (name, (of, value)) = (camel(arg.name), typed(arg.kind));
     match (arg.count, is_last) {
-        // Each of them is a list.
+        // Each variadic value is itself a list of nodes.
         (Count::Some | Count::Any, true) if arg.kind == Kind::Nodes => {
             (format!("{name} ...[]int"), format!("line.Groups({name}...)"))
         }
@@ -111,7 +112,8 @@ fn package(name: &str, doc: &str, places: &[Place]) -> String {
         comment(&format!("{interface} {doc}"), &mut body);
         let _ = writeln!(
             body,
-            "type {interface} interface {{\n\t// {interface} is it as the control API takes it.\n\t{interface}() *line.Line\n}}\n"
+            "type {interface} interface {{\n\t// {interface} returns the line in the control API's \
+             format.\n\t{interface}() *line.Line\n}}\n"
         );
     }
     for place in places {
@@ -128,7 +130,7 @@ fn package(name: &str, doc: &str, places: &[Place]) -> String {
     out
 }
 
-/// A word's function, its type, and a method for each property.
+/// Writes a keyword's constructor, its type, and a method for each property.
 fn make(word: &Word, place: Place, out: &mut String) {
     let (name, interface) = (pascal(word.name), interface(place));
     let of = format!("{name}{interface}");
@@ -138,7 +140,7 @@ fn make(word: &Word, place: Place, out: &mut String) {
     let inner = word.block.map(self::interface);
     let qualified = inner
         .map(|inner| if inner == "Expectation" { format!("expected.{inner}") } else { inner.to_owned() });
-    // Nothing follows an argument that comes any number of times.
+    // No parameter can follow a variadic one.
     let block_follows = word.args.last().is_some_and(is_many);
     if let Some(inner) = qualified.as_ref().filter(|_| !block_follows) {
         parameters.push(format!("block ...{inner}"));
@@ -147,7 +149,7 @@ fn make(word: &Word, place: Place, out: &mut String) {
     comment(&format!("{name}: {doc}"), out);
     for (at, arg) in word.args.iter().enumerate() {
         let text = match arg.count {
-            Count::Optional => format!("{}, or nothing", describe(arg.kind)),
+            Count::Optional => format!("{} (optional)", describe(arg.kind)),
             _ => describe(arg.kind).to_owned(),
         };
         let item = wrapped(&format!("{}: {}", camel(arg.name), prose(&text)), "//     ", WIDTH);
@@ -165,9 +167,9 @@ fn make(word: &Word, place: Place, out: &mut String) {
             let _ = writeln!(out, "\treturn {new}\n}}\n");
         }
     }
-    comment(&format!("{of} is the line that [{name}] makes."), out);
+    comment(&format!("{of} is the line that [{name}] returns."), out);
     let _ = writeln!(out, "type {of} struct {{\n\tline *line.Line\n}}\n");
-    let _ = writeln!(out, "// {interface} is it as the control API takes it.");
+    let _ = writeln!(out, "// {interface} returns the line in the control API's format.");
     let _ = writeln!(out, "func (l *{of}) {interface}() *line.Line {{\n\treturn l.line\n}}\n");
     let mut method = |name: &str, doc: &str, parameters: &str, key: &str, value: &str| {
         comment(&format!("{name}: {doc}."), out);
@@ -178,7 +180,7 @@ fn make(word: &Word, place: Place, out: &mut String) {
     };
     for prop in word.props {
         let (typed, value) = typed(prop.kind);
-        // Go's own types say the rest.
+        // The other types need no description beyond their Go type.
         let tells = matches!(
             prop.kind,
             Kind::Moment | Kind::Nodes | Kind::NodeOrNone | Kind::Partition | Kind::Error | Kind::Share
@@ -189,13 +191,14 @@ fn make(word: &Word, place: Place, out: &mut String) {
         method(&pascal(prop.name), &doc, &format!("value {typed}"), &key, &value.replace('$', "value"));
     }
     if word.configs {
-        method("Config", "a configuration key by Kafka's name", "key string, value any", "key", "value");
+        method("Config", "sets a config, using Kafka's name for it", "key string, value any", "key", "value");
     }
     if let (Some(inner), Some(qualified)) = (inner, qualified) {
         if block_follows {
             let _ = writeln!(
                 out,
-                "// Block: the lines in its block.\nfunc (l *{of}) Block(lines ...{qualified}) *{of} {{\n\tl.hold(lines)\n\treturn l\n}}\n"
+                "// Block: adds nested lines.\nfunc (l *{of}) Block(lines ...{qualified}) *{of} \
+                 {{\n\tl.hold(lines)\n\treturn l\n}}\n"
             );
         }
         let _ = writeln!(
@@ -205,11 +208,12 @@ fn make(word: &Word, place: Place, out: &mut String) {
     }
 }
 
-/// What can be said of requests, and what can happen to them.
+/// Generates the `On` builder, with the filters and actions of a request fault.
 fn chain() -> String {
     let mut out =
         format!("{MARK}package klamm\n\nimport (\n\t\"fmt\"\n\t\"time\"\n\n\t\"klamm/internal/line\"\n)\n\n");
-    let doc = "On is which requests are meant, until it is said what happens to them. That begins at once.";
+    let doc =
+        "On builds a request fault. Add filters, then call an action, which injects the fault immediately.";
     comment(doc, &mut out);
     out.push_str("type On struct {\n\tapi  api\n\tline *line.Line\n}\n\n");
     fault().props.iter().for_each(|prop| chained(prop, &mut out));
@@ -242,11 +246,17 @@ fn chained(prop: &Prop, out: &mut String) {
             method("Partition", prop.doc, "topic string, partition int", false, call);
         }
         "may-not-fire" => {
-            method(&name, "it is no failure that it never fires", "", false, "\"may-not-fire\", true");
+            method(
+                &name,
+                "allow the fault to never fire without failing the test",
+                "",
+                false,
+                "\"may-not-fire\", true",
+            );
         }
         _ => {
             let name = if prop.name == "answer" { "Error" } else { &*name };
-            // `clients`, `nodes`, or one node.
+            // The value is `clients`, `nodes` or a node id.
             let kind = if prop.name == "from" { Kind::Acks } else { prop.kind };
             let (typed, value) = typed(kind);
             let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));

@@ -1,4 +1,5 @@
-//! Java: `Steps`, `Expected`, `Kept`, `Placed` and `On` in `packages/java/src/main/java/klamm`.
+//! Generates the Java classes `Steps`, `Expected`, `Kept`, `Placed` and `On` in
+//! `packages/java/src/main/java/klamm`.
 
 use std::fmt::Write as _;
 
@@ -6,22 +7,27 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Word};
 
 use super::shared::{DO, agrees, capital, fault, is_action, is_many, pascal, words_of, wrapped};
 
-/// How wide a line of prose may be.
+/// The maximum width of a comment line.
 const WIDTH: usize = 118;
 
 const HEAD: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\npackage klamm;\n\n";
 
-/// A class with a method for each word of a place, and the type of the lines that they make.
+/// For each scope: the factory class, the type of the lines that it creates, and its Javadoc.
 const CLASSES: [(Place, &str, &str, &str); 4] = [
     (Place::Step, "Steps", "Step", "Every step of the scenario language, for {@link Klamm#run(Step...)}."),
     (
         Place::Expect,
         "Expected",
         "Expectation",
-        "Everything that can be expected of a cluster, for {@link Klamm#expect(Expectation...)}.",
+        "Every expectation of the scenario language, for {@link Klamm#expect(Expectation...)}.",
     ),
-    (Place::PowerLoss, "Kept", "Keep", "What a power loss leaves, for {@link Steps#powerLoss}."),
-    (Place::Topic, "Placed", "Placement", "Where replicas are, for {@link Steps#createTopic}."),
+    (Place::PowerLoss, "Kept", "Keep", "The data that survives a power loss, for {@link Steps#powerLoss}."),
+    (
+        Place::Topic,
+        "Placed",
+        "Placement",
+        "The replica placement of partitions, for {@link Steps#createTopic}.",
+    ),
 ];
 
 #[test]
@@ -36,7 +42,7 @@ fn file(class: &str) -> String {
     format!("packages/java/src/main/java/klamm/{class}.java")
 }
 
-/// A word or property as Java writes it.
+/// Converts a keyword or property name to a Java identifier.
 fn camel(word: &str) -> String {
     let name = pascal(word);
     let (first, rest) = name.split_at(1);
@@ -46,7 +52,8 @@ fn camel(word: &str) -> String {
     if is_keyword { name + "_" } else { name }
 }
 
-/// The types that a value may have, each with what turns it into one of the API's: `$` is its name.
+/// Returns the Java types that a value may have, each with the expression that converts it for the
+/// API, in which `$` stands for the variable.
 fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
@@ -63,7 +70,7 @@ fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
     }
 }
 
-/// A parameter of a method, and the value that it gives.
+/// A method parameter and the expression for its value.
 struct Parameter {
     name: String,
     doc: String,
@@ -71,7 +78,7 @@ struct Parameter {
     value: String,
 }
 
-/// The parameters of a word, once for each way to say them.
+/// Returns the parameter list of each overload of a keyword's method.
 fn ways(word: &Word) -> Vec<Vec<Parameter>> {
     let last = word.args.len().saturating_sub(1);
     let choices = |at: usize, arg: &Arg| if is_many(arg) && at < last { 2 } else { types(arg.kind).len() };
@@ -100,7 +107,7 @@ fn ways(word: &Word) -> Vec<Vec<Parameter>> {
     ways
 }
 
-/// The table's prose as Javadoc.
+/// Converts a description from the grammar table to Javadoc.
 fn prose(text: &str) -> String {
     let text = text.replace("#true", "true").replace("#false", "false");
     let escape = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
@@ -108,7 +115,7 @@ fn prose(text: &str) -> String {
     parts.map(|(at, part)| if at % 2 == 1 { format!("{{@code {part}}}") } else { escape(part) }).collect()
 }
 
-/// A doc comment: what it is, and a line for each tag.
+/// Writes a Javadoc comment with a summary and a line for each tag.
 fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     let prefix = format!("{indent} * ");
     if tags.is_empty() && indent.len() + text.len() + 7 <= WIDTH {
@@ -144,23 +151,23 @@ fn factory(place: Place, class: &str, line: &str, doc: &str) -> String {
     out
 }
 
-/// The type of the lines in a word's block.
+/// Returns the type of the lines in a keyword's block.
 fn inner(word: &Word) -> Option<&'static str> {
     let inner = word.block?;
     CLASSES.iter().find(|(place, ..)| *place == inner).map(|(_, _, line, _)| *line)
 }
 
-/// Where an argument takes any number of values, nothing can follow it: the block has a method.
+/// Returns `true` if the block needs its own method, because no parameter can follow varargs.
 fn block_follows(word: &Word) -> bool {
     word.args.last().is_some_and(is_many)
 }
 
-/// Whether more can be said after the arguments.
+/// Returns `true` if a keyword needs a builder class for its properties, configs or block.
 fn has_class(word: &Word) -> bool {
     !word.props.is_empty() || word.configs || (word.block.is_some() && block_follows(word))
 }
 
-/// The methods that make a word's line.
+/// Writes a keyword's factory methods.
 fn make(word: &Word, line: &str, out: &mut String) {
     let of = if has_class(word) { pascal(word.name) } else { line.to_owned() };
     for way in ways(word) {
@@ -170,7 +177,7 @@ fn make(word: &Word, line: &str, out: &mut String) {
             way.iter().map(|parameter| format!("{} {}", parameter.of, parameter.name)).collect();
         let block = inner(word).filter(|_| !block_follows(word));
         if let Some(inner) = block {
-            tags.push("@param block the lines in its block".to_owned());
+            tags.push("@param block the nested lines".to_owned());
             parameters.push(format!("{inner}... block"));
         }
         tags.push("@return the line".to_owned());
@@ -195,11 +202,11 @@ fn make(word: &Word, line: &str, out: &mut String) {
     }
 }
 
-/// The class of a word's line, with a method for each property.
+/// Writes a keyword's builder class, with a method for each property.
 fn properties(word: &Word, line: &str, out: &mut String) {
     let class = pascal(word.name);
     out.push('\n');
-    javadoc(&format!("{{@code {}}}, and what more can be said of it.", word.name), &[], "  ", out);
+    javadoc(&format!("A {{@code {}}} line, with methods to set its options.", word.name), &[], "  ", out);
     let _ = writeln!(out, "  public static final class {class} extends {line} {{");
     let _ = writeln!(
         out,
@@ -227,31 +234,32 @@ fn properties(word: &Word, line: &str, out: &mut String) {
         }
         if prop.kind == Kind::Nodes {
             let call = format!("put(\"{}\", Values.nodes(ids))", prop.name);
-            method(&name, &doc, &[("int...", "ids", "the nodes' ids; none for none")], &call);
+            method(&name, &doc, &[("int...", "ids", "node ids, or no arguments for an empty list")], &call);
         }
     }
     if word.configs {
-        let parameters = [("String", "key", "Kafka's name of it"), ("Object", "value", "its value")];
-        method("config", "a configuration key", &parameters, "put(key, value)");
+        let parameters =
+            [("String", "key", "the Kafka config name"), ("Object", "value", "the config value")];
+        method("config", "sets a config", &parameters, "put(key, value)");
     }
     if let Some(inner) = inner(word).filter(|_| block_follows(word)) {
         let parameters = [(&*format!("{inner}..."), "lines", "the lines")];
-        method("block", "the lines in its block", &parameters, "hold(lines)");
+        method("block", "adds nested lines", &parameters, "hold(lines)");
     }
     out.push_str("  }\n");
 }
 
-/// What can be said of requests, and what can happen to them.
+/// Generates the `On` builder, with the filters and actions of a request fault.
 fn chain() -> String {
     let mut out = format!("{HEAD}import java.time.Duration;\n\n");
-    let doc = "Which requests are meant, and what happens to them: {@code on(\"Produce\").topic(\"orders\").nth(1).dropAnswer()}. \
-               Whatever happens ends the chain, and begins at once.";
+    let doc = "A request fault builder: {@code on(\"Produce\").topic(\"orders\").nth(1).dropResponse()}. \
+               Add filters, then call an action, which injects the fault immediately.";
     javadoc(doc, &[], "", &mut out);
     out.push_str("public final class On extends RequestFault {\n  On(Api api, String name) {\n    super(api, name);\n  }\n");
     let mut method = |name: &str, doc: &str, parameters: &[(&str, &str, &str)], fault: bool, call: &str| {
         let mut tags: Vec<_> =
             parameters.iter().map(|(_, name, doc)| format!("@param {name} {doc}")).collect();
-        let (of, returned) = if fault { ("Fault", "the fault") } else { ("On", "this chain") };
+        let (of, returned) = if fault { ("Fault", "the fault") } else { ("On", "this builder") };
         tags.push(format!("@return {returned}"));
         let typed: Vec<_> = parameters.iter().map(|(of, name, _)| format!("{of} {name}")).collect();
         out.push('\n');
@@ -272,16 +280,24 @@ fn chain() -> String {
                 }
             }
             "of" => {
-                let parameters =
-                    [("String", "topic", "its topic"), ("int", "partition", "its number, from 0")];
+                let parameters = [
+                    ("String", "topic", "the topic name"),
+                    ("int", "partition", "the partition index, starting at 0"),
+                ];
                 method("partition", &doc, &parameters, false, "\"of\", topic + \"-\" + partition");
             }
             "may-not-fire" => {
-                method(&name, "it is no failure that it never fires", &[], false, "\"may-not-fire\", true");
+                method(
+                    &name,
+                    "allow the fault to never fire without failing the test",
+                    &[],
+                    false,
+                    "\"may-not-fire\", true",
+                );
             }
             _ => {
                 let name = if prop.name == "answer" { "error" } else { &*name };
-                // `clients`, `nodes`, or one node.
+                // The value is `clients`, `nodes` or a node id.
                 let kind = if prop.name == "from" { Kind::Peer } else { prop.kind };
                 for (typed, value) in types(kind) {
                     let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));

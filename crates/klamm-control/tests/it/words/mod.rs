@@ -1,6 +1,7 @@
-//! The step methods of each package, written from the grammar's table with their doc comments.
+//! Generates the step methods of each language package, with their doc comments, from the grammar
+//! table.
 //!
-//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words` writes them anew.
+//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words` regenerates them.
 
 mod go;
 mod java;

@@ -1,4 +1,4 @@
-//! Python: `packages/python/src/klamm/_words.py`.
+//! Generates `packages/python/src/klamm/_words.py`.
 
 use std::fmt::Write as _;
 
@@ -8,13 +8,13 @@ use super::shared::{DO, agrees, fault, is_action, sentence, words_of, wrapped};
 
 const FILE: &str = "packages/python/src/klamm/_words.py";
 
-/// How wide text may be; the quotes at its end stand behind it.
+/// The maximum width of a docstring line, which leaves room for the closing quotes.
 pub(super) const WIDTH: usize = 97;
 
-const HEAD: &str = r#""""The words of the scenario language as methods.
+const HEAD: &str = r#""""The steps of the scenario language as methods.
 
 Written from the language's own table by
-`KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`: change nothing here.
+`KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`. Do not edit.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Steps(ABC, Generic[T]):
 const FAULT: &str = r#"
 
 class RequestWords(ABC, Generic[Chain, Handle]):
-    """What can be said of requests, and what can happen to them."""
+    """The filters and actions of a request fault."""
 
     @abstractmethod
     def _that(self, name: str, value: Scalar | None) -> Chain: ...
@@ -68,9 +68,13 @@ fn module() -> String {
     out.push_str(STEPS);
     words_of(Place::Step).for_each(|word| method(word, true, &mut out));
     for (place, name, doc) in [
-        (Place::Expect, "Expected", "What can be expected: the lines of `expect`."),
-        (Place::PowerLoss, "Kept", "What a power loss leaves: the lines of `power_loss`."),
-        (Place::Topic, "Placed", "Where replicas are: the lines of `create_topic`."),
+        (Place::Expect, "Expected", "The expectations to pass to `expect`."),
+        (
+            Place::PowerLoss,
+            "Kept",
+            "The lines to pass to `power_loss`, which specify the data that survives.",
+        ),
+        (Place::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
         words().filter(|word| word.place == place).for_each(|word| method(word, false, &mut out));
@@ -80,7 +84,7 @@ fn module() -> String {
     out
 }
 
-/// A word or property as Python writes it.
+/// Converts a keyword or property name to a Python identifier.
 fn name(word: &str) -> String {
     let name = word.replace(['-', '.'], "_");
     let taken = ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
@@ -101,7 +105,7 @@ fn kind(kind: Kind) -> &'static str {
     }
 }
 
-/// What turns a value of Python into one of the API's.
+/// Returns the expression that converts a Python value for the API.
 fn value(kind: Kind, name: &str) -> String {
     match kind {
         Kind::Time => format!("as_time({name})"),
@@ -110,13 +114,14 @@ fn value(kind: Kind, name: &str) -> String {
     }
 }
 
-/// `#true` and the like, as Python writes them; no quotes that end a doc comment.
+/// Converts `#true` and `#false` to Python's notation, and checks that the text is safe in a
+/// docstring.
 fn prose(text: &str) -> String {
     assert!(!text.contains(['\\']) && !text.contains("\"\"\""), "{text}");
     text.replace("#true", "True").replace("#false", "False")
 }
 
-/// An argument: its parameter, and what it adds to the list of arguments.
+/// Returns an argument's parameter declaration and its entry in the argument list.
 fn argument(arg: &Arg, last: bool) -> (String, String) {
     let (name, kind_of) = (name(arg.name), kind(arg.kind));
     match arg.count {
@@ -191,7 +196,7 @@ fn method(word: &Word, is_step: bool, out: &mut String) {
 fn documentation(word: &Word, out: &mut String) {
     let indent = "        ";
     let mut rows = Vec::new();
-    // The type says all that there is to say of a text.
+    // A string argument needs no description beyond its type.
     for arg in word.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name)) {
         rows.push(format!("{}: {}", name(arg.name), prose(arg.kind.describe())));
     }
@@ -199,7 +204,7 @@ fn documentation(word: &Word, out: &mut String) {
         rows.push(format!("{}: {}", name(prop.name), prose(prop.doc)));
     }
     if word.configs {
-        rows.push("config: configuration by Kafka's names".to_owned());
+        rows.push("config: configs, by their Kafka names".to_owned());
     }
     let first = wrapped(&format!("\"\"\"{}", prose(word.doc)), indent, WIDTH);
     if rows.is_empty() && !first.contains('\n') {
@@ -211,14 +216,14 @@ fn documentation(word: &Word, out: &mut String) {
         out.push('\n');
     }
     for row in rows {
-        // What goes on stands further in.
+        // Indent continuation lines further.
         let row = wrapped(&row, "            ", WIDTH);
         let _ = writeln!(out, "{indent}{}", row.trim_start());
     }
     let _ = writeln!(out, "{indent}\"\"\"");
 }
 
-/// A property of `fault` as a method.
+/// Writes the builder method for a property of `fault`.
 fn chained(prop: &Prop, out: &mut String) {
     let mut add = |name: &str, parameter: &str, doc: &str, result: &str, call: &str| {
         let _ = writeln!(out, "\n    def {name}(self{parameter}) -> {result}:");
@@ -237,7 +242,7 @@ fn chained(prop: &Prop, out: &mut String) {
             add("partition", parameters, &doc, "Chain", "_that(\"of\", f\"{topic}-{partition}\")");
         }
         "may-not-fire" => {
-            let doc = "It is no failure that it never fires.";
+            let doc = "Allow the fault to never fire without failing the test.";
             add(&own, "", doc, "Chain", "_that(\"may-not-fire\", True)");
         }
         _ => {

@@ -1,5 +1,6 @@
-//! Rust without the crate `klamm`: the names of requests and errors, and the chain behind `on`, in
-//! `crates/klamm-process/src/fault`. What `klamm` has too is called as it is there.
+//! Generates the API keys, error codes and request fault builder of `klamm-process`, in
+//! `crates/klamm-process/src/fault`. Methods that also exist in `klamm` get the same names as
+//! there.
 
 use std::fmt::Write as _;
 
@@ -8,12 +9,12 @@ use klamm_wire::{ErrorCode, api::APIS};
 
 use super::shared::{DO, agrees, fault, is_action, sentence, wrapped};
 
-/// How wide a comment may be.
+/// The maximum width of a comment line.
 const WIDTH: usize = 100;
 
 const MARK: &str = "//!\n//! Written from klamm's own tables by\n//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
 
-/// What `klamm` calls otherwise than the language.
+/// The methods whose name in `klamm` differs from the scenario language's.
 const NAMES: [(&str, &str); 6] = [
     ("client", "client_id"),
     ("drop", "drop_request"),
@@ -32,7 +33,7 @@ use crate::error::Error;
 use crate::ids::BrokerId;
 use crate::line::{named, quoted, time};
 
-#[expect(clippy::missing_errors_doc, reason = "the type says it once for all")]
+#[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> RequestRule<'a> {
 "#;
 
@@ -42,15 +43,20 @@ fn the_crate_klamm_process_has_the_grammars_words() {
     agrees("crates/klamm-process/src/fault/words.rs", &chain());
 }
 
-/// Kafka's requests and errors.
+/// Generates the enums of Kafka's API keys and error codes.
 fn names() -> String {
-    let mut out = format!("//! What Kafka calls its requests and errors.\n{MARK}");
-    out.push_str("/// Which request it is: what Kafka calls an API key.\n");
+    let mut out = format!("//! Kafka's API keys and error codes.\n{MARK}");
+    out.push_str("/// A Kafka API key, which identifies the type of a request.\n");
     let apis = APIS.iter().map(|api| (format!("{:?}", api.key), api.name));
-    enumeration("ApiKey", "Kafka's name for it, such as `Produce`.", apis, &mut out);
+    enumeration("ApiKey", "Returns Kafka's name for the API, such as `Produce`.", apis, &mut out);
     out.push_str("\n/// An error code of the Kafka protocol.\n");
     let errors = ErrorCode::ALL.iter().map(|code| (format!("{code:?}"), code.name()));
-    enumeration("ErrorCode", "Kafka's name for it, such as `NOT_LEADER_OR_FOLLOWER`.", errors, &mut out);
+    enumeration(
+        "ErrorCode",
+        "Returns Kafka's name for the error, such as `NOT_LEADER_OR_FOLLOWER`.",
+        errors,
+        &mut out,
+    );
     out
 }
 
@@ -66,22 +72,23 @@ fn enumeration(
     let _ = write!(
         out,
         "#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]\n#[non_exhaustive]\n\
-         #[expect(missing_docs, reason = \"the names say it\")]\npub enum {name} {{\n{variants}}}\n\n\
+         #[expect(missing_docs, reason = \"named as in Kafka\")]\npub enum {name} {{\n{variants}}}\n\n\
          impl {name} {{\n    /// {doc}\n    pub const fn name(self) -> &'static str {{\n        match self {{\n\
          {arms}        }}\n    }}\n}}\n"
     );
 }
 
-/// What can be said of requests, and what can happen to them.
+/// Generates the filters and actions of `RequestRule`.
 fn chain() -> String {
-    let mut out = format!("//! The words of faults of requests.\n{MARK}{HEAD}");
+    let mut out = format!("//! The filters and actions of request faults.\n{MARK}{HEAD}");
     fault().props.iter().for_each(|prop| chained(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push_str("\n}\n");
     out
 }
 
-/// The type of a value, and what turns it into one of the API's. No type: it is only said.
+/// Returns the Rust type of a value and the expression that converts it for the API. A flag has no
+/// type, because its method takes no argument.
 const fn typed(kind: Kind) -> (Option<&'static str>, &'static str) {
     match kind {
         Kind::Count | Kind::Int => (Some("u32"), "value"),
@@ -116,10 +123,22 @@ fn chained(prop: &Prop, out: &mut String) {
             }
         }
         "from" => {
-            method("from-clients", "from clients only", "", false, "\"from\", \"clients\"");
-            method("from-nodes", "from brokers and controllers only", "", false, "\"from\", \"nodes\"");
+            method("from-clients", "match only requests from clients", "", false, "\"from\", \"clients\"");
+            method(
+                "from-nodes",
+                "match only requests from brokers and controllers",
+                "",
+                false,
+                "\"from\", \"nodes\"",
+            );
             let node = ", node: impl Into<BrokerId>";
-            method("from-node", "from this broker or controller", node, false, "\"from\", node.into().0");
+            method(
+                "from-node",
+                "match only requests from this broker or controller",
+                node,
+                false,
+                "\"from\", node.into().0",
+            );
         }
         "of" => {
             let parameters = ", topic: &str, partition: i32";
@@ -132,7 +151,7 @@ fn chained(prop: &Prop, out: &mut String) {
         "may-not-fire" => {
             method(
                 prop.name,
-                "it is no failure that it never fires",
+                "allow the fault to never fire without failing the test",
                 "",
                 false,
                 "\"may-not-fire\", \"#true\"",

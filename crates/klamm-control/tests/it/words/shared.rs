@@ -1,22 +1,24 @@
-//! What every package's methods are written with.
-#![expect(clippy::unwrap_used, reason = "what fails in a helper fails its test")]
+//! Helpers shared by the code generators of all languages.
+#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 use std::fmt::Write as _;
 use std::path::Path;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Place, Prop, Word, words};
 
-/// The values of the property `do` of the word `fault`, each of which is a method.
+/// The values of the `do` property of `fault`, each of which becomes a method, with their doc
+/// comments.
 pub(super) const DO: [(&str, &str); 6] = [
-    ("drop", "they never arrive, and their connections have gone silent"),
-    ("drop-answer", "they are handled, and their answers are lost: a lost acknowledgement"),
-    ("hold", "they wait until the fault is healed, and then arrive"),
-    ("hold-answer", "they are handled, and their answers wait until the fault is healed"),
-    ("close-before", "their connections are closed before they are handled"),
-    ("close-after", "their connections are closed after they are handled, without an answer"),
+    ("drop", "drop the request without processing it; the connection goes silent"),
+    ("drop-answer", "process the request but drop the response, like a lost acknowledgement"),
+    ("hold", "hold the request until the fault is healed"),
+    ("hold-answer", "process the request but hold the response until the fault is healed"),
+    ("close-before", "close the connection without processing the request"),
+    ("close-after", "process the request, then close the connection instead of responding"),
 ];
 
-/// A file of the repository is what the table gives, or is written so when that is asked for.
+/// Asserts that a generated file in the repository is up to date, or writes it if
+/// `KLAMM_WRITE_DOCS` is set.
 pub(super) fn agrees(file: &str, expected: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
@@ -24,20 +26,23 @@ pub(super) fn agrees(file: &str, expected: &str) {
         return;
     }
     let text = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(text == expected, "{file} is not the grammar's: run this test with KLAMM_WRITE_DOCS=1");
+    assert!(
+        text == expected,
+        "{file} is out of date; run this test with KLAMM_WRITE_DOCS=1 to regenerate it"
+    );
 }
 
-/// The words that may stand in a place on a cluster that is there.
+/// Returns the keywords of a scope that work on a running cluster.
 pub(super) fn words_of(place: Place) -> impl Iterator<Item = &'static Word> {
-    // A client may be made at any time; the rest of a file's head makes a cluster, and `when` tells
-    // its runs apart.
+    // Clients can be created at any time. The other header keywords configure a new cluster, and
+    // `when` distinguishes the runs of a scenario file.
     let is_client = |word: &Word| matches!(word.name, "producer" | "consumer" | "share-consumer");
     words().filter(move |word| {
         (word.place == place && word.name != "when") || (place == Place::Step && is_client(word))
     })
 }
 
-/// The word `fault`, whose properties are the methods of a chain.
+/// Returns the `fault` keyword, whose properties become the methods of the request fault builder.
 pub(super) fn fault() -> &'static Word {
     let fault = words().find(|word| word.name == "fault").unwrap();
     let values = fault.props.iter().find(|prop| prop.name == "do").unwrap().doc;
@@ -46,17 +51,17 @@ pub(super) fn fault() -> &'static Word {
     fault
 }
 
-/// Whether a property of `fault` says what happens; the others say to which requests.
+/// Returns `true` if a property of `fault` is an action rather than a filter.
 pub(super) fn is_action(prop: &Prop) -> bool {
     ["answer", "delay", "delay-answer", "truncate", "corrupt", "throttle"].contains(&prop.name)
 }
 
-/// Whether an argument comes more than once.
+/// Returns `true` if an argument is variadic.
 pub(super) fn is_many(arg: &Arg) -> bool {
     matches!(arg.count, Count::Some | Count::Any)
 }
 
-/// `close-before` as `CloseBefore`.
+/// Converts `close-before` to `CloseBefore`.
 pub(super) fn pascal(word: &str) -> String {
     word.split(['-', '_', '.']).map(capital).collect()
 }
@@ -66,7 +71,7 @@ pub(super) fn capital(text: &str) -> String {
     format!("{}{rest}", first.to_uppercase())
 }
 
-/// Lines of at most `width`, each behind `indent`.
+/// Wraps text to lines of at most `width` columns, each prefixed with `indent`.
 pub(super) fn wrapped(text: &str, indent: &str, width: usize) -> String {
     let (mut out, mut column) = (String::from(indent), indent.len());
     for (at, word) in text.split_whitespace().enumerate() {
@@ -83,7 +88,7 @@ pub(super) fn wrapped(text: &str, indent: &str, width: usize) -> String {
     out
 }
 
-/// The first letter large, and a full stop.
+/// Capitalizes the first letter and appends a period.
 pub(super) fn sentence(text: &str) -> String {
     capital(text) + "."
 }

@@ -1,4 +1,4 @@
-//! TypeScript: `packages/javascript/src/words.ts`.
+//! Generates `packages/javascript/src/words.ts`.
 
 use std::fmt::Write as _;
 
@@ -9,29 +9,30 @@ use super::shared::{DO, agrees, capital, fault, is_action, sentence, words_of, w
 
 const FILE: &str = "packages/javascript/src/words.ts";
 
-/// How wide code may be for the package's formatter.
+/// The line width of the package's formatter.
 const CODE_WIDTH: usize = 120;
 
-const HEAD: &str = r#"// The words of the scenario language as methods.
+const HEAD: &str = r#"// The steps of the scenario language as methods.
 //
 // Written from the language's own table by
-// `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`: change nothing here.
+// `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`. Do not edit.
 
 import { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";
 "#;
 
 const FAULT: &str = r#"
-/** What can be said of requests, and what can happen to them. */
+/** The filters and actions of a request fault. */
 export abstract class RequestWords<Chain, Handle> {
   protected abstract that(name: string, value: Scalar): Chain;
   protected abstract act(name: string, value: Scalar): Handle;
 "#;
 
-/// Words that stand in one place: the class that has them.
+/// The class that holds the keywords of one scope.
 struct Class {
     name: &'static str,
     doc: &'static str,
-    /// Whether the methods belong to an object, which says what becomes of a line.
+    /// Whether the methods are instance methods, so that a subclass decides what to do with each
+    /// line.
     is_steps: bool,
 }
 
@@ -45,9 +46,9 @@ fn module() -> String {
     let class = Class { name: "Steps", doc: "Every step, as a method.", is_steps: true };
     class.write(&words_of(Place::Step).collect::<Vec<_>>(), &mut out);
     for (place, name, doc) in [
-        (Place::Expect, "Expected", "What can be expected: the lines of `expect`."),
-        (Place::PowerLoss, "Kept", "What a power loss leaves: the lines of `powerLoss`."),
-        (Place::Topic, "Placed", "Where replicas are: the lines of `createTopic`."),
+        (Place::Expect, "Expected", "The expectations to pass to `expect`."),
+        (Place::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
+        (Place::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
     ] {
         let of_place: Vec<_> = words().filter(|word| word.place == place).collect();
         Class { name, doc, is_steps: false }.write(&of_place, &mut out);
@@ -76,7 +77,7 @@ impl Class {
         out.push_str("}\n");
     }
 
-    /// The name of the type of a word's properties.
+    /// Returns the name of the options interface for a keyword's properties.
     fn options_of(&self, word: &Word) -> String {
         format!("{}{}", self.name, capital(&name(word.name)))
     }
@@ -85,14 +86,14 @@ impl Class {
         if !has_options(word) {
             return;
         }
-        let _ = writeln!(out, "\n/** Properties of `{}`. */", word.name);
+        let _ = writeln!(out, "\n/** The options of `{}`. */", word.name);
         let _ = writeln!(out, "export interface {} {{", self.options_of(word));
         for prop in word.props {
             let _ = writeln!(out, "{}", comment(&[sentence(prop.doc)], "  "));
             let _ = writeln!(out, "  {}?: {};", name(prop.name), kind(prop.kind));
         }
         if word.configs {
-            out.push_str("  /** Configuration by Kafka's names. */\n  config?: Record<string, Scalar>;\n");
+            out.push_str("  /** Configs, by their Kafka names. */\n  config?: Record<string, Scalar>;\n");
         }
         out.push_str("}\n");
     }
@@ -102,7 +103,7 @@ impl Class {
         for arg in word.args {
             let (mut parameter, value) = argument(arg);
             if parameter.contains("?:") && has_options(word) {
-                // The properties may follow at once.
+                // The options can take the place of an omitted optional argument.
                 let _ = write!(parameter, " | {}", self.options_of(word));
             }
             parameters.push(parameter);
@@ -120,7 +121,7 @@ impl Class {
         let mut rows = vec![prose(word.doc)];
         let described = word.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name));
         rows.extend(described.map(|arg| format!("@param {} {}", name(arg.name), prose(arg.kind.describe()))));
-        // Nothing stands before the first method of a class but its head.
+        // No blank line before the first method of a class.
         let gap = if out.ends_with(" {\n") { "" } else { "\n" };
         let _ = writeln!(out, "{gap}{}", comment(&rows, "  "));
         let (modifier, result, call) =
@@ -139,7 +140,7 @@ const fn has_options(word: &Word) -> bool {
     !word.props.is_empty() || word.configs
 }
 
-/// A word or property as JavaScript writes it.
+/// Converts a keyword or property name to a JavaScript identifier.
 fn name(word: &str) -> String {
     let mut parts = word.split('-');
     let first = parts.next().unwrap_or_default().to_owned();
@@ -159,17 +160,17 @@ fn kind(kind: Kind) -> &'static str {
     }
 }
 
-/// `#true` and the like, as JavaScript writes them.
+/// Converts `#true` and `#false` to JavaScript's notation.
 fn prose(text: &str) -> String {
     assert!(!text.contains("*/"), "{text}");
     text.replace("#true", "true").replace("#false", "false")
 }
 
-/// An argument: its parameter, and what it adds to the list of arguments.
+/// Returns an argument's parameter declaration and its entry in the argument list.
 fn argument(arg: &Arg) -> (String, String) {
     let (name, kind) = (name(arg.name), kind(arg.kind));
     match arg.count {
-        // Several ids are one value here, not several arguments.
+        // A list of node ids is a single argument, so it must not be spread.
         Count::One if arg.kind == Kind::Nodes => (format!("{name}: {kind}"), format!("[{name}]")),
         Count::One => (format!("{name}: {kind}"), name),
         Count::Optional => (format!("{name}?: {kind}"), name),
@@ -178,7 +179,7 @@ fn argument(arg: &Arg) -> (String, String) {
     }
 }
 
-/// A doc comment: what something is, and further rows.
+/// Formats a doc comment from a summary and further lines.
 fn comment(rows: &[String], indent: &str) -> String {
     let rows: Vec<_> = rows.iter().map(|row| prose(row)).collect();
     let one = format!("{indent}/** {} */", rows[0]);
@@ -194,7 +195,7 @@ fn comment(rows: &[String], indent: &str) -> String {
     out + &format!("\n{indent} */")
 }
 
-/// A property of `fault` as a method.
+/// Writes the builder method for a property of `fault`.
 fn chained(prop: &Prop, out: &mut String) {
     let mut add = |name: &str, parameters: &str, doc: &str, result: &str, call: &str| {
         let _ = writeln!(out, "\n{}", comment(&[doc.to_owned()], "  "));
@@ -212,7 +213,7 @@ fn chained(prop: &Prop, out: &mut String) {
             add("partition", "topic: string, partition: number", &sentence(prop.doc), "Chain", call);
         }
         "may-not-fire" => {
-            let doc = "It is no failure that it never fires.";
+            let doc = "Allow the fault to never fire without failing the test.";
             add(&own, "", doc, "Chain", "that(\"may-not-fire\", true)");
         }
         _ => {

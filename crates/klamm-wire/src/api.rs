@@ -1,4 +1,4 @@
-//! Requests and responses, and how they are read from frames and written into them.
+//! Request and response types, and their encoding to and decoding from frames.
 
 pub(crate) mod table;
 
@@ -18,9 +18,9 @@ use crate::{ErrorCode, StrBytes, limits};
 
 /// A response body.
 ///
-/// Fetch has a type of its own because its records stay a list of slices until they reach the
-/// socket (`kafka-protocol`'s holds one contiguous `Bytes`); every other response is
-/// `kafka-protocol`'s.
+/// Fetch has its own type so that its records remain a list of slices until they reach the socket.
+/// The `kafka-protocol` type holds them as one contiguous `Bytes`. All other responses use
+/// `kafka-protocol`'s types.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Response {
     /// A Fetch response whose records are shared slices of logs.
@@ -50,7 +50,7 @@ macro_rules! empty_request {
     };
 }
 
-/// A request with nothing in it.
+/// Returns a request with default values.
 #[cfg(test)]
 pub(crate) fn empty_request(key: ApiKey) -> Request {
     empty_request!(key;
@@ -61,34 +61,31 @@ pub(crate) fn empty_request(key: ApiKey) -> Request {
 /// The header of a request (`RequestHeader`, versions 1 and 2).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestHeader {
-    /// Which API.
     pub api_key: ApiKey,
-    /// Which version of it.
     pub api_version: i16,
-    /// The number that the response repeats.
+    /// The id that the response echoes.
     pub correlation_id: i32,
-    /// What the client calls itself.
+    /// The client's `client.id`.
     pub client_id: Option<StrBytes>,
 }
 
-/// A request as it came from a client.
+/// A decoded request with its header.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DecodedRequest {
-    /// Its header.
     pub header: RequestHeader,
-    /// Its body.
     pub request: Request,
 }
 
-/// Decodes a frame, without its length. Records stay slices of it.
+/// Decodes a frame, given without its length prefix. Records remain slices of the frame.
 pub fn decode_request(frame: Bytes) -> Result<DecodedRequest, FrameError> {
     decode_request_in(frame, KafkaVersion::NEWEST)
 }
 
-/// As [`decode_request`], by a broker of a release: what that does not have is not served.
+/// Like [`decode_request`], but accepts only the APIs and versions of the given Kafka release.
 ///
 /// # Errors
-/// As [`decode_request`].
+///
+/// See [`decode_request`].
 pub fn decode_request_in(frame: Bytes, release: KafkaVersion) -> Result<DecodedRequest, FrameError> {
     let mut body = frame;
     let header = decode_header(&mut body)?;
@@ -113,7 +110,7 @@ pub fn decode_request_in(frame: Bytes, release: KafkaVersion) -> Result<DecodedR
 }
 
 fn decode_header(bytes: &mut Bytes) -> Result<RequestHeader, FrameError> {
-    const CUT_OFF: FrameError = FrameError::Header("it is cut off");
+    const CUT_OFF: FrameError = FrameError::Header("truncated header");
     if bytes.len() < 8 {
         return Err(CUT_OFF);
     }
@@ -125,7 +122,10 @@ fn decode_header(bytes: &mut Bytes) -> Result<RequestHeader, FrameError> {
     let client_id = match usize::try_from(len) {
         Ok(len) if len <= bytes.len() => {
             let text = bytes.split_to(len);
-            Some(StrBytes::from_utf8(text).map_err(|_| FrameError::Header("the client id is not UTF-8"))?)
+            Some(
+                StrBytes::from_utf8(text)
+                    .map_err(|_| FrameError::Header("the client id is not valid UTF-8"))?,
+            )
         }
         Ok(_) => return Err(CUT_OFF),
         Err(_) if len == -1 => None,
@@ -133,7 +133,7 @@ fn decode_header(bytes: &mut Bytes) -> Result<RequestHeader, FrameError> {
     };
     if api_version >= api.flexible {
         let mut rest = &bytes[..];
-        skip_tagged_fields(&mut rest).ok_or(FrameError::Header("its tagged fields are malformed"))?;
+        skip_tagged_fields(&mut rest).ok_or(FrameError::Header("invalid tagged fields"))?;
         bytes.advance(bytes.len() - rest.len());
     }
     Ok(RequestHeader { api_key: api.key, api_version, correlation_id, client_id })
@@ -148,9 +148,9 @@ fn skip_tagged_fields(bytes: &mut &[u8]) -> Option<()> {
     Some(())
 }
 
-/// The answer to ApiVersions in a version that is not known, as a whole frame. It is in version 0,
-/// and has an error and the versions of ApiVersions itself, from which the client picks one
-/// (KIP-511).
+/// Returns the complete response frame for an ApiVersions request with an unsupported version. The
+/// response uses version 0 and contains the error and the supported versions of ApiVersions, from
+/// which the client picks one (KIP-511).
 pub fn unsupported_api_versions(correlation_id: i32, release: KafkaVersion) -> Bytes {
     let response = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UnsupportedVersion.code())
@@ -159,21 +159,18 @@ pub fn unsupported_api_versions(correlation_id: i32, release: KafkaVersion) -> B
         .expect("version 0 has both fields")
 }
 
-/// Why a message cannot be written in a version: a field is set that the version cannot carry, or
+/// An error from encoding a message: either a field is set that the version does not support, or
 /// the version does not exist.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("cannot encode {} v{version}: {reason}", Api::of(*.key).name)]
 pub struct EncodeError {
-    /// The API.
     pub key: ApiKey,
-    /// The version.
     pub version: i16,
-    /// What is wrong.
     pub reason: String,
 }
 
-/// Encodes a response as a frame, its length included: slices to be written one after another.
-/// Records are shared, not copied.
+/// Encodes a response frame, including its length prefix, as slices to write in order. Records are
+/// shared, not copied.
 pub fn encode_response(
     key: ApiKey,
     version: i16,
@@ -202,7 +199,7 @@ fn encode_error(key: ApiKey, version: i16, error: &impl std::fmt::Display) -> En
     EncodeError { key, version, reason: format!("{error:#}") }
 }
 
-/// Encodes a request as a frame, its length included: for klamm's own clients.
+/// Encodes a request frame, including its length prefix, for klamm's own clients.
 pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes, EncodeError> {
     let (key, version) = (header.api_key, header.api_version);
     let mut out = BytesMut::with_capacity(256);
@@ -225,15 +222,15 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
     Ok(seal(out, 0))
 }
 
-/// Decodes a response, without its length, and the correlation id it repeats: for klamm's own
-/// clients.
+/// Decodes a response frame, given without its length prefix, for klamm's own clients. Returns the
+/// correlation id and the body.
 #[cfg(feature = "client")]
 pub fn decode_response(key: ApiKey, version: i16, frame: Bytes) -> Result<(i32, ResponseKind), FrameError> {
     let mut body = frame;
-    let correlation_id = body.try_get_i32().map_err(|_| FrameError::Header("it is cut off"))?;
+    let correlation_id = body.try_get_i32().map_err(|_| FrameError::Header("truncated header"))?;
     if version >= Api::of(key).flexible && key != ApiKey::ApiVersions {
         let mut rest = &body[..];
-        skip_tagged_fields(&mut rest).ok_or(FrameError::Header("its tagged fields are malformed"))?;
+        skip_tagged_fields(&mut rest).ok_or(FrameError::Header("invalid tagged fields"))?;
         body.advance(body.len() - rest.len());
     }
     let response = ResponseKind::decode(key, &mut body, version).map_err(|error| FrameError::Malformed {
@@ -313,7 +310,7 @@ mod tests {
         let unsupported =
             FrameError::UnsupportedVersion { key: ApiKey::Produce, version: 2, min: 3, max: 13 };
         assert_eq!(error(b"\0\0\0\x02\0\0\0\0\xff\xff"), unsupported);
-        assert_eq!(unsupported.to_string(), "Produce has no version 2 here (3 to 13)");
+        assert_eq!(unsupported.to_string(), "unsupported Produce version 2 (supported: 3 to 13)");
     }
 
     #[test]

@@ -1,29 +1,28 @@
-//! An error as a response carries it: a code and, for people, words (`ApiError`).
+//! An error code with an optional message, as carried by a response (`ApiError`).
 
 use crate::{ErrorCode, StrBytes};
 
-/// Why a request, or a part of one, was refused.
+/// The error for a request or a part of one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiError {
-    /// The code.
     pub code: ErrorCode,
-    /// What exactly was wrong. `None` where Kafka sends no words, and its clients print the code's
-    /// own text.
+    /// The error message. It is `None` where Kafka sends none, in which case clients show the
+    /// code's default message.
     pub message: Option<StrBytes>,
 }
 
 impl ApiError {
-    /// An error with words of its own.
+    /// Creates an error with a custom message.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, message: Some(StrBytes::from_string(message.into())) }
     }
 
-    /// An error with the text that Kafka has for its code ([`ErrorCode::message`]).
+    /// Creates an error with Kafka's default message for the code ([`ErrorCode::message`]).
     pub fn explained(code: ErrorCode) -> Self {
         Self { code, message: code.message().map(StrBytes::from_static_str) }
     }
 
-    /// The words as a field of a response.
+    /// Returns the message as a response field.
     pub fn text(&self) -> Option<StrBytes> {
         self.message.clone()
     }

@@ -1,11 +1,11 @@
-//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors`): number, name, and whether a
-//! client may retry.
+//! Kafka's error codes (`org.apache.kafka.common.protocol.Errors`), with their numbers, names and
+//! whether they are retriable.
 
 use std::fmt;
 
 macro_rules! error_codes {
     ($($variant:ident = $code:literal, $name:literal, $retriable:literal;)*) => {
-        /// An error code of the Kafka protocol. `Display` gives Kafka's own name for it.
+        /// An error code of the Kafka protocol. `Display` writes Kafka's name for it.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
         #[non_exhaustive]
         #[repr(i16)]
@@ -14,25 +14,27 @@ macro_rules! error_codes {
         }
 
         impl ErrorCode {
-            /// Every code, in ascending order.
+            /// All error codes, in ascending order.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
 
-            /// Kafka's name for the code, such as `NOT_LEADER_OR_FOLLOWER`.
+            /// Returns Kafka's name for the code, such as `NOT_LEADER_OR_FOLLOWER`.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$variant => $name,)* }
             }
 
-            /// Whether Kafka's clients treat the error as retriable (`RetriableException`).
+            /// Returns `true` if Kafka's clients treat the error as retriable
+            /// (`RetriableException`).
             pub const fn is_retriable(self) -> bool {
                 match self { $(Self::$variant => $retriable,)* }
             }
 
-            /// The code for a number from the wire; `None` when Kafka has no such code.
+            /// Returns the error with this numeric code, or `None` if Kafka has no such code.
             pub const fn from_code(code: i16) -> Option<Self> {
                 match code { $($code => Some(Self::$variant),)* _ => None }
             }
 
-            /// The code with this name, such as `NOT_LEADER_OR_FOLLOWER`.
+            /// Returns the error with this name, such as `NOT_LEADER_OR_FOLLOWER`, or `None` if
+            /// there is none.
             pub fn from_name(name: &str) -> Option<Self> {
                 match name { $($name => Some(Self::$variant),)* _ => None }
             }
@@ -192,14 +194,13 @@ impl Default for ErrorCode {
 }
 
 impl ErrorCode {
-    /// The number that goes over the wire.
+    /// Returns the numeric code used on the wire.
     pub const fn code(self) -> i16 {
         self as i16
     }
 
-    /// What Kafka says of the code where there is nothing more to say (`Errors.message`). Clients
-    /// see these texts, so they are Kafka's to the letter. `None` for codes that klamm does not
-    /// explain so.
+    /// Returns Kafka's default message for the code (`Errors.message`), or `None` if klamm never
+    /// sends it. Clients see these messages, so they match Kafka's exactly.
     pub const fn message(self) -> Option<&'static str> {
         Some(match self {
             Self::UnknownTopicOrPartition => "This server does not host this topic-partition.",
@@ -243,7 +244,7 @@ impl ErrorCode {
         })
     }
 
-    /// `Ok(())` for `NONE`, the code itself otherwise.
+    /// Returns `Ok(())` for `NONE`, and the code as an error otherwise.
     pub const fn into_result(self) -> Result<(), Self> {
         match self {
             Self::None => Ok(()),

@@ -1,9 +1,9 @@
-//! The one table of refusals: how each API answers a request that fails as a whole
+//! Builds each API's error response for a request that fails as a whole
 //! (`AbstractRequest.getErrorResponse`).
 //!
-//! What a request names (topics, partitions, groups) is named in the answer too, each with the
-//! error, as Kafka's clients expect. The table knows requests and errors alone: whether to refuse
-//! is decided by whoever answers.
+//! The response lists the request's topics, partitions or groups, each with the error, as Kafka's
+//! clients expect. This module only builds the response. The caller decides whether the request
+//! fails.
 
 mod admin;
 mod control;
@@ -21,11 +21,11 @@ use crate::fetch_response::{FetchPartition, FetchResponse, FetchTopic};
 use crate::messages::FetchRequest;
 use crate::{ApiError, ErrorCode, Request, Response};
 
-/// Since this version an answer to Fetch that has an error of its own names no partition.
+/// The first Fetch version whose response lists no partitions if it has a top-level error.
 const FETCH_ERROR_ALONE: i16 = 13;
 
-/// The answer to `request` in `version` that refuses it with `error`; `None` for an API that klamm
-/// does not serve.
+/// Returns the response that fails `request` with `error` in `version`, or `None` if klamm does not
+/// implement the API.
 pub fn error_response(request: &Request, version: i16, error: impl Into<ApiError>) -> Option<Response> {
     let error = error.into();
     if let Request::Fetch(request) = request {
@@ -45,7 +45,7 @@ pub fn error_response(request: &Request, version: i16, error: impl Into<ApiError
         .map(Response::from)
 }
 
-/// The refusal of a Fetch request, which keeps its session's number.
+/// Returns the error response for a Fetch request, which echoes its session id.
 fn fetch(request: &FetchRequest, version: i16, error_code: ErrorCode) -> FetchResponse {
     let named = request.topics.iter().filter(|_| version < FETCH_ERROR_ALONE);
     let topics = named.map(|topic| FetchTopic {
@@ -109,7 +109,7 @@ mod tests {
         ]);
         let error = ErrorCode::NotLeaderOrFollower;
         let Some(Response::Other(response)) = error_response(&Request::Produce(produce), 9, error) else {
-            panic!("no answer");
+            panic!("no error response");
         };
         let ResponseKind::Produce(response) = *response else { panic!("{response:?}") };
         let partition = &response.responses[0].partition_responses[0];
@@ -118,7 +118,7 @@ mod tests {
         let metadata = MetadataRequest::default()
             .with_topics(Some(vec![MetadataRequestTopic::default().with_name(Some(topic.clone()))]));
         let Some(Response::Other(response)) = error_response(&Request::Metadata(metadata), 9, error) else {
-            panic!("no answer");
+            panic!("no error response");
         };
         let ResponseKind::Metadata(response) = *response else { panic!("{response:?}") };
         assert_eq!(response.topics[0].name, Some(topic));
@@ -141,7 +141,7 @@ mod tests {
             ResponseKind::CreateTopics(answer) => answer.topics[0].error_message.clone(),
             other => panic!("{other:?}"),
         };
-        assert_eq!(words(ErrorCode::RequestTimedOut.into()), None, "Java's clients have a text of their own");
+        assert_eq!(words(ErrorCode::RequestTimedOut.into()), None, "Java clients use their default message");
         let said = ApiError::new(ErrorCode::NotController, "No controller appears to be active.");
         assert_eq!(words(said.clone()), said.message);
     }
@@ -150,7 +150,7 @@ mod tests {
     fn some_apis_tell_what_the_code_means_instead() {
         let error = ApiError::new(ErrorCode::RequestTimedOut, "said");
         let ResponseKind::DescribeQuorum(answer) = refused(DescribeQuorumRequest::default(), 2, error) else {
-            panic!("another answer");
+            panic!("unexpected response type");
         };
         assert_eq!(answer.error_message.as_deref(), Some("The request timed out."));
     }
@@ -163,7 +163,7 @@ mod tests {
         let request = ListPartitionReassignmentsRequest::default().with_topics(Some(vec![asked]));
         let ResponseKind::ListPartitionReassignments(answer) = refused(request, 0, ErrorCode::NotController)
         else {
-            panic!("another answer");
+            panic!("unexpected response type");
         };
         assert_eq!(answer.topics[0].partitions[0].partition_index, 4);
     }

@@ -1,5 +1,5 @@
-//! The Fetch response with its records as slices, so that log bytes reach the socket without being
-//! joined.
+//! A Fetch response whose records are slices, so that log bytes reach the socket without being
+//! copied.
 
 mod size;
 
@@ -16,18 +16,18 @@ use crate::frame::{put_response_header, seal};
 use crate::record::varint::write_unsigned;
 use crate::{ApiKey, ErrorCode, StrBytes};
 
-/// A Fetch response (API key 1). Fields as in Kafka's `FetchResponse.json`.
+/// A Fetch response (API key 1), with the fields of Kafka's `FetchResponse.json`.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct FetchResponse {
-    /// How long the request was throttled, in milliseconds.
+    /// The time for which the request was throttled, in milliseconds.
     pub throttle_time_ms: i32,
     /// The top-level error (version 7 and later).
     pub error_code: ErrorCode,
-    /// The fetch session, 0 when there is none.
+    /// The fetch session id, or 0 if there is no session.
     pub session_id: i32,
-    /// One entry a topic.
+    /// The results by topic.
     pub topics: Vec<FetchTopic>,
-    /// Endpoints of the leaders named in `current_leader` (version 16 and later).
+    /// The endpoints of the leaders in `current_leader` (version 16 and later).
     pub node_endpoints: Vec<NodeEndpoint>,
 }
 
@@ -38,40 +38,41 @@ pub struct FetchTopic {
     pub topic: StrBytes,
     /// The topic's id (version 13 and later).
     pub topic_id: Uuid,
-    /// One entry a partition.
+    /// The results by partition.
     pub partitions: Vec<FetchPartition>,
 }
 
-/// What one partition answers to a Fetch.
+/// The result for one partition in a Fetch response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FetchPartition {
-    /// The partition's index.
+    /// The partition index.
     pub partition: i32,
-    /// The partition's error.
+    /// The partition's error code.
     pub error_code: ErrorCode,
-    /// First offset that is not yet committed; -1 when unknown.
+    /// The first uncommitted offset, or -1 if unknown.
     pub high_watermark: i64,
-    /// First offset of an open transaction, or the high watermark; -1 when unknown.
+    /// The first offset of the oldest open transaction, or else the high watermark. It is -1 if
+    /// unknown.
     pub last_stable_offset: i64,
-    /// First offset of the log; -1 when unknown.
+    /// The log start offset, or -1 if unknown.
     pub log_start_offset: i64,
-    /// Where the fetcher's log leaves the leader's (KIP-595).
+    /// The point at which the fetcher's log diverges from the leader's (KIP-595).
     pub diverging_epoch: Option<EpochEndOffset>,
-    /// The leader, when the asked replica is not (KIP-951).
+    /// The current leader, if the replica that received the request is not the leader (KIP-951).
     pub current_leader: Option<LeaderIdAndEpoch>,
     /// The snapshot to fetch instead (KIP-630).
     pub snapshot_id: Option<SnapshotId>,
-    /// Aborted transactions within the returned records; `None` for read_uncommitted.
+    /// The aborted transactions within the returned records, or `None` for `read_uncommitted`.
     pub aborted_transactions: Option<Vec<AbortedTransaction>>,
-    /// The replica that a consumer should read from instead; -1 for none (KIP-392).
+    /// The replica that the consumer should read from instead, or -1 for none (KIP-392).
     pub preferred_read_replica: BrokerId,
-    /// The records: consecutive slices that together are batches. The last batch may be cut, the
-    /// first is whole.
+    /// The record batches, as consecutive slices. The first batch is complete, and the last may be
+    /// truncated.
     pub records: Vec<Bytes>,
 }
 
 impl FetchPartition {
-    /// An answer without records.
+    /// Creates a result with an error code and no records.
     pub const fn error(partition: i32, error_code: ErrorCode) -> Self {
         Self {
             partition,
@@ -88,16 +89,16 @@ impl FetchPartition {
         }
     }
 
-    /// The size of the records, in bytes.
+    /// Returns the size of the records in bytes.
     pub fn records_len(&self) -> usize {
         self.records.iter().map(Bytes::len).sum()
     }
 }
 
 impl FetchResponse {
-    /// The whole frame, its length included, in `version` (4 to 18): slices to be written one
-    /// after another, among them the records as they are. Fields that the version cannot carry are
-    /// left out.
+    /// Encodes the frame, including its length prefix, in `version` (4 to 18). Returns slices to
+    /// write in order, which share the records' memory. Fields that the version does not support
+    /// are omitted.
     pub fn encode_frame(&self, version: i16, correlation_id: i32) -> Vec<Bytes> {
         let mut out = Encoder { buffer: BytesMut::with_capacity(128), shared: Vec::new(), version };
         put_response_header(&mut out.buffer, ApiKey::Fetch, version, correlation_id);
@@ -109,7 +110,8 @@ impl FetchResponse {
 /// The first version with tagged fields.
 const FIRST_FLEXIBLE: i16 = 12;
 
-/// Writes fields into a buffer, and remembers where in it records go between.
+/// An encoder that writes fields to a buffer and tracks the positions at which record slices are
+/// inserted.
 struct Encoder {
     buffer: BytesMut,
     shared: Vec<(usize, Bytes)>,
@@ -200,7 +202,7 @@ impl Encoder {
 
     fn partition_tags(&mut self, partition: &FetchPartition) {
         let FetchPartition { diverging_epoch, current_leader, snapshot_id, .. } = partition;
-        // A tagged struct that equals its default is left out, as Kafka leaves it out.
+        // Like Kafka, omit a tagged struct that equals its default.
         let diverging_epoch = diverging_epoch.as_ref().filter(|epoch| **epoch != EpochEndOffset::default());
         let current_leader = current_leader.as_ref().filter(|leader| **leader != LeaderIdAndEpoch::default());
         let snapshot_id = snapshot_id.as_ref().filter(|id| **id != SnapshotId::default());
@@ -243,7 +245,7 @@ impl Encoder {
         }
     }
 
-    /// A count, or a length of bytes.
+    /// Writes an array count or a byte length.
     fn len(&mut self, len: usize) {
         if self.flexible() {
             write_unsigned(&mut self.buffer, len as u32 + 1);
@@ -262,7 +264,7 @@ impl Encoder {
         self.buffer.put_slice(text.map_or(&[], |text| text.as_bytes()));
     }
 
-    /// Puts shared bytes behind what is written so far.
+    /// Inserts shared slices at the current position.
     fn share(&mut self, slices: &[Bytes]) {
         let at = self.buffer.len();
         self.shared.extend(slices.iter().filter(|slice| !slice.is_empty()).map(|slice| (at, slice.clone())));
@@ -399,7 +401,8 @@ mod tests {
             large.topics.extend_from_within(..);
             large.topics[0].partitions = vec![large.topics[0].partitions[0].clone(); 200];
             for response in [sample(version), FetchResponse::default(), large] {
-                // Without the correlation id, and in flexible versions the tags behind it.
+                // The size excludes the correlation id and, in flexible versions, the header's
+                // tagged fields.
                 let header = if version >= FIRST_FLEXIBLE { 5 } else { 4 };
                 let written = response.encode_frame(version, 0).iter().map(Bytes::len).sum::<usize>();
                 assert_eq!(response.size(version), written - header, "v{version}");

@@ -1,74 +1,65 @@
-//! Frames: four bytes of length, then that many bytes (`NetworkReceive`).
+//! Frames, which consist of a four-byte length followed by that many bytes (`NetworkReceive`).
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use crate::api::table::Api;
 use crate::messages::ApiKey;
 
-/// The largest request that a broker takes unless told otherwise (`socket.request.max.bytes`), in
-/// bytes.
+/// The default maximum request size in bytes (`socket.request.max.bytes`).
 pub const DEFAULT_MAX_FRAME: usize = 100 * 1024 * 1024;
 
-/// Size of the length in front of a frame, in bytes.
+/// The size of a frame's length prefix in bytes.
 pub const PREFIX_LEN: usize = 4;
 
-/// Why a frame is no request. Each but [`FrameError::UnsupportedApiVersions`] closes the
-/// connection, as in Kafka.
+/// An error from decoding a frame. As in Kafka, every error except
+/// [`FrameError::UnsupportedApiVersions`] closes the connection.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
-    /// A length that is negative or above `socket.request.max.bytes`.
+    /// The length is negative or exceeds `socket.request.max.bytes`.
     #[error("invalid frame size {len} (the limit is {max} bytes)")]
     Size {
-        /// The length that the frame claims.
+        /// The length in the frame's prefix.
         len: i32,
-        /// The limit.
         max: usize,
     },
-    /// The bytes end within the header, or the header is wrong.
+    /// The header is truncated or invalid.
     #[error("malformed request header: {0}")]
     Header(&'static str),
-    /// A number that no API has.
+    /// The API key is not assigned.
     #[error("unknown API key {0}")]
     UnknownApi(i16),
-    /// An API that klamm does not serve.
-    #[error("{} is not served here", Api::of(*.0).name)]
+    /// klamm does not implement the API.
+    #[error("the {} API is not supported", Api::of(*.0).name)]
     NotServed(ApiKey),
-    /// A version out of range.
-    #[error("{} has no version {version} here ({min} to {max})", Api::of(*.key).name)]
+    /// The API version is out of range.
+    #[error("unsupported {} version {version} (supported: {min} to {max})", Api::of(*.key).name)]
     UnsupportedVersion {
-        /// The API.
         key: ApiKey,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
-        /// The lowest version served.
+        /// The lowest supported version.
         min: i16,
-        /// The highest version served.
+        /// The highest supported version.
         max: i16,
     },
-    /// ApiVersions in a version not known: answer with
-    /// [`unsupported_api_versions`](crate::api::unsupported_api_versions), and go on (KIP-511).
-    #[error("ApiVersions in a version not known")]
+    /// An ApiVersions request has an unsupported version. Respond with
+    /// [`unsupported_api_versions`](crate::api::unsupported_api_versions) and keep the connection
+    /// open (KIP-511).
+    #[error("unsupported ApiVersions version")]
     UnsupportedApiVersions {
-        /// The number that the answer must repeat.
+        /// The correlation id that the response must echo.
         correlation_id: i32,
     },
-    /// The body is not what the schema says.
+    /// The body does not match the schema.
     #[error("malformed {} v{version} request: {reason}", Api::of(*.key).name)]
-    Malformed {
-        /// The API.
-        key: ApiKey,
-        /// Its version.
-        version: i16,
-        /// What is wrong.
-        reason: String,
-    },
+    Malformed { key: ApiKey, version: i16, reason: String },
 }
 
-/// Takes the first frame out of `buffer`, without its length; `Ok(None)` when it is not complete
-/// yet.
+/// Removes the first frame from `buffer` and returns it without its length prefix, or `Ok(None)` if
+/// it is incomplete.
 ///
-/// Shares the buffer's memory. Nothing is reserved for a length that a client merely claims: while
-/// a frame is incomplete, [`missing`] tells how many bytes are still to come.
+/// The frame shares the buffer's memory. No memory is reserved based on the untrusted length. While
+/// a frame is incomplete, [`missing`] returns the number of bytes still to come.
 pub fn split_frame(buffer: &mut BytesMut, max: usize) -> Result<Option<Bytes>, FrameError> {
     let Some(len) = frame_len(buffer, max)? else { return Ok(None) };
     if buffer.len() < PREFIX_LEN + len {
@@ -78,8 +69,8 @@ pub fn split_frame(buffer: &mut BytesMut, max: usize) -> Result<Option<Bytes>, F
     Ok(Some(buffer.split_to(len).freeze()))
 }
 
-/// How many bytes the first frame in `buffer` still lacks; as many as the length itself lacks when
-/// it is not there.
+/// Returns the number of bytes that the first frame in `buffer` still lacks. If the length prefix
+/// is incomplete, returns the number of bytes missing from the prefix.
 pub fn missing(buffer: &[u8], max: usize) -> Result<usize, FrameError> {
     Ok(match frame_len(buffer, max)? {
         Some(len) => (PREFIX_LEN + len).saturating_sub(buffer.len()),
@@ -98,8 +89,8 @@ fn frame_len(mut buffer: &[u8], max: usize) -> Result<Option<usize>, FrameError>
     }
 }
 
-/// What a frame says in its first bytes, without decoding it: for log lines about frames that
-/// cannot be decoded.
+/// Returns the API key and version from a frame's first bytes, for logging frames that cannot be
+/// decoded.
 pub fn peek_api(frame: &[u8]) -> Option<(Result<ApiKey, i16>, i16)> {
     let (key, version) = (frame.get(..2)?, frame.get(2..4)?);
     let key = i16::from_be_bytes([key[0], key[1]]);
@@ -107,21 +98,22 @@ pub fn peek_api(frame: &[u8]) -> Option<(Result<ApiKey, i16>, i16)> {
     Some((ApiKey::try_from(key).map_err(|()| key), version))
 }
 
-/// Begins a frame: room for the length, then the response's header.
+/// Starts a response frame with a placeholder for the length, followed by the response header.
 pub(crate) fn put_response_header(out: &mut BytesMut, key: ApiKey, version: i16, correlation_id: i32) {
     out.put_i32(0);
     out.put_i32(correlation_id);
-    // A client that asks for versions may not know which header to expect, so that answer always
-    // has the old one.
+    // ApiVersions responses always use header v0, because the client may not know yet which header
+    // version to expect.
     if version >= Api::of(key).flexible && key != ApiKey::ApiVersions {
         out.put_u8(0);
     }
 }
 
-/// Fills in the length of a frame that `later` bytes outside `out` complete.
+/// Fills in a frame's length prefix. `external_len` is the number of bytes of the frame that are
+/// not in `out`.
 pub(crate) fn seal(mut out: BytesMut, later: usize) -> Bytes {
     let len = out.len() - 4 + later;
-    // A frame is far below 2 GiB: responses are bounded by what was asked for.
+    // A frame is far smaller than 2 GiB, because the request bounds the size of its response.
     out[..4].copy_from_slice(&(len as u32).to_be_bytes());
     out.freeze()
 }

@@ -1,7 +1,7 @@
-//! Bytes and what they mean: frames, the served API table, record batches, error codes.
+//! The Kafka wire protocol: frames, the table of supported APIs, record batches and error codes.
 //!
-//! A thin layer over [`kafka_protocol`]: it supplies the message schemas; this crate supplies what
-//! a broker needs around them. Nothing here does I/O.
+//! This is a thin layer over [`kafka_protocol`], which provides the message schemas. It adds what a
+//! broker needs around them, and does no I/O.
 
 pub mod addresses;
 pub mod api;

@@ -1,6 +1,7 @@
-//! Requests and responses. Most come from `kafka-protocol`. Where that lacks a version that klamm
-//! serves, `cargo xtask codegen` writes the request and its response into `schemas`, from Kafka's
-//! field lists. They replace `kafka-protocol`'s of the same name, and are used in the same way.
+//! Request and response messages. Most come from `kafka-protocol`. If it lacks a version that klamm
+//! supports, `cargo xtask codegen` generates the request and its response into `schemas` from
+//! Kafka's field lists. These replace the `kafka-protocol` types of the same name, and are used in
+//! the same way.
 
 mod kind;
 mod schemas;

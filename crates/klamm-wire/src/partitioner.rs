@@ -1,12 +1,12 @@
-//! Which partition a key belongs to.
+//! Kafka's default partitioner for records with a key.
 
-/// The partition that Kafka's own producer chooses for a key among `partitions`, numbered from 0
-/// (`BuiltInPartitioner.partitionForKey`); 0 when there are none.
+/// Returns the partition that Kafka's producer chooses for a key
+/// (`BuiltInPartitioner.partitionForKey`), or 0 if `partitions` is 0.
 ///
 /// # Examples
 ///
 /// ```
-/// // More partitions, and the key is elsewhere.
+/// // Adding partitions moves the key.
 /// assert_eq!(klamm_wire::partition_for_key(b"abc", 2), 1);
 /// assert_eq!(klamm_wire::partition_for_key(b"abc", 5), 2);
 /// ```
@@ -15,7 +15,7 @@ pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions.max(1)
 }
 
-/// Kafka's hash of a key (`Utils.murmur2`).
+/// Returns Kafka's hash of a key (`Utils.murmur2`).
 fn murmur2(data: &[u8]) -> u32 {
     const M: u32 = 0x5bd1_e995;
     let mut hash: u32 = 0x9747_b28c ^ u32::try_from(data.len()).unwrap_or(u32::MAX);
@@ -43,7 +43,7 @@ mod tests {
 
     #[test]
     fn hashes_as_kafka_does() {
-        // The pairs of Kafka's own UtilsTest.testMurmur2.
+        // The test vectors of Kafka's `UtilsTest.testMurmur2`.
         for (key, hash) in [
             ("21", -973_932_308),
             ("foobar", -790_332_482),

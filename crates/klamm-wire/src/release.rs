@@ -1,4 +1,4 @@
-//! Releases of Kafka: their names, and the versions of each API that their brokers serve.
+//! Kafka releases, and the API versions that each release's brokers support.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,24 +9,24 @@ use crate::messages::api_versions_response::ApiVersion;
 
 macro_rules! releases {
     ($($release:ident $name:literal $metadata:literal,)*) => {
-        /// A release of Kafka whose behaviour can be had, the oldest first. The newest is the
-        /// default.
+        /// A Kafka release that klamm can emulate, ordered from oldest to newest. The default is
+        /// the newest.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[expect(missing_docs, reason = "the names say it")]
+        #[expect(missing_docs, reason = "the variants are version numbers")]
         pub enum KafkaVersion {
             $($release,)*
         }
 
         impl KafkaVersion {
-            /// Every release, the oldest first.
+            /// All releases, from oldest to newest.
             pub const ALL: &[Self] = &[$(Self::$release,)*];
 
-            /// As people write it: `3.6`.
+            /// Returns the version number, such as `3.6`.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$release => $name,)* }
             }
 
-            /// The level of `metadata.version` that the release gives to a new cluster
+            /// Returns the `metadata.version` level of a new cluster in this release
             /// (`MetadataVersion.LATEST_PRODUCTION`).
             pub const fn metadata_version(self) -> i16 {
                 match self { $(Self::$release => $metadata,)* }
@@ -35,7 +35,7 @@ macro_rules! releases {
     };
 }
 
-// The first release whose KRaft mode was meant for production, and those after it.
+// The list starts with the first release whose KRaft mode was production-ready.
 releases! {
     V3_3 "3.3" 7,
     V3_4 "3.4" 8,
@@ -52,7 +52,7 @@ releases! {
 }
 
 impl KafkaVersion {
-    /// The newest.
+    /// The newest release.
     pub const NEWEST: Self = Self::V4_4;
 }
 
@@ -74,22 +74,23 @@ impl From<KafkaVersion> for String {
     }
 }
 
-/// Not a release whose behaviour can be had. The message names the nearest.
+/// The error for a release that klamm cannot emulate. The message suggests the nearest supported
+/// one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "there is no profile of Kafka {asked:?}: klamm behaves as {} to {}{}",
+    "unsupported Kafka version {asked:?}: klamm supports {} to {}{}",
     KafkaVersion::ALL[0],
     KafkaVersion::NEWEST,
     nearest.map_or_else(String::new, |nearest| format!("; the nearest is {nearest}"))
 )]
 pub struct UnknownRelease {
-    /// What was asked for.
+    /// The requested version.
     pub asked: String,
-    /// The nearest release; `None` where nothing numeric was asked for.
+    /// The nearest supported release, or `None` if the requested version is not numeric.
     pub nearest: Option<KafkaVersion>,
 }
 
-/// Reads `3.6`; a patch level (`3.6.2`) is allowed and makes no difference.
+/// Parses a version such as `3.6`. A patch level, as in `3.6.2`, is accepted and ignored.
 impl FromStr for KafkaVersion {
     type Err = UnknownRelease;
 
@@ -111,19 +112,19 @@ impl FromStr for KafkaVersion {
         {
             return Ok(*exact);
         }
-        // The newest release that is not newer than what was asked for, or the oldest there is.
+        // Suggest the newest release that is not newer than the requested one, or else the oldest.
         let nearest = Self::ALL.iter().rev().find(|version| number(version) <= asked).or(Self::ALL.first());
         Err(unknown(nearest.copied()))
     }
 }
 
-/// From this release on, the lowest and highest version of an API.
+/// A release, and the lowest and highest version of an API from that release on.
 type Since = (KafkaVersion, i16, i16);
 
 macro_rules! ranges {
     ($($key:ident $($release:ident $min:literal - $max:literal),+;)*) => {
-        /// What brokers of each release serve in KRaft mode (`validVersions`, `listeners` and
-        /// `latestVersionUnstable` of the message schemas), by API.
+        /// Returns the versions of an API that each release's brokers support in KRaft mode, from
+        /// `validVersions`, `listeners` and `latestVersionUnstable` in the message schemas.
         const fn ranges(key: ApiKey) -> &'static [Since] {
             match key {
                 $(ApiKey::$key => &[$((KafkaVersion::$release, $min, $max)),+],)*
@@ -217,11 +218,12 @@ ranges! {
 }
 
 impl Api {
-    /// The versions of this API that both klamm and a broker of this release serve.
+    /// Returns the range of this API's versions that both klamm and a broker of this release
+    /// support.
     pub fn versions_in(&self, release: KafkaVersion) -> Option<(i16, i16)> {
         let ranges = ranges(self.key);
         if ranges.is_empty() && release == KafkaVersion::NEWEST {
-            // What only controllers serve.
+            // Only controllers handle this API.
             return Some((self.min, self.max));
         }
         let (_, min, max) = *ranges.iter().rev().find(|(since, ..)| *since <= release)?;
@@ -229,7 +231,8 @@ impl Api {
         (min <= max).then_some((min, max))
     }
 
-    /// As [`Api::entry`], of a broker of a release; `None` where that has no such API.
+    /// Like [`Api::entry`], for a broker of the given release. Returns `None` if that release does
+    /// not have the API.
     pub fn entry_in(&self, release: KafkaVersion) -> Option<ApiVersion> {
         let (min, max) = self.versions_in(release)?;
         let min = if matches!(self.key, ApiKey::Produce) { 0 } else { min };
@@ -249,12 +252,12 @@ mod tests {
         let error = |text: &str| text.parse::<KafkaVersion>().unwrap_err().to_string();
         assert_eq!(
             error("2.8"),
-            "there is no profile of Kafka \"2.8\": klamm behaves as 3.3 to 4.4; the nearest is 3.3"
+            "unsupported Kafka version \"2.8\": klamm supports 3.3 to 4.4; the nearest is 3.3"
         );
         assert_eq!(error("3.10").rsplit(' ').next(), Some("3.9"));
         assert_eq!(error("5.0").rsplit(' ').next(), Some("4.4"));
         assert_eq!(error("4").rsplit(' ').next(), Some("4.0"));
-        assert_eq!(error("new"), "there is no profile of Kafka \"new\": klamm behaves as 3.3 to 4.4");
+        assert_eq!(error("new"), "unsupported Kafka version \"new\": klamm supports 3.3 to 4.4");
         for version in KafkaVersion::ALL {
             assert_eq!(version.name().parse(), Ok(*version));
         }
@@ -268,7 +271,7 @@ mod tests {
         }
     }
 
-    /// What a broker of Kafka 3.6.2 in KRaft mode answered to ApiVersions.
+    /// The ApiVersions response of a Kafka 3.6.2 broker in KRaft mode.
     const KAFKA_3_6_2: &str = "
         Produce 0-9; Fetch 0-15; ListOffsets 0-8; Metadata 0-12; OffsetCommit 0-8; OffsetFetch 0-8;
         FindCoordinator 0-4; JoinGroup 0-9; Heartbeat 0-4; LeaveGroup 0-5; SyncGroup 0-5;
@@ -286,8 +289,8 @@ mod tests {
         DescribeTransactions 0-0; ListTransactions 0-0;
     ";
 
-    /// Records of the formats 0 and 1 are not read, and the oldest requests about security not
-    /// known.
+    /// Returns `true` if klamm lacks the API's oldest versions: it does not read record formats 0
+    /// and 1, and has no schemas for the oldest security requests.
     fn lacks_its_oldest(key: ApiKey) -> bool {
         use ApiKey::{
             CreateAcls, CreateDelegationToken, DeleteAcls, DescribeAcls, DescribeDelegationToken,
@@ -308,7 +311,7 @@ mod tests {
 
     #[test]
     fn the_profile_of_3_6_serves_what_kafka_3_6_does() {
-        // A line may end between an API's name and its versions.
+        // Normalize whitespace, because a line may break between an API's name and its versions.
         let words = |api: &str| api.split_whitespace().collect::<Vec<_>>().join(" ");
         let kafka: Vec<String> = KAFKA_3_6_2.split(';').map(words).filter(|api| !api.is_empty()).collect();
         for api in APIS.iter().filter(|api| api.is_advertised_by_broker()) {

@@ -1,4 +1,4 @@
-//! The sizes of messages on the wire, without encoding them.
+//! Computes the wire size of messages without encoding them.
 
 use kafka_protocol::protocol::Encodable;
 
@@ -6,26 +6,26 @@ use crate::api::{Api, Request, Response};
 use crate::messages::{ProduceRequest, ResponseKind};
 use crate::{ApiKey, StrBytes};
 
-/// The length that stands before a frame.
+/// The size of a frame's length prefix.
 const LENGTH: usize = 4;
 
-/// API key, version, correlation id, client id, and the header's tagged fields, of which there are
-/// none.
+/// Returns the size of a request header: the API key, version, correlation id, client id and empty
+/// tagged fields.
 fn request_header_size(key: ApiKey, version: i16, client_id: Option<&StrBytes>) -> usize {
     let tags = usize::from(version >= Api::of(key).flexible);
     2 + 2 + 4 + 2 + client_id.map_or(0, |id| id.len()) + tags
 }
 
-/// The bytes of a Produce request as quotas count them (`Request.sizeInBytes`): header and body,
-/// without the frame's length.
+/// Returns the size of a Produce request as quotas count it (`Request.sizeInBytes`): the header and
+/// body, without the length prefix.
 pub fn produce_request_size(request: &ProduceRequest, version: i16, client_id: Option<&StrBytes>) -> usize {
-    // What does not fit its schema was not decoded from it, and is nobody's request.
+    // Computing the size cannot fail for a request that was decoded in this version.
     request_header_size(ApiKey::Produce, version, client_id) + request.compute_size(version).unwrap_or(0)
 }
 
-/// The bytes in a socket of a request by which nodes follow the metadata log and vote on who leads
-/// it (`KafkaNetworkChannel`). `None` for any other request, and for one that the version cannot
-/// carry.
+/// Returns the wire size of a Raft request, which nodes use to replicate the metadata log and elect
+/// its leader (`KafkaNetworkChannel`). Returns `None` for other requests, and if the request cannot
+/// be encoded in this version.
 pub fn quorum_request_size(request: &Request, version: i16, client_id: Option<&StrBytes>) -> Option<usize> {
     let (key, body) = match request {
         Request::Fetch(request) => (ApiKey::Fetch, request.compute_size(version)),
@@ -39,7 +39,7 @@ pub fn quorum_request_size(request: &Request, version: i16, client_id: Option<&S
     Some(LENGTH + request_header_size(key, version, client_id) + body.ok()?)
 }
 
-/// The same of an answer.
+/// Returns the wire size of the response to a Raft request.
 pub fn quorum_response_size(response: &Response, version: i16) -> Option<usize> {
     let kind = match response {
         Response::Fetch(fetch) => return Some(fetch.size(version)),
@@ -99,7 +99,7 @@ mod tests {
                     let encoded = encode_request(&header, &request).ok().map(|frame| frame.len());
                     assert_eq!(size, encoded, "{api_key:?} v{api_version}");
                 }
-                // Fetch responses have a type of their own, and tests of their own.
+                // Fetch responses have their own type and their own tests.
                 if api_key != ApiKey::Fetch {
                     let response = Response::from(response.clone());
                     let encoded = encode_response(api_key, api_version, 1, &response).ok();

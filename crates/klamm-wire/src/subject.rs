@@ -1,32 +1,30 @@
-//! Which topics and partitions a request is about.
+//! Finds the topics and partitions that a request refers to.
 
 use crate::messages::TopicName;
 use uuid::Uuid;
 
 use crate::{Request, StrBytes};
 
-/// A topic as a request names it.
+/// A reference to a topic in a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TopicRef<'a> {
-    /// By its name.
     Name(&'a StrBytes),
-    /// By its id.
     Id(Uuid),
 }
 
 impl<'a> TopicRef<'a> {
-    /// By its id where there is one: newer versions leave the name empty.
+    /// Uses the id if it is set, because newer versions leave the name empty.
     fn new(name: &'a TopicName, id: Uuid) -> Self {
         if id.is_nil() { Self::Name(&name.0) } else { Self::Id(id) }
     }
 }
 
-/// The type of a topic among the resources of configurations (`ConfigResource.Type.TOPIC`).
+/// The config resource type of a topic (`ConfigResource.Type.TOPIC`).
 const TOPIC_RESOURCE: i8 = 2;
 
-/// Whether the request is about a topic, or a partition of it, that `is` says yes to; `None` for a
-/// partition is all of its topic. A request that names no topic is about none, though it may
-/// concern all.
+/// Returns `true` if `is_match` accepts any topic or partition in the request. A partition of
+/// `None` means the whole topic. A request that names no topic never matches, even if it applies to
+/// all topics.
 pub fn is_about(request: &Request, is: &mut dyn FnMut(TopicRef<'_>, Option<i32>) -> bool) -> bool {
     use TopicRef::{Id, Name};
     match request {

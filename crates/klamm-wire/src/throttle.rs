@@ -1,10 +1,10 @@
-//! The time that an answer says its client was throttled for.
+//! Access to the `throttle_time_ms` field of responses.
 
 use crate::messages::ResponseKind;
 
 use crate::Response;
 
-/// Every answer with the field.
+/// Matches every response type that has a `throttle_time_ms` field.
 macro_rules! throttled {
     ($kind:expr, $response:ident => $then:expr, $otherwise:expr) => {
         throttled!(@ $kind, $response => $then, $otherwise;
@@ -32,7 +32,7 @@ macro_rules! throttled {
     };
 }
 
-/// Sets `throttle_time_ms`; false when this answer has no such field.
+/// Sets `throttle_time_ms`. Returns `false` if the response has no such field.
 pub const fn set_throttle_time(response: &mut Response, millis: i32) -> bool {
     let kind = match response {
         Response::Fetch(response) => {
@@ -44,7 +44,7 @@ pub const fn set_throttle_time(response: &mut Response, millis: i32) -> bool {
     throttled!(kind, response => { response.throttle_time_ms = millis; true }, false)
 }
 
-/// The `throttle_time_ms` of an answer; 0 where it has no such field.
+/// Returns a response's `throttle_time_ms`, or 0 if it has no such field.
 pub const fn throttle_time(response: &Response) -> i32 {
     match response {
         Response::Fetch(response) => response.throttle_time_ms,

@@ -1,4 +1,4 @@
-//! Every address that an answer can have, and answers that are none.
+//! Tests address rewriting for every response that has addresses, and for malformed responses.
 
 use bytes::Bytes;
 
@@ -17,7 +17,7 @@ use crate::messages::{
 
 const HOST: &str = "upstream.example.org";
 
-/// Answers of every API of brokers that has addresses, each with one of node 7 at `host` and
+/// Builds a response for every broker API that has addresses, each with node 7 at `host` and
 /// `port`.
 fn answers(version: impl Fn(ApiKey) -> i16, host: &str, port: u16) -> Vec<(ApiKey, ResponseKind)> {
     let (text, wide) = (crate::StrBytes::from(host.to_owned()), i32::from(port));
@@ -104,8 +104,8 @@ fn every_address_of_every_version_is_changed_and_nothing_else() {
             changed += 1;
         }
     }
-    // Metadata 14, FindCoordinator 7, DescribeCluster 3, DescribeQuorum 1, Produce 4, Fetch 3, and
-    // both of share groups 2.
+    // The number of versions with addresses: Metadata 14, FindCoordinator 7, DescribeCluster 3,
+    // DescribeQuorum 1, Produce 4, Fetch 3, ShareFetch 2 and ShareAcknowledge 2.
     assert_eq!(changed, 14 + 7 + 3 + 1 + 4 + 3 + 2 + 2);
 }
 
@@ -117,7 +117,7 @@ fn an_answer_that_is_cut_off_is_refused() {
     for len in 0..whole.len() {
         walk(&whole[..len]).unwrap_err();
     }
-    // An array that claims two thousand million brokers.
+    // An array that claims to have two billion brokers.
     let claims = b"\0\0\0\x05\x7f\xff\xff\xff\0\0\0\x01";
     rewrite(ApiKey::Metadata as i16, 0, claims, &mut |_| None).unwrap_err();
 }

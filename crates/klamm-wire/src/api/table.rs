@@ -1,77 +1,75 @@
-//! The one table of API keys: which versions klamm serves, and who answers.
+//! The table of API keys, with the versions that klamm supports and the node types that handle
+//! them.
 //!
-//! What a release of Kafka serves of it stands in [`release`](crate::release).
+//! [`release`](crate::release) lists the versions that each Kafka release supports.
 
 use crate::messages::api_versions_response::ApiVersion;
 use crate::messages::{ApiKey, RequestKind as Request};
 
-/// Who answers an API, as the `listeners` of Kafka's schema say.
+/// The node types that handle an API, according to `listeners` in Kafka's schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answers {
-    /// Brokers.
     Broker,
-    /// Controllers.
     Controller,
-    /// Both.
     Both,
 }
 
-/// One line of the table.
+/// An entry of the API table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Api {
-    /// The key.
     pub key: ApiKey,
-    /// Kafka's name for it, such as `Produce`.
+    /// Kafka's name for the API, such as `Produce`.
     pub name: &'static str,
-    /// Oldest version served; not in each release ([`Api::versions_in`]).
+    /// The oldest supported version. A given release may support fewer ([`Api::versions_in`]).
     pub min: i16,
-    /// Newest version served.
+    /// The newest supported version.
     pub max: i16,
-    /// First flexible version, `i16::MAX` when there is none.
+    /// The first flexible version, or `i16::MAX` if there is none.
     pub flexible: i16,
-    /// Who answers it.
+    /// The node types that handle the API.
     pub answers: Answers,
-    /// Whether klamm answers it. What is not served is not advertised, and closes the connection
-    /// that asks for it.
+    /// Whether klamm implements the API. Other APIs are not advertised, and a request for one
+    /// closes the connection.
     pub served: bool,
 }
 
 impl Api {
-    /// The line of a key.
+    /// Returns the entry for an API key.
     pub fn of(key: ApiKey) -> &'static Self {
-        Self::by_number(key as i16).expect("the table has a line for each key (tested)")
+        Self::by_number(key as i16).expect("the table has an entry for every key, which a test checks")
     }
 
-    /// The line of a key's number; `None` for numbers that Kafka has not given out.
+    /// Returns the entry for a numeric API key, or `None` if Kafka has not assigned that number.
     pub fn by_number(number: i16) -> Option<&'static Self> {
         let line = *LINE_OF.get(usize::try_from(number).ok()?)?;
         APIS.get(usize::from(line))
     }
 
-    /// Whether a version is served.
+    /// Returns `true` if the version is supported.
     pub const fn has_version(&self, version: i16) -> bool {
         self.min <= version && version <= self.max
     }
 
-    /// Whether a broker lists it in ApiVersions.
+    /// Returns `true` if a broker lists the API in its ApiVersions response.
     pub const fn is_advertised_by_broker(&self) -> bool {
         self.served && !matches!(self.answers, Answers::Controller)
     }
 
-    /// Whether a controller lists it in ApiVersions: what clients ask of it, and what says of a
-    /// voter where it listens. What only nodes ask each other stays among klamm's own.
+    /// Returns `true` if a controller lists the API in its ApiVersions response. It lists the APIs
+    /// that clients can use, and UpdateRaftVoter, which reports a voter's listeners. Other
+    /// inter-node APIs are internal to klamm.
     pub const fn is_advertised_by_controller(&self) -> bool {
         self.served && (matches!(self.answers, Answers::Both) || matches!(self.key, ApiKey::UpdateRaftVoter))
     }
 
-    /// The oldest version to advertise. Produce says 0, as Kafka 4 does, although nothing below 3
-    /// is served: with a minimum of 3, librdkafka before 2.0.3 silently sends records
-    /// uncompressed.
+    /// Returns the oldest version to advertise. Produce is advertised from version 0, as in Kafka
+    /// 4, although versions below 3 are not supported: with a minimum of 3, librdkafka before 2.0.3
+    /// silently sends records uncompressed.
     pub const fn advertised_min(&self) -> i16 {
         if matches!(self.key, ApiKey::Produce) { 0 } else { self.min }
     }
 
-    /// The line as an entry of an ApiVersions response.
+    /// Converts the entry to an element of an ApiVersions response.
     pub fn entry(&self) -> ApiVersion {
         ApiVersion::default()
             .with_api_key(self.key as i16)
@@ -82,7 +80,7 @@ impl Api {
 
 macro_rules! apis {
     ($($key:ident $min:literal - $max:literal, flexible $flexible:tt, $answers:ident, $served:tt;)*) => {
-        /// Every API, in the order of their numbers.
+        /// All APIs, sorted by key.
         pub const APIS: &[Api] = &[$(Api {
             key: ApiKey::$key,
             name: stringify!($key),
@@ -93,7 +91,7 @@ macro_rules! apis {
             served: apis!(@served $served),
         },)*];
 
-        /// The API that a request belongs to.
+        /// Returns the API of a request.
         pub fn api_of(request: &Request) -> &'static Api {
             match request { $(Request::$key(_) => Api::of(ApiKey::$key),)* }
         }
@@ -104,8 +102,8 @@ macro_rules! apis {
     (@served no) => { false };
 }
 
-// Versions are those of Kafka 3.3 to 4.4, as far as there are schemas (`known_versions`). A new
-// handler puts `served` here.
+// The versions are those of Kafka 3.3 to 4.4 for which there are schemas (`known_versions`). When
+// adding a handler, mark its API as `served` here.
 apis! {
     Produce 3-13, flexible 9, Broker, served;
     Fetch 4-18, flexible 12, Both, served;
@@ -201,7 +199,7 @@ apis! {
     UnregisterController 0-0, flexible 0, Both, served;
 }
 
-/// The line of each number, 255 where there is none.
+/// The index in `APIS` of each API key, or 255 if there is none.
 const LINE_OF: [u8; 128] = {
     let mut lines = [255; 128];
     let mut line = 0;

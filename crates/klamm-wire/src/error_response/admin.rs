@@ -1,4 +1,4 @@
-//! Requests of administrators: topics, configurations, log directories, the cluster.
+//! Error responses for admin requests about topics, configs, log directories and the cluster.
 
 use super::refusal::Refusal;
 use crate::api::table::Api;
@@ -20,8 +20,7 @@ use crate::{ApiKey, ErrorCode, Request};
 pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {
     Some(match request {
         Request::ApiVersions(_) => {
-            // Who asks in a version that the broker does not know learns which ones it does
-            // (KIP-511).
+            // A client that uses an unsupported version is sent the supported ones (KIP-511).
             let unsupported = refusal.code == ErrorCode::UnsupportedVersion.code();
             let known = unsupported.then(|| Api::of(ApiKey::ApiVersions).entry());
             let response = ApiVersionsResponse::default().with_error_code(refusal.code);
@@ -39,7 +38,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         }
         Request::DeleteTopics(request) => {
             use delete_topics_response::DeletableTopicResult;
-            // Kafka says no more than the code here.
+            // Kafka sends no error message here.
             let result = || DeletableTopicResult::default().with_error_code(refusal.code);
             let named = request.topic_names.iter().map(|name| result().with_name(Some(name.clone())));
             let by_id = request
@@ -95,7 +94,8 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
             let response = IncrementalAlterConfigsResponse::default().with_responses(responses.collect());
             ResponseKind::IncrementalAlterConfigs(response)
         }
-        // Before version 3 an error has no place: no directory is listed.
+        // Versions before 3 have no top-level error field, so the response just lists no
+        // directories.
         Request::DescribeLogDirs(_) => {
             ResponseKind::DescribeLogDirs(DescribeLogDirsResponse::default().with_error_code(refusal.code))
         }
@@ -129,7 +129,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
                     .with_topic(topic.topic.clone())
                     .with_partition_result(partitions.collect())
             });
-            // The error of all came with version 1.
+            // The top-level error code was added in version 1.
             let response =
                 ElectLeadersResponse::default().with_error_code(if version >= 1 { refusal.code } else { 0 });
             ResponseKind::ElectLeaders(response.with_replica_election_results(results.collect()))

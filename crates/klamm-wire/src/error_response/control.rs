@@ -1,4 +1,4 @@
-//! Requests of brokers to controllers, and of controllers to each other.
+//! Error responses for requests from brokers to controllers, and between controllers.
 
 use super::refusal::Refusal;
 use crate::Request;

@@ -1,4 +1,4 @@
-//! Requests about groups and their offsets.
+//! Error responses for group and offset requests.
 
 use super::refusal::Refusal;
 use crate::Request;
@@ -43,7 +43,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         }
         Request::OffsetFetch(request) => {
             use offset_fetch_response::{OffsetFetchResponsePartition, OffsetFetchResponseTopic};
-            // Before version 2 there is no error but that of each partition.
+            // Versions before 2 have only per-partition errors.
             let topics = request.topics.iter().flatten().map(|topic| {
                 let partitions = topic.partition_indexes.iter().map(|partition| {
                     OffsetFetchResponsePartition::default()
@@ -87,7 +87,7 @@ pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Opti
         }
         Request::JoinGroup(_) => {
             let response = JoinGroupResponse::default().with_error_code(refusal.code).with_generation_id(-1);
-            // Null came with version 7.
+            // The protocol name is nullable since version 7.
             let name = (version < 7).then(crate::StrBytes::default);
             ResponseKind::JoinGroup(response.with_protocol_name(name))
         }

@@ -1,4 +1,4 @@
-//! Client quotas.
+//! Error responses for client quota requests.
 
 use crate::messages::alter_client_quotas_response::{EntityData, EntryData};
 use crate::messages::{AlterClientQuotasResponse, DescribeClientQuotasResponse, ResponseKind};

@@ -1,4 +1,4 @@
-//! Requests about records and where they are.
+//! Error responses for requests about records, offsets and partition metadata.
 
 use super::refusal::Refusal;
 use crate::Request;

@@ -1,22 +1,22 @@
-//! The error that a refusal tells, and its words.
+//! The error to put in an error response.
 
 use crate::{ApiError, StrBytes};
 
-/// An error as the answers of this table tell it. Kafka gives the words for people in two ways,
-/// and each API has its own.
+/// An error with its numeric code. Depending on the API, Kafka sends either the error's own message
+/// or the code's default message.
 pub(super) struct Refusal {
-    /// The error's number.
+    /// The numeric error code.
     pub(super) code: i16,
     pub(super) error: ApiError,
 }
 
 impl Refusal {
-    /// What exactly was wrong, where somebody said so (`ApiError.message`).
+    /// Returns the error's own message, if it has one (`ApiError.message`).
     pub(super) fn why(&self) -> Option<StrBytes> {
         self.error.text()
     }
 
-    /// What the code means, whatever was said (`Errors.message`).
+    /// Returns the code's default message, ignoring the error's own (`Errors.message`).
     pub(super) fn meaning(&self) -> Option<StrBytes> {
         self.error.code.message().map(StrBytes::from_static_str)
     }

@@ -1,4 +1,4 @@
-//! ACLs, SCRAM credentials and delegation tokens.
+//! Error responses for ACL, SASL, SCRAM credential and delegation token requests.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +61,7 @@ fn login(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
 fn scram(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
     Some(match request {
         Request::DescribeUserScramCredentials(request) => {
-            // Kafka does not say which user each is about.
+            // Kafka does not set the user name in these results.
             let result = DescribeUserScramCredentialsResult::default()
                 .with_error_code(refusal.code)
                 .with_error_message(refusal.why());
@@ -99,7 +99,7 @@ fn delegation_tokens(request: &Request, version: i16, refusal: &Refusal) -> Opti
                 .with_issue_timestamp_ms(-1)
                 .with_expiry_timestamp_ms(-1)
                 .with_max_timestamp_ms(-1);
-            // Who asked came with version 3.
+            // The token requester was added in version 3.
             if version >= 3 {
                 response = response
                     .with_token_requester_principal_type(kind)

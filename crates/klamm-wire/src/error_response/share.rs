@@ -1,4 +1,4 @@
-//! Requests about share groups (KIP-932).
+//! Error responses for share group requests (KIP-932).
 
 use crate::messages::{
     AlterShareGroupOffsetsResponse, DeleteShareGroupOffsetsResponse, DeleteShareGroupStateResponse,
@@ -13,7 +13,8 @@ use crate::messages::{
 use super::refusal::Refusal;
 use crate::Request;
 
-/// The answer to a request of a share consumer, or of an administrator about share groups.
+/// Builds the error response for a request from a share consumer, or an admin request about share
+/// groups.
 pub(super) fn group(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
     Some(match request {
         Request::ShareFetch(_) => {
@@ -58,7 +59,7 @@ pub(super) fn group(request: &Request, refusal: &Refusal) -> Option<ResponseKind
     })
 }
 
-/// The answer to a request for the share coordinator.
+/// Builds the error response for a request to the share coordinator.
 pub(super) fn state(request: &Request, refusal: &Refusal) -> Option<ResponseKind> {
     Some(match request {
         Request::InitializeShareGroupState(request) => {

@@ -1,4 +1,4 @@
-//! What clients measure (KIP-714).
+//! Error responses for client telemetry requests (KIP-714).
 
 use super::refusal::Refusal;
 use crate::Request;

@@ -1,4 +1,4 @@
-//! Requests about transactions.
+//! Error responses for transaction requests.
 
 use crate::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnTopicResult,
@@ -13,8 +13,7 @@ use crate::messages::{txn_offset_commit_response, write_txn_markers_response};
 use super::refusal::Refusal;
 use crate::Request;
 
-/// Since this version AddPartitionsToTxn is about many transactions, and has room for an error of
-/// its own.
+/// The first AddPartitionsToTxn version that batches transactions and has a top-level error code.
 const BATCHED: i16 = 4;
 
 pub(super) fn answer(request: &Request, version: i16, refusal: &Refusal) -> Option<ResponseKind> {

@@ -1,4 +1,4 @@
-//! How long a Fetch response is, counted without writing it.
+//! Computes the size of a Fetch response without encoding it.
 
 use crate::messages::fetch_response::{EpochEndOffset, LeaderIdAndEpoch, NodeEndpoint, SnapshotId};
 use uuid::Uuid;
@@ -6,36 +6,36 @@ use uuid::Uuid;
 use super::{FIRST_FLEXIBLE, FetchPartition, FetchResponse};
 use crate::StrBytes;
 
-/// Counts a Fetch response as quotas do (`FetchResponse.sizeOf`): without its header, but with the
-/// four bytes of a frame's length.
+/// The size of a Fetch response as quotas count it (`FetchResponse.sizeOf`), which excludes the
+/// header but includes the four-byte length prefix.
 #[derive(Debug, Clone)]
 pub struct FetchSize {
     version: i16,
     bytes: usize,
     topics: usize,
-    /// How many partitions the last topic has.
+    /// The number of partitions of the current topic.
     partitions: usize,
 }
 
 impl FetchSize {
-    /// Nothing yet, in `version`.
+    /// Starts counting an empty response in `version`.
     pub const fn new(version: i16) -> Self {
         Self { version, bytes: 0, topics: 0, partitions: 0 }
     }
 
-    /// Begins a topic.
+    /// Starts a topic.
     pub fn topic(&mut self, topic: &StrBytes) {
         self.end_topic();
         self.topics += 1;
         self.bytes += if self.version >= 13 { size_of::<Uuid>() } else { self.string(Some(topic)) };
     }
 
-    /// Adds a partition to the topic begun last.
+    /// Adds a partition to the current topic.
     pub fn partition(&mut self, partition: &FetchPartition) {
         self.partitions += 1;
-        // Index, error, high watermark and last stable offset.
+        // The partition index, error code, high watermark and last stable offset.
         self.bytes += 4 + 2 + 8 + 8;
-        // The log's start and the preferred replica.
+        // The log start offset and the preferred read replica.
         self.bytes += if self.version >= 5 { 8 } else { 0 } + if self.version >= 11 { 4 } else { 0 };
         self.bytes += match &partition.aborted_transactions {
             Some(aborted) => self.count(aborted.len()) + aborted.len() * (16 + self.no_tags()),
@@ -49,10 +49,10 @@ impl FetchSize {
         }
     }
 
-    /// The whole size, with the endpoints of leaders.
+    /// Returns the total size, including the leaders' endpoints.
     pub fn finish(mut self, endpoints: &[NodeEndpoint]) -> usize {
         self.end_topic();
-        // The frame's length and the throttle time; then error and session.
+        // The length prefix and the throttle time, then the error code and the session id.
         let head = 4 + 4 + if self.version >= 7 { 2 + 4 } else { 0 } + self.count(self.topics);
         let tags = if self.version >= 16 && !endpoints.is_empty() {
             let each = |endpoint: &NodeEndpoint| {
@@ -81,7 +81,7 @@ impl FetchSize {
         usize::from(self.is_flexible())
     }
 
-    /// A count, or a length of bytes.
+    /// Returns the size of an array count or a byte length.
     const fn count(&self, len: usize) -> usize {
         if self.is_flexible() { varint(len + 1) } else { 4 }
     }
@@ -98,7 +98,7 @@ impl FetchSize {
 }
 
 impl FetchResponse {
-    /// How long the response is in `version`, as [`FetchSize`] counts.
+    /// Returns the size of the response in `version`, as [`FetchSize`] counts it.
     pub fn size(&self, version: i16) -> usize {
         let mut size = FetchSize::new(version);
         for topic in &self.topics {
@@ -109,7 +109,7 @@ impl FetchResponse {
     }
 }
 
-/// The tagged fields of a partition; one that equals its default is left out.
+/// Returns the size of a partition's tagged fields. A field that equals its default is omitted.
 fn partition_tags(partition: &FetchPartition) -> usize {
     let FetchPartition { diverging_epoch, current_leader, snapshot_id, .. } = partition;
     let epoch = diverging_epoch.as_ref().is_some_and(|epoch| *epoch != EpochEndOffset::default());
@@ -118,12 +118,12 @@ fn partition_tags(partition: &FetchPartition) -> usize {
     1 + usize::from(epoch) * tagged(13) + usize::from(leader) * tagged(9) + usize::from(snapshot) * tagged(13)
 }
 
-/// A tagged field of `len` bytes: its number, its length and itself.
+/// Returns the size of a tagged field with `len` bytes of data, including its tag and length.
 const fn tagged(len: usize) -> usize {
     1 + varint(len) + len
 }
 
-/// An unsigned varint.
+/// Returns the size of an unsigned varint.
 const fn varint(value: usize) -> usize {
     let bits = usize::BITS - value.leading_zeros();
     if bits == 0 { 1 } else { bits.div_ceil(7) as usize }

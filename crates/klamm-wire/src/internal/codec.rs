@@ -1,8 +1,8 @@
-//! Kafka's encoding of message fields, for the schemas that `cargo xtask codegen` generates beside
-//! this file and in [`messages`](crate::messages).
+//! Kafka's encoding of message fields, used by the schemas that `cargo xtask codegen` generates in
+//! the sibling modules and in [`messages`](crate::messages).
 //!
-//! Reading is bounded by the bytes at hand: no count reserves memory, vectors grow as their
-//! elements are read.
+//! Decoding is bounded by the input's size: no memory is reserved based on a count, and vectors
+//! grow as their elements are read.
 
 use std::ops::RangeInclusive;
 
@@ -14,82 +14,82 @@ use uuid::Uuid;
 use crate::StrBytes;
 use crate::record::varint;
 
-/// Room for most records of a coordinator, or for most of their keys: a few names and numbers.
+/// The initial buffer capacity for a coordinator's record or key. Most contain only a few names and
+/// numbers.
 pub(crate) const RECORD: usize = 64;
 
-/// Why a value cannot be written, or bytes cannot be read, as a schema says.
+/// An error from encoding or decoding a value with a schema.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SchemaError {
-    /// The schema has no such version.
+    /// The schema does not have this version.
     #[error("{name} has no version {version}")]
     UnsupportedVersion {
-        /// The schema.
+        /// The schema's name.
         name: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
-    /// A field that matters is not part of the version.
+    /// A field that cannot be ignored is set, but the version does not have it.
     #[error("{field} is set, and version {version} cannot carry it")]
     NotInVersion {
         /// The field, as `Schema.field`.
         field: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
-    /// A tagged field that the schema has in other versions only.
+    /// The schema has this tagged field only in other versions.
     #[error("version {version} has no field with tag {tag}")]
     TagNotInVersion {
-        /// The tag.
         tag: u32,
-        /// The version that was read.
+        /// The version being decoded.
         version: i16,
     },
-    /// The bytes end within a value, or a length or count is larger than what is left.
+    /// The input ends within a value, or a length or count exceeds the remaining bytes.
     #[error("the bytes end too early")]
     TooShort,
-    /// Bytes are left after the last field.
+    /// Bytes remain after the last field.
     #[error("{0} bytes are left after the last field")]
     TrailingBytes(usize),
-    /// A null where the schema allows none, or a length below -1.
+    /// A field is null although the schema forbids it, or a length is below -1.
     #[error("invalid length {0}")]
     InvalidLength(i64),
-    /// A varint is longer than it may be.
+    /// A varint is too long.
     #[error("invalid varint")]
     InvalidVarint,
-    /// A string is not UTF-8.
+    /// A string is not valid UTF-8.
     #[error("a string is not UTF-8")]
     NotUtf8,
-    /// A key or record has a type that is not known.
+    /// A key or record has an unknown type.
     #[error("unknown record type {0}")]
     UnknownType(i16),
-    /// A metadata record has a frame that is not known.
+    /// A metadata record has an unknown frame version.
     #[error("unknown frame version {0}")]
     UnknownFrame(u32),
 }
 
-/// A message with versions.
+/// A versioned message.
 pub trait Schema: Field + Default {
-    /// Kafka's name for it.
+    /// Kafka's name for the message.
     const NAME: &'static str;
-    /// The versions it has.
+    /// The supported versions.
     const VERSIONS: RangeInclusive<i16>;
-    /// The first flexible version (KIP-482), `i16::MAX` when there is none.
+    /// The first flexible version (KIP-482), or `i16::MAX` if there is none.
     const FIRST_FLEXIBLE: i16;
 
-    /// Writes the value as `version` lays it out.
+    /// Encodes the value in `version`.
     fn encode<B: BufMut>(&self, version: i16, out: &mut B) -> Result<(), SchemaError> {
         Self::check(version)?;
         self.write(out, Form { version, flexible: version >= Self::FIRST_FLEXIBLE })
     }
 
-    /// Reads a value of `version` from the front of `bytes`, and leaves what follows it.
+    /// Decodes a value in `version` from the front of `bytes`, and leaves the remaining bytes.
     fn decode(version: i16, bytes: &mut Bytes) -> Result<Self, SchemaError> {
         Self::check(version)?;
         Self::read(bytes, Form { version, flexible: version >= Self::FIRST_FLEXIBLE })
     }
 
-    /// Writes the version, then the value (`MessageUtil.toVersionPrefixedBytes`): the values of
-    /// `__consumer_offsets` and `__transaction_state`.
+    /// Encodes the version followed by the value (`MessageUtil.toVersionPrefixedBytes`), which is
+    /// the format of values in `__consumer_offsets` and `__transaction_state`.
     fn to_versioned_bytes(&self, version: i16) -> Result<Bytes, SchemaError> {
         let mut out = BytesMut::with_capacity(RECORD);
         out.put_i16(version);
@@ -97,7 +97,7 @@ pub trait Schema: Field + Default {
         Ok(out.freeze())
     }
 
-    /// Reads what [`Schema::to_versioned_bytes`] wrote: the value and its version.
+    /// Decodes the output of [`Schema::to_versioned_bytes`]. Returns the value and its version.
     fn from_versioned_bytes(bytes: &Bytes) -> Result<(Self, i16), SchemaError> {
         let mut bytes = bytes.clone();
         let version = bytes.try_get_i16().map_err(|_| SchemaError::TooShort)?;
@@ -115,17 +115,16 @@ pub trait Schema: Field + Default {
     }
 }
 
-/// How a value is laid out: which version, and whether that version is flexible (compact lengths,
+/// The encoding context: the message version, and whether it is flexible (compact lengths and
 /// tagged fields).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Form {
-    /// The message's version.
     pub version: i16,
     /// Whether lengths are compact and tagged fields follow each struct.
     pub flexible: bool,
 }
 
-/// A value that a schema's field can hold.
+/// A type that a schema field can have.
 pub trait Field: Sized {
     /// Appends the value to `out`.
     fn write<B: BufMut>(&self, out: &mut B, form: Form) -> Result<(), SchemaError>;
@@ -133,7 +132,7 @@ pub trait Field: Sized {
     fn read(bytes: &mut Bytes, form: Form) -> Result<Self, SchemaError>;
 }
 
-/// Refuses trailing bytes.
+/// Returns an error if any bytes remain.
 pub(crate) const fn no_more(bytes: &Bytes) -> Result<(), SchemaError> {
     match bytes.len() {
         0 => Ok(()),
@@ -209,7 +208,7 @@ impl Field for StrBytes {
     }
 }
 
-/// What `kafka-protocol` wraps to say what it names.
+/// Implements `Field` for `kafka-protocol`'s newtypes, such as `TopicName`.
 macro_rules! named {
     ($($name:ident)*) => {$(
         impl Field for $name {
@@ -226,7 +225,7 @@ macro_rules! named {
 
 named!(BrokerId GroupId ProducerId TopicName TransactionalId);
 
-/// As [`named`], where null may stand.
+/// Like [`named`], for nullable fields.
 macro_rules! named_or_null {
     ($($name:ident)*) => {$(
         impl Field for Option<$name> {
@@ -274,11 +273,11 @@ impl<T: Field> Field for Option<Vec<T>> {
             -1 => return Ok(None),
             count => usize::try_from(count).map_err(|_| SchemaError::InvalidLength(count))?,
         };
-        // Every element takes a byte at least.
+        // Every element takes at least one byte.
         if count > bytes.len() {
             return Err(SchemaError::TooShort);
         }
-        // What the first element would reserve anyway.
+        // Reserve no more than pushing the first element would.
         let mut elements = Vec::with_capacity(count.min(4));
         for _ in 0..count {
             elements.push(T::read(bytes, form)?);
@@ -370,7 +369,7 @@ pub(crate) fn read_varint(bytes: &mut Bytes) -> Result<u32, SchemaError> {
     Ok(value)
 }
 
-/// Tagged fields on their way out. Tags must be added in ascending order.
+/// A writer for tagged fields. Tags must be added in ascending order.
 #[derive(Debug, Default)]
 pub(crate) struct TagWriter {
     count: u32,
@@ -383,7 +382,7 @@ impl TagWriter {
         let mut field = BytesMut::with_capacity(RECORD);
         value.write(&mut field, form)?;
         self.count += 1;
-        // Two varints of five bytes at most.
+        // The tag and the length are varints of at most five bytes each.
         self.fields.reserve(10 + field.len());
         varint::write_unsigned(&mut self.fields, tag);
         let len = u32::try_from(field.len()).map_err(|_| too_long(field.len()))?;
@@ -399,8 +398,8 @@ impl TagWriter {
     }
 }
 
-/// Reads tagged fields, handing each to `field`, which returns `Ok(false)` when it does not know
-/// the tag. Unknown fields are skipped.
+/// Reads tagged fields and passes each to `field`, which returns `Ok(false)` for an unknown tag.
+/// Unknown fields are skipped.
 pub(crate) fn read_tags(
     bytes: &mut Bytes,
     mut field: impl FnMut(u32, &mut Bytes) -> Result<bool, SchemaError>,
@@ -408,8 +407,8 @@ pub(crate) fn read_tags(
     read_each_tag(bytes, &mut field)
 }
 
-/// The loop of [`read_tags`]. Hundreds of schemas call it: as generic code it would be compiled for
-/// each of them.
+/// The non-generic loop of [`read_tags`]. Hundreds of schemas call it, and a generic version would
+/// be compiled for each of them.
 fn read_each_tag(
     bytes: &mut Bytes,
     field: &mut dyn FnMut(u32, &mut Bytes) -> Result<bool, SchemaError>,
@@ -434,8 +433,8 @@ pub(crate) fn decode_front<M: Schema>(bytes: &mut impl ByteBuf, version: i16) ->
     Ok(message)
 }
 
-/// Makes a schema a message of `kafka-protocol`'s kind, so that nobody who handles one asks where
-/// its schema came from.
+/// Implements `kafka-protocol`'s message traits for a schema, so that callers can use it like one
+/// of that crate's messages.
 macro_rules! message {
     ($message:ty, $header:expr, tagged from $tagged:expr) => {
         impl kafka_protocol::protocol::Message for $message {
@@ -479,7 +478,7 @@ macro_rules! message {
     };
 }
 
-/// A request, its API key, and the response to it.
+/// Implements the traits for a request, given its API key and response type.
 macro_rules! request {
     ($request:ty = $key:literal => $response:ty) => {
         crate::internal::codec::message!($request, 1, tagged from <$request as Schema>::FIRST_FLEXIBLE);
@@ -491,8 +490,8 @@ macro_rules! request {
     };
 }
 
-/// A response. That to ApiVersions has a plain header in every version: a client reads it before
-/// it knows what the broker speaks.
+/// Implements the traits for a response. ApiVersions responses have a non-flexible header in every
+/// version, because a client reads them before it knows which versions the broker supports.
 macro_rules! response {
     (ApiVersionsResponse) => {
         crate::internal::codec::message!(ApiVersionsResponse, 0, tagged from i16::MAX);

@@ -1,6 +1,7 @@
-//! The tables agree with the decoder, and with them no bytes make it ask for much memory.
+//! Tests that the tables agree with the decoder, and that no input that passes them makes the
+//! decoder allocate much memory.
 //!
-//! Requests are generated from the tables themselves, so every request and version is covered.
+//! The requests are generated from the tables themselves, so every API and version is covered.
 
 use std::alloc::{GlobalAlloc, Layout as Shape, System};
 use std::cell::Cell;
@@ -12,11 +13,11 @@ use super::*;
 use crate::api::{APIS, Request, RequestHeader, decode_request, encode_request};
 use crate::record::inspect::inspect_produced;
 
-/// Memory that one thread may hold while it decodes one request, in bytes.
+/// The memory limit in bytes for a thread that decodes one request.
 const CAP: usize = 128 << 20;
 
-/// Counts what each thread holds, and refuses what goes beyond [`CAP`]: the test then ends with
-/// "memory allocation of … bytes failed", as a broker would.
+/// An allocator that counts each thread's live bytes and fails allocations beyond [`CAP`]. The test
+/// then aborts with "memory allocation of … bytes failed", as a broker would.
 struct Capped;
 
 thread_local! {
@@ -27,8 +28,8 @@ thread_local! {
 #[global_allocator]
 static ALLOCATOR: Capped = Capped;
 
-// SAFETY: every call goes to the system's allocator as it came, or returns null, which the
-// contract allows.
+// SAFETY: every call is either forwarded unchanged to the system allocator or returns null, which
+// the contract allows.
 unsafe impl GlobalAlloc for Capped {
     unsafe fn alloc(&self, shape: Shape) -> *mut u8 {
         let held = HELD.try_with(|held| {
@@ -40,14 +41,14 @@ unsafe impl GlobalAlloc for Capped {
         if held > CAP {
             return std::ptr::null_mut();
         }
-        // SAFETY: the caller keeps the contract.
+        // SAFETY: the caller upholds the contract.
         unsafe { System.alloc(shape) }
     }
 
     unsafe fn dealloc(&self, at: *mut u8, shape: Shape) {
-        // Memory may be freed by another thread than the one that asked for it.
+        // Memory may be freed by a different thread than the one that allocated it.
         let _ = HELD.try_with(|held| held.set(held.get().saturating_sub(shape.size())));
-        // SAFETY: the caller keeps the contract.
+        // SAFETY: the caller upholds the contract.
         unsafe { System.dealloc(at, shape) }
     }
 }
@@ -59,7 +60,7 @@ fn peak_of<T>(work: impl FnOnce() -> T) -> (T, usize) {
     (result, PEAK.get().saturating_sub(before))
 }
 
-/// SplitMix64: the same numbers in every run.
+/// A SplitMix64 generator, which makes the tests reproducible.
 struct Random(u64);
 
 impl Random {
@@ -76,10 +77,10 @@ impl Random {
     }
 }
 
-/// How many elements an array gets, by its depth.
+/// Returns the number of elements for an array at a given nesting depth.
 type Count = fn(&mut Random, usize) -> usize;
 
-/// Writes requests that keep to the tables.
+/// A generator of requests that conform to the tables.
 struct Writer<'a> {
     out: BytesMut,
     random: &'a mut Random,
@@ -92,7 +93,7 @@ impl Writer<'_> {
     fn run(&mut self, program: u16, depth: usize) {
         for op in table::PROGRAMS[usize::from(program)] {
             match *op {
-                // Zeros and ones are valid whatever is fixed in size.
+                // Bytes of 0 and 1 are valid for every fixed-size type.
                 Op::Skip(bytes) => {
                     let byte = if self.rich { self.random.below(2) as u8 } else { 0 };
                     self.out.put_bytes(byte, usize::from(bytes));
@@ -147,7 +148,7 @@ impl Writer<'_> {
             varint::write_unsigned(&mut self.out, content.len() as u32);
             self.out.put_slice(&content);
         }
-        // And one that nobody knows.
+        // Add one unknown tagged field.
         self.out.put_slice(&[99, 2, 7, 7]);
     }
 
@@ -201,7 +202,7 @@ fn what_the_tables_describe_is_what_the_decoder_reads() {
             let mut rest = bytes.clone();
             Request::decode(key, &mut rest, version)
                 .unwrap_or_else(|error| panic!("{key:?} v{version}: {error:#}\n{bytes:?}"));
-            assert!(rest.is_empty(), "{key:?} v{version} leaves {rest:?} of {bytes:?}");
+            assert!(rest.is_empty(), "{key:?} v{version}: decoding left {rest:?} of {bytes:?} unread");
         }
     }
 }
@@ -253,10 +254,10 @@ fn damaged_requests_cost_little() {
 #[test]
 fn the_emptiest_elements_take_little_memory_each() {
     const MANY: usize = 4_000;
-    // What MAX_ELEMENTS of them would take is then still below CAP.
+    // At this size per element, `MAX_ELEMENTS` elements still fit within `CAP`.
     const BYTES_EACH: usize = CAP / MAX_ELEMENTS;
     let mut random = Random(3);
-    // A layout changes little between versions; its oldest and newest form stand for the rest.
+    // Layouts change little between versions, so test only the oldest and the newest.
     for (key, version) in APIS.iter().flat_map(|api| [(api.key, api.min), (api.key, api.max)]) {
         let shapes: [(usize, Count); 4] = [
             (1, |_, depth| [MANY, 0, 0, 0, 0, 0][depth]),
@@ -270,7 +271,7 @@ fn the_emptiest_elements_take_little_memory_each() {
             let body = writer.out.freeze();
             check(key, version, &body).unwrap();
             let (_, peak) = peak_of(|| Request::decode(key, &mut body.clone(), version));
-            // A request may have a few arrays side by side.
+            // A request may have several arrays at the same depth.
             let most = MANY * share * 3 * BYTES_EACH;
             assert!(peak < most, "{key:?} v{version}: {peak} bytes for {} elements", MANY * share);
         }
@@ -279,17 +280,17 @@ fn the_emptiest_elements_take_little_memory_each() {
 
 #[test]
 fn absurd_counts_are_refused() {
-    // These abort the process when they reach the decoder.
+    // These would abort the process if they reached the decoder.
     assert_eq!(check(ApiKey::Metadata, 1, b"\x7f\xff\xff\xff"), Err(CUT_OFF));
     assert_eq!(check(ApiKey::Metadata, 12, b"\xff\xff\xff\xff\x0f"), Err(CUT_OFF));
     assert_eq!(check(ApiKey::Produce, 9, b"\0\0\x01\0\0\0\x10\xff\xff\xff\xff\x0f"), Err(CUT_OFF));
     let mut body = vec![0x00, 0x0f, 0x42, 0x40];
     body.extend(vec![0; 3_000_000]);
     assert_eq!(check(ApiKey::Metadata, 4, &body), Err(TOO_MANY));
-    // Null, where the version has no null.
+    // Null in a version in which the field is not nullable.
     assert_eq!(check(ApiKey::Metadata, 0, b"\xff\xff\xff\xff"), Err(NULL));
     assert_eq!(check(ApiKey::Metadata, 1, b"\xff\xff\xff\xff"), Ok(()));
-    assert_eq!(check(ApiKey::Metadata, 99, b""), Err("its layout is not known"));
+    assert_eq!(check(ApiKey::Metadata, 99, b""), Err("unknown API key or version"));
 }
 
 #[test]
@@ -330,7 +331,7 @@ fn a_request_of_our_own_passes() {
     assert_eq!(decode_request(frame.slice(4..)).unwrap().request, request);
 }
 
-/// Compact lengths could count further than Kafka lets a string go.
+/// A compact length can exceed Kafka's maximum string length.
 #[test]
 fn a_string_is_never_longer_than_two_bytes_of_length_can_say() {
     let checked = |len: usize| {

@@ -1,5 +1,5 @@
-//! A request or a response of any API, and the keys that tell them apart. `kafka-protocol` has such
-//! types too, without the APIs that it does not know.
+//! Enums over the requests, responses and keys of all APIs. `kafka-protocol` has equivalent types,
+//! but lacks some APIs.
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message, Request, VersionRange};
@@ -8,10 +8,10 @@ use super::schemas as messages;
 
 macro_rules! kinds {
     ($($api:ident $request:ident $response:ident;)*) => {
-        /// Which request it is: what Kafka calls an API key.
+        /// A Kafka API key, which identifies the type of a request.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
-        #[expect(missing_docs, reason = "the names say it")]
+        #[expect(missing_docs, reason = "the variants have Kafka's names")]
         pub enum ApiKey {
             $($api = <messages::$request as Request>::KEY,)*
         }
@@ -29,17 +29,17 @@ macro_rules! kinds {
 
         impl From<kafka_protocol::messages::ApiKey> for ApiKey {
             fn from(key: kafka_protocol::messages::ApiKey) -> Self {
-                Self::try_from(key as i16).expect("kafka-protocol has no API that is not here")
+                Self::try_from(key as i16).expect("every API of kafka-protocol is listed here")
             }
         }
 
         impl ApiKey {
-            /// The version of the header before a request.
+            /// Returns the request header version for a version of this API.
             pub fn request_header_version(self, version: i16) -> i16 {
                 match self { $(Self::$api => messages::$request::header_version(version),)* }
             }
 
-            /// The version of the header before a response.
+            /// Returns the response header version for a version of this API.
             pub fn response_header_version(self, version: i16) -> i16 {
                 match self { $(Self::$api => messages::$response::header_version(version),)* }
             }
@@ -47,13 +47,13 @@ macro_rules! kinds {
 
         /// A request body, tagged by its API key.
         #[derive(Debug, PartialEq)]
-        #[expect(missing_docs, reason = "the names say it")]
+        #[expect(missing_docs, reason = "the variants have Kafka's names")]
         pub enum RequestKind {
             $($api(messages::$request),)*
         }
 
-        // Not derived: a derived `clone` is inline, so that every crate that calls it compiles
-        // those of all messages.
+        // Not derived, because a derived `clone` is inline, so every crate that calls it would
+        // compile the `clone` of every message.
         impl Clone for RequestKind {
             fn clone(&self) -> Self {
                 match self { $(Self::$api(request) => Self::$api(request.clone()),)* }
@@ -62,13 +62,13 @@ macro_rules! kinds {
 
         /// A response body, tagged by its API key.
         #[derive(Debug, PartialEq)]
-        #[expect(missing_docs, reason = "the names say it")]
+        #[expect(missing_docs, reason = "the variants have Kafka's names")]
         pub enum ResponseKind {
             $($api(messages::$response),)*
         }
 
-        // Not derived: a derived `clone` is inline, so that every crate that calls it compiles
-        // those of all messages.
+        // Not derived, because a derived `clone` is inline, so every crate that calls it would
+        // compile the `clone` of every message.
         impl Clone for ResponseKind {
             fn clone(&self) -> Self {
                 match self { $(Self::$api(response) => Self::$api(response.clone()),)* }
@@ -76,18 +76,21 @@ macro_rules! kinds {
         }
 
         impl RequestKind {
-            /// Appends the body in `version`.
+            /// Appends the body, encoded in `version`.
             ///
             /// # Errors
-            /// A field is set that the version cannot carry, or there is no such version.
+            ///
+            /// Returns an error if the version does not exist, or if a field is set that it does
+            /// not support.
             pub fn encode(&self, out: &mut BytesMut, version: i16) -> anyhow::Result<()> {
                 match self { $(Self::$api(request) => request.encode(out, version),)* }
             }
 
-            /// Reads a body of `version`, and leaves what follows it.
+            /// Decodes a body in `version`, and leaves the remaining bytes.
             ///
             /// # Errors
-            /// The bytes are no such request, or there is no such version.
+            ///
+            /// Returns an error if the version does not exist or the bytes are not a valid body.
             pub fn decode(key: ApiKey, bytes: &mut Bytes, version: i16) -> anyhow::Result<Self> {
                 match key {
                     $(ApiKey::$api => Decodable::decode(bytes, version).map(Self::$api),)*
@@ -96,18 +99,20 @@ macro_rules! kinds {
         }
 
         impl ResponseKind {
-            /// As [`RequestKind::encode`].
+            /// Like [`RequestKind::encode`], for a response.
             ///
             /// # Errors
-            /// As there.
+            ///
+            /// See [`RequestKind::encode`].
             pub fn encode(&self, out: &mut BytesMut, version: i16) -> anyhow::Result<()> {
                 match self { $(Self::$api(response) => response.encode(out, version),)* }
             }
 
-            /// As [`RequestKind::decode`].
+            /// Like [`RequestKind::decode`], for a response.
             ///
             /// # Errors
-            /// As there.
+            ///
+            /// See [`RequestKind::decode`].
             #[cfg(feature = "client")]
             pub fn decode(key: ApiKey, bytes: &mut Bytes, version: i16) -> anyhow::Result<Self> {
                 match key {
@@ -116,7 +121,7 @@ macro_rules! kinds {
             }
         }
 
-        /// The versions of a request that there is a schema for.
+        /// Returns the versions of a request for which there is a schema.
         pub const fn known_versions(key: ApiKey) -> VersionRange {
             match key { $(ApiKey::$api => <messages::$request as Message>::VERSIONS,)* }
         }

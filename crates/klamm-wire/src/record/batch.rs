@@ -1,8 +1,8 @@
-//! A magic v2 record batch as a 61-byte header and a shared body.
+//! A magic v2 record batch, stored as a 61-byte header and a shared body.
 //!
-//! The offset and the leader epoch that a leader assigns lie in the first 16 bytes, outside the
-//! CRC. Keeping the header apart from the body lets a leader stamp them without copying (or
-//! owning) the records.
+//! The offset and leader epoch that a leader assigns are in the first 16 bytes, which the CRC does
+//! not cover. Keeping the header separate from the body lets a leader set them without copying or
+//! owning the records.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -14,9 +14,10 @@ use crate::record::record::Records;
 
 /// Size of a v2 batch header, in bytes (`DefaultRecordBatch.RECORD_BATCH_OVERHEAD`).
 pub const HEADER_LEN: usize = 61;
-/// Bytes before `batch_length` counts: base offset and the length itself (`Records.LOG_OVERHEAD`).
+/// The size of the base offset and length fields, which `batch_length` does not count
+/// (`Records.LOG_OVERHEAD`).
 pub const LOG_OVERHEAD: usize = 12;
-/// Where the bytes that the CRC covers begin: at `attributes`
+/// The position of `attributes`, the first byte that the CRC covers
 /// (`DefaultRecordBatch.ATTRIBUTES_OFFSET`).
 pub const CRC_START: usize = 21;
 
@@ -25,13 +26,13 @@ pub const CRC_START: usize = 21;
 pub struct BatchHeader {
     /// Offset of the first record.
     pub base_offset: i64,
-    /// Bytes after this field.
+    /// The number of bytes after this field.
     pub batch_length: i32,
     /// Epoch of the leader that appended the batch.
     pub partition_leader_epoch: i32,
-    /// 2.
+    /// The format version, which is always 2.
     pub magic: i8,
-    /// CRC-32C of everything from `attributes` on.
+    /// The CRC-32C of everything from `attributes` to the end of the batch.
     pub crc: u32,
     /// Compression (bits 0–2), timestamp type (3), transactional (4), control (5), delete horizon
     /// (6).
@@ -53,18 +54,19 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// The attribute bits that name the codec.
+    /// The attribute bits that hold the compression codec.
     pub const COMPRESSION_MASK: i16 = 0x07;
     /// Attribute bit: the broker set the timestamps.
     pub const LOG_APPEND_TIME: i16 = 0x08;
-    /// Attribute bit: part of a transaction.
+    /// Attribute bit: the batch is part of a transaction.
     pub const TRANSACTIONAL: i16 = 0x10;
-    /// Attribute bit: control records.
+    /// Attribute bit: the batch contains control records.
     pub const CONTROL: i16 = 0x20;
     /// Attribute bit: `base_timestamp` is a delete horizon (KIP-534).
     pub const DELETE_HORIZON: i16 = 0x40;
 
-    /// Reads a header; `None` if fewer than [`HEADER_LEN`] bytes are there. Checks nothing else.
+    /// Reads a header without validating it. Returns `None` if there are fewer than [`HEADER_LEN`]
+    /// bytes.
     pub fn read(mut bytes: &[u8]) -> Option<Self> {
         if bytes.len() < HEADER_LEN {
             return None;
@@ -87,7 +89,7 @@ impl BatchHeader {
         })
     }
 
-    /// The header's 61 bytes.
+    /// Encodes the header as 61 bytes.
     pub fn to_bytes(&self) -> Bytes {
         Bytes::copy_from_slice(&self.encode())
     }
@@ -111,55 +113,58 @@ impl BatchHeader {
         bytes
     }
 
-    /// Offset of the last record.
+    /// Returns the offset of the last record.
     pub const fn last_offset(&self) -> i64 {
-        // Offsets come from the wire: a hostile header must not overflow.
+        // Saturate, because the offsets come from the wire and a malicious header must not cause an
+        // overflow.
         self.base_offset.saturating_add(self.last_offset_delta as i64)
     }
 
-    /// Offset after the last record.
+    /// Returns the offset after the last record.
     pub const fn next_offset(&self) -> i64 {
         self.last_offset().saturating_add(1)
     }
 
-    /// Size of the whole batch on disk and on the wire, header included, in bytes. 12 for a
-    /// negative length.
+    /// Returns the size of the whole batch in bytes, including the header. Returns 12 if the length
+    /// is negative.
     pub const fn size(&self) -> usize {
         let length = if self.batch_length < 0 { 0 } else { self.batch_length as usize };
         LOG_OVERHEAD + length
     }
 
-    /// How the records are compressed; `None` for an unassigned number.
+    /// Returns the compression codec, or `None` if its id is unassigned.
     pub const fn compression(&self) -> Option<Compression> {
         Compression::from_attributes(self.attributes)
     }
 
-    /// The time from which tombstones and markers in this batch may go (KIP-534), in milliseconds.
+    /// Returns the time in milliseconds after which the batch's tombstones and markers may be
+    /// deleted (KIP-534).
     pub const fn delete_horizon_ms(&self) -> Option<i64> {
         if self.attributes & Self::DELETE_HORIZON != 0 { Some(self.base_timestamp) } else { None }
     }
 
-    /// Whether the batch belongs to a transaction.
+    /// Returns `true` if the batch is part of a transaction.
     pub const fn is_transactional(&self) -> bool {
         self.attributes & Self::TRANSACTIONAL != 0
     }
 
-    /// Whether the batch holds control records (markers).
+    /// Returns `true` if the batch contains control records, such as transaction markers.
     pub const fn is_control(&self) -> bool {
         self.attributes & Self::CONTROL != 0
     }
 
-    /// Whether the timestamps were set by the broker (`LogAppendTime`).
+    /// Returns `true` if the broker set the timestamps (`LogAppendTime`).
     pub const fn is_log_append_time(&self) -> bool {
         self.attributes & Self::LOG_APPEND_TIME != 0
     }
 
-    /// Whether an idempotent producer wrote the batch.
+    /// Returns `true` if an idempotent producer wrote the batch.
     pub const fn has_producer_id(&self) -> bool {
         self.producer_id >= 0
     }
 
-    /// Sequence of the last record; -1 when there is none. Sequences wrap from `i32::MAX` to 0.
+    /// Returns the sequence number of the last record, or -1 if there is none. Sequence numbers
+    /// wrap from `i32::MAX` to 0.
     pub const fn last_sequence(&self) -> i32 {
         if self.base_sequence < 0 {
             return -1;
@@ -169,31 +174,29 @@ impl BatchHeader {
     }
 }
 
-/// One batch: the header's bytes, and the records that follow it, shared with whoever else holds
-/// them.
+/// A record batch: the encoded header, and the records in shared memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RecordBatch {
-    /// The parsed header; always agrees with `head`.
+    /// The parsed header, which always matches `head`.
     pub header: BatchHeader,
-    /// The header's 61 bytes.
+    /// The encoded header of 61 bytes.
     pub head: Bytes,
     /// Everything after the header.
     pub body: Bytes,
 }
 
 impl RecordBatch {
-    /// The same records under a new base offset and leader epoch. Allocates 61 bytes and copies no
-    /// record.
+    /// Returns the batch with a new base offset and leader epoch. Allocates 61 bytes and does not
+    /// copy the records.
     #[must_use]
     pub fn stamped(&self, base_offset: i64, leader_epoch: i32) -> Self {
         let header = BatchHeader { base_offset, partition_leader_epoch: leader_epoch, ..self.header };
         Self { header, head: header.to_bytes(), body: self.body.clone() }
     }
 
-    /// The batch at the front of `bytes`, which may hold more; `Ok(None)` when the last batch is
-    /// cut off.
+    /// Reads the batch at the front of `bytes`, or returns `Ok(None)` if it is truncated.
     ///
-    /// Checks the length and the magic, not the CRC and not the records.
+    /// Validates the length and the magic, but not the CRC or the records.
     pub fn read(bytes: &Bytes) -> Result<Option<Self>, RecordError> {
         if bytes.len() < LOG_OVERHEAD {
             return Ok(None);
@@ -209,7 +212,7 @@ impl RecordBatch {
         if magic != 2 {
             return Err(legacy::refuse(magic));
         }
-        // The check above made the length positive.
+        // The check above guarantees that the length is positive.
         let size = LOG_OVERHEAD + length as usize;
         if size < HEADER_LEN {
             return Err(RecordError::corrupt(format!(
@@ -223,7 +226,8 @@ impl RecordBatch {
         Ok(Some(Self { header, head: bytes.slice(..HEADER_LEN), body: bytes.slice(HEADER_LEN..size) }))
     }
 
-    /// A batch of these parts, its CRC computed. The length is taken from `header`.
+    /// Creates a batch from a header and a body, and computes its CRC. The length is taken from
+    /// `header`.
     pub(crate) fn with_crc(header: BatchHeader, body: Bytes) -> Self {
         let head = header.encode();
         let crc = crc32c_of_two(&head[CRC_START..], &body);
@@ -231,8 +235,8 @@ impl RecordBatch {
         Self { header, head: header.to_bytes(), body }
     }
 
-    /// The same records with another largest timestamp and timestamp type: the CRC is computed
-    /// anew (`DefaultRecordBatch.setMaxTimestamp`). Copies no record.
+    /// Returns the batch with a new maximum timestamp and timestamp type, and a recomputed CRC
+    /// (`DefaultRecordBatch.setMaxTimestamp`). Does not copy the records.
     #[must_use]
     pub fn with_max_timestamp(&self, log_append_time: bool, max_timestamp: i64) -> Self {
         let kept = self.header.attributes & !BatchHeader::LOG_APPEND_TIME;
@@ -243,13 +247,13 @@ impl RecordBatch {
         Self::with_crc(BatchHeader { attributes, max_timestamp, ..self.header }, self.body.clone())
     }
 
-    /// Whether the stored CRC is that of the bytes.
+    /// Returns `true` if the stored CRC matches the bytes.
     pub fn crc_holds(&self) -> bool {
         self.head.len() == HEADER_LEN && crc32c_of_two(&self.head[CRC_START..], &self.body) == self.header.crc
     }
 
-    /// The records, decompressed. Fails when they expand beyond `limit` bytes or the codec finds
-    /// nonsense.
+    /// Returns the decompressed records. Fails if they expand beyond `limit` bytes or the
+    /// compressed data is invalid.
     pub fn records(&self, limit: usize) -> Result<Records, RecordError> {
         let codec = self.header.compression().ok_or_else(|| {
             let id = self.header.attributes & BatchHeader::COMPRESSION_MASK;
@@ -258,14 +262,14 @@ impl RecordBatch {
         Ok(Records::new(decompress(codec, &self.body, limit)?, self.header.records_count))
     }
 
-    /// Those records that lie whole within the first `limit` bytes or so, for those who need not
-    /// read them all: an iterator over them ends with an error where it was cut.
+    /// Returns roughly the first `limit` bytes of records, for callers that do not need all of
+    /// them. Iterating over the result ends with an error at the point of truncation.
     pub fn first_records(&self, limit: usize) -> Records {
         let head = self.header.compression().map(|codec| decompress_head(codec, &self.body, limit));
         Records::new(head.unwrap_or_default(), self.header.records_count)
     }
 
-    /// The batch as one piece; copies it.
+    /// Copies the batch into one contiguous buffer.
     pub fn to_bytes(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(self.head.len() + self.body.len());
         out.put_slice(&self.head);
@@ -273,16 +277,16 @@ impl RecordBatch {
         out.freeze()
     }
 
-    /// Size of the whole batch, in bytes.
+    /// Returns the size of the whole batch in bytes.
     pub const fn size(&self) -> usize {
         self.header.size()
     }
 }
 
-/// The batches that lie one after another in `bytes` (`ByteBufferLogInputStream`).
+/// An iterator over consecutive batches (`ByteBufferLogInputStream`).
 ///
-/// A batch that is cut off at the end is left out, as Kafka leaves it out; [`BatchIter::rest`]
-/// tells. Ends after an error.
+/// As in Kafka, a truncated batch at the end is ignored. [`BatchIter::rest`] returns its bytes.
+/// Iteration ends after an error.
 #[derive(Debug, Clone)]
 pub struct BatchIter {
     rest: Bytes,
@@ -290,12 +294,13 @@ pub struct BatchIter {
 }
 
 impl BatchIter {
-    /// Reads batches from the front of `bytes`.
+    /// Creates an iterator over the batches in `bytes`.
     pub const fn new(bytes: Bytes) -> Self {
         Self { rest: bytes, failed: false }
     }
 
-    /// What has not been read: empty at the end unless the last batch is cut off or wrong.
+    /// Returns the unread bytes. At the end they are empty, unless the last batch is truncated or
+    /// invalid.
     pub const fn rest(&self) -> &Bytes {
         &self.rest
     }

@@ -1,4 +1,4 @@
-//! Building batches (`MemoryRecordsBuilder`).
+//! The record batch builder (`MemoryRecordsBuilder`).
 
 use bytes::{BufMut, Bytes};
 
@@ -27,11 +27,11 @@ pub struct BatchBuilder {
     body: Vec<u8>,
 }
 
-/// Room for the first records of a batch, in bytes: most batches of coordinators and simulated
-/// clients need no more.
+/// The initial capacity of a batch's body in bytes, which is enough for most batches of
+/// coordinators and simulated clients.
 const FIRST_ROOM: usize = 256;
 
-/// A header to write: key and, unless null, value.
+/// A record header to write: a key and a nullable value.
 pub type HeaderPair<'a> = (&'a [u8], Option<&'a [u8]>);
 
 impl Default for BatchBuilder {
@@ -60,13 +60,13 @@ impl Default for BatchBuilder {
 }
 
 impl BatchBuilder {
-    /// An empty batch at offset 0, uncompressed, without a producer id.
+    /// Creates an empty, uncompressed batch at offset 0 without a producer id.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// An empty batch that takes over what `header` says of offset, epoch, producer, timestamp
-    /// type and flags.
+    /// Creates an empty batch with the base offset, leader epoch, producer, timestamp type and
+    /// flags of `header`.
     pub fn like(header: &BatchHeader) -> Self {
         let empty = Self::default();
         let header = BatchHeader {
@@ -114,14 +114,14 @@ impl BatchBuilder {
         self
     }
 
-    /// Marks the batch as holding control records.
+    /// Marks the batch as containing control records.
     #[must_use]
     pub const fn control(mut self) -> Self {
         self.header.attributes |= BatchHeader::CONTROL;
         self
     }
 
-    /// Gives every record the time at which the broker appended it.
+    /// Sets the timestamp type to `LogAppendTime`, so that every record has this timestamp.
     #[must_use]
     pub const fn log_append_time(mut self, timestamp: i64) -> Self {
         self.header.attributes |= BatchHeader::LOG_APPEND_TIME;
@@ -129,8 +129,8 @@ impl BatchBuilder {
         self
     }
 
-    /// Says from when on the tombstones or markers in the batch may go (KIP-534), in milliseconds.
-    /// Call it before the first record: the time takes the place of the base timestamp.
+    /// Sets the time in milliseconds after which the batch's tombstones and markers may be deleted
+    /// (KIP-534). Call this before adding records, because the time replaces the base timestamp.
     #[must_use]
     pub const fn delete_horizon(mut self, at_ms: i64) -> Self {
         self.header.attributes |= BatchHeader::DELETE_HORIZON;
@@ -138,7 +138,7 @@ impl BatchBuilder {
         self
     }
 
-    /// Sets the codec.
+    /// Sets the compression codec and level.
     #[must_use]
     pub const fn compression(mut self, codec: Compression, level: Option<i32>) -> Self {
         self.compression = codec;
@@ -146,7 +146,7 @@ impl BatchBuilder {
         self
     }
 
-    /// Adds a record behind the last one. Timestamps are in milliseconds.
+    /// Appends a record at the next offset. The timestamp is in milliseconds.
     pub fn push(
         &mut self,
         timestamp: i64,
@@ -157,7 +157,8 @@ impl BatchBuilder {
         self.push_at(self.header.last_offset_delta + 1, timestamp, key, value, headers);
     }
 
-    /// Adds a record at an offset of its own (compaction leaves holes). Deltas must grow.
+    /// Appends a record at a given offset delta, because compaction leaves gaps. Deltas must
+    /// increase.
     pub fn push_at(
         &mut self,
         offset_delta: i32,
@@ -175,8 +176,8 @@ impl BatchBuilder {
         });
     }
 
-    /// Adds a record read from another batch whose base timestamp is `base_timestamp`, at
-    /// `offset_delta`.
+    /// Appends a record at `offset_delta` that was read from a batch with the base timestamp
+    /// `base_timestamp`.
     pub fn push_record(&mut self, offset_delta: i32, base_timestamp: i64, record: &Record<'_>) {
         let timestamp = base_timestamp.wrapping_add(record.timestamp_delta);
         let headers = record.headers;
@@ -234,28 +235,28 @@ impl BatchBuilder {
         put_headers(body);
     }
 
-    /// How many records are in.
+    /// Returns the number of records.
     pub const fn len(&self) -> usize {
         self.header.records_count as usize
     }
 
-    /// Whether no record is in yet.
+    /// Returns `true` if no record has been added.
     pub const fn is_empty(&self) -> bool {
         self.header.records_count == 0
     }
 
-    /// Size of the batch before compression, in bytes.
+    /// Returns the size of the batch before compression, in bytes.
     pub fn size(&self) -> usize {
         HEADER_LEN + self.body.len()
     }
 
-    /// Claims offsets up to `last_offset_delta`, beyond the last record (compaction keeps a
-    /// batch's range).
+    /// Extends the batch's offset range beyond its last record to `last_offset_delta`, because
+    /// compaction preserves a batch's range.
     pub const fn extend_to(&mut self, last_offset_delta: i32) {
         self.header.last_offset_delta = last_offset_delta;
     }
 
-    /// Compresses and seals the batch. Fails only when a codec does.
+    /// Compresses the records and completes the batch. Fails only if the codec fails.
     pub fn build(self) -> Result<RecordBatch, RecordError> {
         let body = compress(self.compression, &self.body.into(), self.level)?;
         let attributes = (self.header.attributes & !BatchHeader::COMPRESSION_MASK) | self.compression.id();
@@ -264,7 +265,7 @@ impl BatchBuilder {
 }
 
 impl RecordBatch {
-    /// A batch of these parts, its length and CRC computed.
+    /// Creates a batch from a header and a body, and computes its length and CRC.
     pub fn seal(header: BatchHeader, body: Bytes) -> Self {
         let batch_length = (HEADER_LEN - LOG_OVERHEAD + body.len()) as i32;
         Self::with_crc(BatchHeader { batch_length, ..header }, body)

@@ -1,4 +1,5 @@
-//! The five codecs of record batches. Decompression is bounded: a bomb is an error, not memory.
+//! The five compression codecs of record batches. Decompression has a size limit, so a compression
+//! bomb causes an error instead of exhausting memory.
 
 use std::io::{self, Read, Write};
 
@@ -8,14 +9,14 @@ use crate::ErrorCode;
 use crate::record::error::RecordError;
 use crate::record::lz4_high;
 
-/// The level at which Kafka compresses LZ4 fast (`CompressionType.LZ4.defaultLevel`); at any other
-/// it searches for longer.
+/// The level at which Kafka uses the fast LZ4 compressor (`CompressionType.LZ4.defaultLevel`). Any
+/// other level uses high compression.
 const LZ4_DEFAULT_LEVEL: i32 = 9;
 
-/// How the records of a batch are compressed (`CompressionType`).
+/// The compression codec of a batch's records (`CompressionType`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     #[default]
     None = 0,
     /// gzip.
@@ -24,16 +25,16 @@ pub enum Compression {
     Snappy = 2,
     /// LZ4 frames.
     Lz4 = 3,
-    /// Zstandard; from Produce v7 on.
+    /// Zstandard, which requires Produce v7 or later.
     Zstd = 4,
 }
 
 impl Compression {
-    /// Every codec.
+    /// All codecs.
     pub const ALL: [Self; 5] = [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd];
 
-    /// The codec that a batch's attributes name in their lowest three bits; `None` for the three
-    /// unassigned numbers.
+    /// Returns the codec in the lowest three bits of a batch's attributes, or `None` for the three
+    /// unassigned ids.
     pub const fn from_attributes(attributes: i16) -> Option<Self> {
         match attributes & 0x07 {
             0 => Some(Self::None),
@@ -45,17 +46,17 @@ impl Compression {
         }
     }
 
-    /// The codec with this name, as `compression.type` spells it.
+    /// Returns the codec with this `compression.type` name.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|codec| codec.name() == name)
     }
 
-    /// The number in a batch's attributes.
+    /// Returns the codec's id in a batch's attributes.
     pub const fn id(self) -> i16 {
         self as i16
     }
 
-    /// The name that `compression.type` uses.
+    /// Returns the codec's `compression.type` name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::None => "none",
@@ -67,9 +68,9 @@ impl Compression {
     }
 }
 
-/// Decompresses `bytes`, giving up when more than `limit` bytes come out.
+/// Decompresses `bytes`, and fails if the output exceeds `limit` bytes.
 ///
-/// Uncompressed records are handed back as they are, whatever the limit.
+/// Uncompressed records are returned unchanged, regardless of the limit.
 pub fn decompress(codec: Compression, bytes: &Bytes, limit: usize) -> Result<Bytes, RecordError> {
     if codec == Compression::None {
         return Ok(bytes.clone());
@@ -79,13 +80,14 @@ pub fn decompress(codec: Compression, bytes: &Bytes, limit: usize) -> Result<Byt
     Ok(out.into())
 }
 
-/// The first `limit` bytes or so that come out, or fewer where no more can be had.
+/// Decompresses roughly the first `limit` bytes, or fewer if the data ends or is invalid before
+/// that.
 pub fn decompress_head(codec: Compression, bytes: &Bytes, limit: usize) -> Bytes {
     if codec == Compression::None {
         return bytes.slice(..bytes.len().min(limit));
     }
     let mut out = Vec::new();
-    // Whatever ends it: what came out before is good.
+    // Ignore any error, because the output before it is still valid.
     let _ = expand(codec, bytes, limit, &mut out);
     out.into()
 }
@@ -101,9 +103,8 @@ fn expand(codec: Compression, input: &[u8], limit: usize, out: &mut Vec<u8>) -> 
     Ok(())
 }
 
-/// Refuses an LZ4 frame that Kafka does not read, though it can be read: one whose blocks build on
-/// the blocks before them, or one of the format before frames had flags
-/// (`Lz4BlockInputStream.readHeader`).
+/// Rejects the LZ4 frames that `lz4_flex` can read but Kafka cannot: those with dependent blocks,
+/// and those in the legacy format without flags (`Lz4BlockInputStream.readHeader`).
 pub(crate) fn check_lz4_frame(frame: &[u8]) -> Result<(), RecordError> {
     const MAGIC: [u8; 4] = 0x184D_2204_u32.to_le_bytes();
     const INDEPENDENT_BLOCKS: u8 = 0x20;
@@ -115,7 +116,7 @@ pub(crate) fn check_lz4_frame(frame: &[u8]) -> Result<(), RecordError> {
     Err(CodecError::Io(io::Error::other(problem)).into_record_error(Compression::Lz4, usize::MAX))
 }
 
-/// Compresses `bytes`; `level` is the codec's own, its default when `None`.
+/// Compresses `bytes` at a codec-specific `level`, or at the codec's default level if it is `None`.
 pub fn compress(codec: Compression, bytes: &Bytes, level: Option<i32>) -> Result<Bytes, RecordError> {
     let out = match codec {
         Compression::None => return Ok(bytes.clone()),
@@ -130,10 +131,10 @@ pub fn compress(codec: Compression, bytes: &Bytes, level: Option<i32>) -> Result
     out.map(Bytes::from).map_err(|error| error.into_record_error(codec, usize::MAX))
 }
 
-/// Why a codec gave up.
+/// An error from a codec.
 enum CodecError {
     TooLarge,
-    #[cfg_attr(feature = "zstd", expect(dead_code, reason = "only a build without the zstd feature says so"))]
+    #[cfg_attr(feature = "zstd", expect(dead_code, reason = "only used without the zstd feature"))]
     NotBuiltIn,
     Io(io::Error),
 }
@@ -155,7 +156,7 @@ impl CodecError {
                 ErrorCode::UnsupportedCompressionType,
                 format!("this build of klamm has no {name}"),
             ),
-            // Kafka lets the codec's exception escape, and answers with its catch-all code.
+            // Kafka does not catch the codec's exception, and responds with `UNKNOWN_SERVER_ERROR`.
             Self::Io(error) => RecordError::new(
                 ErrorCode::UnknownServerError,
                 format!("failed to decompress the {name} records of a batch: {error}"),
@@ -181,15 +182,15 @@ fn gzip(bytes: &[u8], level: Option<i32>) -> Result<Vec<u8>, CodecError> {
 
 fn lz4(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     use lz4_flex::frame::{BlockMode, BlockSize, FrameEncoder, FrameInfo};
-    // What Kafka's Lz4BlockOutputStream writes: independent blocks of 64 KiB, no checksums.
+    // Match Kafka's `Lz4BlockOutputStream`: independent blocks of 64 KiB without checksums.
     let info = FrameInfo::new().block_mode(BlockMode::Independent).block_size(BlockSize::Max64KB);
     let mut encoder = FrameEncoder::with_frame_info(info, Vec::new());
     encoder.write_all(bytes)?;
     Ok(encoder.finish().map_err(io::Error::from)?)
 }
 
-/// snappy-java's framing: a 16-byte head, then blocks, each behind its length. Bytes without that
-/// head are one raw block, as snappy-java reads them too.
+/// snappy-java's framing: a 16-byte header followed by length-prefixed blocks. As in snappy-java,
+/// input without that header is read as one raw block.
 mod snappy {
     use super::CodecError;
     use snap::raw::{Decoder, Encoder, decompress_len, max_compress_len};
@@ -198,7 +199,7 @@ mod snappy {
     const MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
     const HEAD: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
     const BLOCK: usize = 32 * 1024;
-    /// Three bytes of input can stand for 64 of output, and no more.
+    /// The maximum compression ratio: three bytes of input expand to at most 64.
     const MAX_RATIO: usize = 22;
 
     pub(super) fn decompress(mut input: &[u8], limit: usize, out: &mut Vec<u8>) -> Result<(), CodecError> {

@@ -1,14 +1,14 @@
-//! Control records: transaction markers, and those of the metadata log.
+//! Control records: transaction markers and the control records of the metadata log.
 //!
-//! Their key is (version, type), both `i16`. A batch of them has the control bit set and is never
-//! shown to consumers.
+//! The key is a version and a type, both `i16`. A batch of control records has the control bit set
+//! and is never returned to consumer applications.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use crate::record::batch::RecordBatch;
 use crate::record::builder::BatchBuilder;
 
-/// What a control record is (`ControlRecordType`).
+/// The type of a control record (`ControlRecordType`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[repr(i16)]
 pub enum ControlType {
@@ -16,23 +16,24 @@ pub enum ControlType {
     Abort = 0,
     /// The transaction was committed.
     Commit = 1,
-    /// A new leader of the metadata quorum.
+    /// The metadata quorum has a new leader.
     LeaderChange = 2,
-    /// Begins a snapshot.
+    /// The start of a snapshot.
     SnapshotHeader = 3,
-    /// Ends a snapshot.
+    /// The end of a snapshot.
     SnapshotFooter = 4,
-    /// The finalised `kraft.version` (KIP-853).
+    /// The finalized `kraft.version` (KIP-853).
     KRaftVersion = 5,
     /// The set of voters (KIP-853).
     KRaftVoters = 6,
 }
 
 impl ControlType {
-    /// The type in a control record's key; `None` for a key that is too short or a type not known.
+    /// Returns the type in a control record's key, or `None` if the key is too short or the type is
+    /// unknown.
     ///
-    /// The key's version is not looked at: Kafka promises that later versions keep the front of
-    /// it.
+    /// Any non-negative key version is accepted, because Kafka guarantees that later versions keep
+    /// these leading fields.
     pub fn from_key(mut key: &[u8]) -> Option<Self> {
         if key.len() < 4 {
             return None;
@@ -53,24 +54,25 @@ impl ControlType {
         })
     }
 
-    /// The key of a control record of this type.
+    /// Returns the key of a control record of this type.
     pub const fn key(self) -> [u8; 4] {
         let [high, low] = (self as i16).to_be_bytes();
         [0, 0, high, low]
     }
 }
 
-/// The end of a transaction, as written to each of its partitions (`EndTransactionMarker`).
+/// The marker that ends a transaction in each of its partitions (`EndTransactionMarker`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EndTxnMarker {
     /// Whether the transaction was committed.
     pub committed: bool,
-    /// Epoch of the transaction coordinator that decided.
+    /// The epoch of the transaction coordinator that wrote the marker.
     pub coordinator_epoch: i32,
 }
 
 impl EndTxnMarker {
-    /// Reads the marker in a control record's key and value; `None` when it is not one.
+    /// Reads the marker from a control record's key and value. Returns `None` if the record is not
+    /// a transaction marker.
     pub fn read(key: &[u8], mut value: &[u8]) -> Option<Self> {
         let committed = match ControlType::from_key(key)? {
             ControlType::Abort => false,
@@ -83,8 +85,8 @@ impl EndTxnMarker {
         Some(Self { committed, coordinator_epoch: value.get_i32() })
     }
 
-    /// A whole batch that holds the marker (`MemoryRecords.withEndTransactionMarker`). Offset and
-    /// leader epoch are stamped when it is appended.
+    /// Builds a batch that contains the marker (`MemoryRecords.withEndTransactionMarker`). The
+    /// offset and leader epoch are assigned when it is appended.
     pub fn batch(self, producer_id: i64, producer_epoch: i16, timestamp: i64) -> RecordBatch {
         let kind = if self.committed { ControlType::Commit } else { ControlType::Abort };
         let mut value = BytesMut::with_capacity(6);
@@ -95,7 +97,7 @@ impl EndTxnMarker {
     }
 }
 
-/// A batch of control records with these values, whose encoding the caller knows.
+/// Builds a batch of control records from already encoded values.
 pub fn control_batch(
     builder: BatchBuilder,
     timestamp: i64,
@@ -105,5 +107,5 @@ pub fn control_batch(
     for (kind, value) in records {
         builder.push(timestamp, Some(&kind.key()), Some(&value), &[]);
     }
-    builder.build().expect("without compression there is nothing that can fail")
+    builder.build().expect("building an uncompressed batch cannot fail")
 }

@@ -2,7 +2,7 @@
 
 pub use crc32c::crc32c;
 
-/// CRC-32C of two slices as if they were one.
+/// Returns the CRC-32C of the concatenation of two slices.
 pub fn crc32c_of_two(first: &[u8], second: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c(first), second)
 }

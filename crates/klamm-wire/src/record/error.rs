@@ -1,30 +1,31 @@
-//! Why records are refused.
+//! The error for invalid records.
 
 use crate::ErrorCode;
 
-/// Why records were refused: the error code to answer with, and words for a person.
+/// An error from validating or decoding records: the error code to respond with, and a
+/// human-readable message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct RecordError {
-    /// `CORRUPT_MESSAGE`, `INVALID_RECORD`, `UNSUPPORTED_FOR_MESSAGE_FORMAT`,
-    /// `UNSUPPORTED_COMPRESSION_TYPE` ….
+    /// The error code, such as `CORRUPT_MESSAGE`, `INVALID_RECORD`,
+    /// `UNSUPPORTED_FOR_MESSAGE_FORMAT` or `UNSUPPORTED_COMPRESSION_TYPE`.
     pub code: ErrorCode,
-    /// What was wrong, and with which batch.
+    /// A description of the problem and of the affected batch.
     pub message: String,
 }
 
 impl RecordError {
-    /// An error with any code.
+    /// Creates an error with any code.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, message: message.into() }
     }
 
-    /// `CORRUPT_MESSAGE`: sizes or checksums do not hold.
+    /// Creates a `CORRUPT_MESSAGE` error, for an invalid size or checksum.
     pub fn corrupt(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::CorruptMessage, message)
     }
 
-    /// `INVALID_RECORD`: well-formed bytes that break a rule.
+    /// Creates an `INVALID_RECORD` error, for well-formed bytes that violate a rule.
     pub fn invalid(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::InvalidRecord, message)
     }

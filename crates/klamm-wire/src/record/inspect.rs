@@ -1,5 +1,5 @@
-//! What a broker must know of a batch before it takes it, found out once, outside the world's
-//! lock.
+//! Validates batches and collects what a broker needs to append them. This runs once per batch,
+//! outside the world's lock.
 
 use crate::messages::ProduceRequest;
 use bytes::Bytes;
@@ -12,59 +12,59 @@ pub use crate::record::error::RecordError;
 use crate::record::legacy;
 use crate::record::recode::Recoded;
 
-/// Largest size to which the records of one batch may expand, in bytes.
+/// The maximum decompressed size of a batch's records, in bytes.
 pub const DECOMPRESSED_LIMIT: usize = 128 << 20;
 
-/// What reading the records of a batch found. Everything per record is done here, so that an
-/// append works per batch.
+/// Statistics about a batch's records. All per-record work happens while collecting them, so that
+/// an append only works per batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct BatchFacts {
-    /// Largest timestamp among the records, in milliseconds; -1 when there is none.
+    /// The largest record timestamp in milliseconds, or -1 if there is none.
     pub max_timestamp: i64,
-    /// Smallest timestamp among the records, in milliseconds; -1 when there is none.
+    /// The smallest record timestamp in milliseconds, or -1 if there is none.
     pub min_timestamp: i64,
     /// Offset delta of the first record that has `max_timestamp`.
     pub max_timestamp_delta: i32,
-    /// How many records have no key. Compacted topics refuse such records.
+    /// The number of records without a key. Compacted topics reject such records.
     pub null_keys: i32,
-    /// Size of the largest record without its length prefix, in bytes.
-    /// `max.decompressed.message.bytes` bounds it.
+    /// The size of the largest record in bytes, without its length prefix.
+    /// `max.decompressed.message.bytes` limits it.
     pub largest_record: u32,
 }
 
-/// A batch whose CRC and records hold.
+/// A batch whose CRC and records are valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InspectedBatch {
-    /// The batch as it came.
+    /// The batch as it was received.
     pub batch: RecordBatch,
-    /// What its records said.
+    /// The statistics of its records.
     pub facts: BatchFacts,
-    /// The batch in the codec that its topic keeps, where somebody had the time to make it.
+    /// The batch recompressed with its topic's codec, if that was done in advance.
     pub recoded: Option<Box<Recoded>>,
 }
 
-/// The records of a whole Produce request, inspected: by topic, then by partition, in the
-/// request's order.
+/// The inspection results of a Produce request, by topic and then by partition, in the request's
+/// order.
 pub type InspectedProduce = Vec<Vec<Result<Vec<InspectedBatch>, RecordError>>>;
 
-/// Inspects every batch of a Produce request. `version` is the request's.
+/// Inspects every batch of a Produce request with the given `version`.
 ///
-/// One partition's error is its own; the others go on (`ProduceRequest.validateRecords`,
-/// `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`, as far as they need no state of a
-/// broker).
+/// An error affects only its own partition. The checks are those of
+/// `ProduceRequest.validateRecords`, `UnifiedLog.analyzeAndValidateRecords` and `LogValidator` that
+/// need no broker state.
 pub fn inspect_produce(request: &ProduceRequest, version: i16) -> InspectedProduce {
     inspect_each(request, |records| inspect_partition(records, version))
 }
 
-/// As [`inspect_produce`], but `None` when the compressed records of the request expand to `room`
-/// bytes or more: a frame of a few kilobytes can take seconds.
+/// Like [`inspect_produce`], but returns `None` if the request's compressed records expand to
+/// `budget` bytes or more. Decompressing a frame of a few kilobytes can take seconds.
 pub fn inspect_small_produce(
     request: &ProduceRequest,
     version: i16,
     mut room: usize,
 ) -> Option<InspectedProduce> {
     let inspected = inspect_each(request, |records| {
-        // The first one that does not fit decides.
+        // Skip the remaining partitions once the budget is exhausted.
         if room == 0 {
             return Ok(Vec::new());
         }
@@ -85,19 +85,19 @@ pub fn inspect_each(
         .collect()
 }
 
-/// Inspects what a Produce request of this version has for one partition.
+/// Inspects the records of one partition in a Produce request with this version.
 pub fn inspect_partition(records: Option<&Bytes>, version: i16) -> Result<Vec<InspectedBatch>, RecordError> {
     let records = records.ok_or_else(|| no_batch(version))?;
     inspect_produced(records, version).map(|batch| vec![batch])
 }
 
-/// Inspects the records that a client wants appended to one partition.
+/// Inspects the records that a client produced to one partition.
 pub fn inspect_produced(records: &Bytes, version: i16) -> Result<InspectedBatch, RecordError> {
     inspect_within(records, version, &mut { DECOMPRESSED_LIMIT })
 }
 
-/// Compressed records take what they expand to from `room`, and leave none when that is too
-/// little.
+/// Inspects produced records and subtracts their decompressed size from `budget`, which becomes 0
+/// if it is too small. Uncompressed records are free.
 fn inspect_within(records: &Bytes, version: i16, room: &mut usize) -> Result<InspectedBatch, RecordError> {
     if let Some(magic @ (0 | 1)) = legacy::magic_of(records) {
         return Err(RecordError::invalid(format!(
@@ -131,8 +131,8 @@ fn inspect_within(records: &Bytes, version: i16, room: &mut usize) -> Result<Ins
     inspect_records(batch, room)
 }
 
-/// Inspects batches that did not come from a client (a raft leader, a replica, a tool): sizes, CRC
-/// and records, but none of the rules for producers.
+/// Inspects batches from a Raft leader, a replica or a tool. Checks the sizes, CRC and records, but
+/// not the rules for producers.
 pub fn inspect_batches(records: &Bytes) -> Result<Vec<InspectedBatch>, RecordError> {
     let inspect = |batch: Result<RecordBatch, RecordError>| {
         let batch = batch?;
@@ -182,9 +182,9 @@ fn check_client_header(header: &BatchHeader) -> Result<(), RecordError> {
     Ok(())
 }
 
-/// Reads the records. Where their offsets do not count up from 0, the batch is rebuilt so that
-/// they do: Kafka rewrites such compressed batches, and an uncompressed one would otherwise hand
-/// the same offset to a consumer twice.
+/// Reads the records, and rebuilds the batch if their offset deltas are not consecutive from 0.
+/// Kafka rewrites such compressed batches, and an uncompressed one could otherwise give a consumer
+/// the same offset twice.
 fn inspect_records(batch: RecordBatch, room: &mut usize) -> Result<InspectedBatch, RecordError> {
     let (facts, in_order) = read_facts(&batch, room)?;
     if in_order {
@@ -195,7 +195,7 @@ fn inspect_records(batch: RecordBatch, room: &mut usize) -> Result<InspectedBatc
     Ok(InspectedBatch { batch, facts, recoded: None })
 }
 
-/// The facts, and whether the records' offset deltas are 0, 1, 2 ….
+/// Returns the batch's statistics, and whether the offset deltas are consecutive from 0.
 fn read_facts(batch: &RecordBatch, room: &mut usize) -> Result<(BatchFacts, bool), RecordError> {
     let header = &batch.header;
     let records = batch.records(*room).inspect_err(|_| *room = 0)?;
@@ -226,7 +226,7 @@ fn read_facts(batch: &RecordBatch, room: &mut usize) -> Result<(BatchFacts, bool
     Ok((facts, in_order))
 }
 
-/// The same records with the offset deltas 0, 1, 2 ….
+/// Rebuilds a batch with consecutive offset deltas from 0.
 fn renumber(batch: &RecordBatch) -> Result<RecordBatch, RecordError> {
     let mut builder = BatchBuilder::like(&batch.header);
     for (index, record) in (0..).zip(&batch.records(DECOMPRESSED_LIMIT)?) {

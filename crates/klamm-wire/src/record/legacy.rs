@@ -1,24 +1,25 @@
-//! Message sets of magic v0 and v1: recognised, and refused as Kafka 4 refuses them.
+//! Detects message sets with magic v0 and v1, and rejects them as Kafka 4 does.
 //!
-//! Kafka 4 dropped the protocol versions that carried them (KIP-896): no request can bring one
-//! legitimately.
+//! Kafka 4 removed the protocol versions that carried them (KIP-896), so no valid request contains
+//! one.
 
 use crate::ErrorCode;
 use crate::record::error::RecordError;
 
-/// Where the magic byte lies, in v2 batches as in older messages (`Records.MAGIC_OFFSET`).
+/// The position of the magic byte, which is the same in v2 batches and older messages
+/// (`Records.MAGIC_OFFSET`).
 pub const MAGIC_OFFSET: usize = 16;
-/// Smallest length field of any magic: a v0 message without key or value
-/// (`LegacyRecord.RECORD_OVERHEAD_V0`).
+/// The smallest valid length field in any format, which is that of a v0 message without key or
+/// value (`LegacyRecord.RECORD_OVERHEAD_V0`).
 pub const MIN_LENGTH: i32 = 14;
 
-/// The magic of the batch or message that `bytes` start with; `None` when they are too short to
-/// tell.
+/// Returns the magic of the batch or message at the front of `bytes`, or `None` if they are too
+/// short.
 pub fn magic_of(bytes: &[u8]) -> Option<i8> {
     bytes.get(MAGIC_OFFSET).map(|&magic| magic as i8)
 }
 
-/// What to say of a message set whose magic is not 2.
+/// Returns the error for a message set whose magic is not 2.
 pub fn refuse(magic: i8) -> RecordError {
     match magic {
         0 | 1 => RecordError::new(

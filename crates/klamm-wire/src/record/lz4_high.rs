@@ -1,29 +1,28 @@
-//! LZ4 at a level: the thorough search of `compression.lz4.level`, for which `lz4_flex` has no
-//! compressor.
+//! LZ4 high compression for `compression.lz4.level`, which `lz4_flex` does not implement.
 //!
-//! Kafka's `Lz4BlockOutputStream` uses lz4-java's fast compressor at the default level and its
-//! high compressor at any other. The blocks here are not those to the byte; a higher level looks
-//! at more candidates for each match, as it does there.
+//! Kafka's `Lz4BlockOutputStream` uses lz4-java's fast compressor at the default level, and its
+//! high compressor at any other. The output here is not byte-identical to that, but as there, a
+//! higher level examines more candidates for each match.
 
-/// How many bytes go into a block, which is also as far as a match may reach back.
+/// The block size in bytes, which is also the maximum match distance.
 const BLOCK: usize = 64 * 1024;
-/// The shortest match that a sequence can tell.
+/// The minimum match length that a sequence can encode.
 const MIN_MATCH: usize = 4;
-/// A block ends with at least so many literals.
+/// The minimum number of literals at the end of a block.
 const LAST_LITERALS: usize = 5;
-/// No match begins among the last so many bytes of a block.
+/// The number of bytes at the end of a block in which no match may start.
 const MATCH_MARGIN: usize = 12;
 const HASH_BITS: u32 = 15;
-/// No place.
+/// The sentinel for an absent position.
 const NONE: u32 = u32::MAX;
 
-/// The frame's magic number, version 1 with independent blocks of at most 64 KiB and no checksums,
-/// and the check byte of that.
+/// The frame header: the magic number, the descriptor for version 1 with independent blocks of at
+/// most 64 KiB and no checksums, and the descriptor's checksum.
 const HEAD: [u8; 7] = [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82];
-/// Marks a block that is stored as it is.
+/// The flag for an uncompressed block.
 const STORED: u32 = 1 << 31;
 
-/// One frame of all of `bytes`.
+/// Compresses `bytes` into one frame.
 pub(super) fn frame(bytes: &[u8], level: i32) -> Vec<u8> {
     let mut out = HEAD.to_vec();
     for bytes in bytes.chunks(BLOCK) {
@@ -44,22 +43,22 @@ pub(super) fn frame(bytes: &[u8], level: i32) -> Vec<u8> {
     out
 }
 
-/// How many candidates are looked at for a match: twice as many with each level
-/// (`LZ4HCJavaSafeCompressor`), up to level 12, the last that the C library tells apart.
+/// Returns the number of candidates to examine per match. It doubles with each level
+/// (`LZ4HCJavaSafeCompressor`) up to level 12, the highest that the C library distinguishes.
 fn attempts(level: i32) -> usize {
     1 << level.clamp(1, 12).saturating_sub(1)
 }
 
-/// Where each sequence of four bytes was seen last, and where before that.
+/// Hash chains that hold the latest and earlier positions of each four-byte sequence.
 struct Chains<'a> {
     bytes: &'a [u8],
     heads: Vec<u32>,
     before: Vec<u32>,
-    /// The next place to be noted.
+    /// The next position to insert.
     next: usize,
 }
 
-/// Bytes that are there already: where they begin, and how many.
+/// The position and length of an earlier occurrence of some bytes.
 #[derive(Clone, Copy)]
 struct Match {
     from: usize,
@@ -77,7 +76,7 @@ impl<'a> Chains<'a> {
         (word.wrapping_mul(2_654_435_761) >> (32 - HASH_BITS)) as usize
     }
 
-    /// The longest match of the bytes at a place.
+    /// Returns the longest match for the bytes at position `at`.
     fn longest(&mut self, at: usize, attempts: usize) -> Option<Match> {
         for place in self.next..at {
             let hash = self.hash(place);
@@ -88,7 +87,7 @@ impl<'a> Chains<'a> {
         let mut best = Match { from: 0, len: MIN_MATCH - 1 };
         let mut candidate = self.heads[self.hash(at)];
         for _ in 0..attempts {
-            // What reaches to the end cannot be outdone.
+            // A match that reaches the end cannot be improved on.
             if candidate == NONE || best.len == here.len() {
                 break;
             }
@@ -105,10 +104,10 @@ impl<'a> Chains<'a> {
     }
 }
 
-/// One block: sequences of literals and a match, the last without a match.
+/// Compresses one block into sequences of literals and a match. The last sequence has no match.
 fn block(bytes: &[u8], attempts: usize, out: &mut Vec<u8>) {
     let mut chains = Chains::new(bytes);
-    // Where the literals begin that are not written yet.
+    // The start of the literals that have not been written yet.
     let mut anchor = 0;
     let mut at = 0;
     let ends = bytes.len().saturating_sub(MATCH_MARGIN - 1);
@@ -117,7 +116,7 @@ fn block(bytes: &[u8], attempts: usize, out: &mut Vec<u8>) {
             at += 1;
             continue;
         };
-        // A match that begins a byte later may be worth the literal.
+        // Lazy matching: a longer match one byte later is worth an extra literal.
         while at + 1 < ends
             && let Some(later) = chains.longest(at + 1, attempts)
             && later.len > found.len
@@ -132,7 +131,7 @@ fn block(bytes: &[u8], attempts: usize, out: &mut Vec<u8>) {
     sequence(out, &bytes[anchor..], None);
 }
 
-/// Literals, and how far back how many bytes to repeat begin.
+/// Writes a sequence: the literals, then the match's distance and length, if there is a match.
 fn sequence(out: &mut Vec<u8>, literals: &[u8], repeat: Option<(usize, usize)>) {
     let more = repeat.map_or(0, |(_, len)| len - MIN_MATCH);
     // Each half of the token is at most 15.
@@ -140,13 +139,13 @@ fn sequence(out: &mut Vec<u8>, literals: &[u8], repeat: Option<(usize, usize)>) 
     length(out, literals.len());
     out.extend_from_slice(literals);
     if let Some((back, _)) = repeat {
-        // Within one block, less than 64 KiB.
+        // The distance is within one block, so it is less than 64 KiB.
         out.extend_from_slice(&(back as u16).to_le_bytes());
         length(out, more);
     }
 }
 
-/// What of a length a half token does not hold.
+/// Writes the part of a length that does not fit in its half of the token.
 fn length(out: &mut Vec<u8>, len: usize) {
     let Some(mut rest) = len.checked_sub(15) else { return };
     while rest >= 255 {
@@ -169,8 +168,8 @@ mod tests {
     }
 
     proptest! {
-        /// Few different bytes, so that there is much to match, in lengths around those at which
-        /// the rules change.
+        /// Uses few distinct bytes so that there are many matches, and lengths near the format's
+        /// boundaries.
         #[test]
         fn what_was_packed_is_there_again(
             bytes in prop_oneof![

@@ -1,4 +1,4 @@
-//! Record batches: views that do not copy, and builders.
+//! Record batches: zero-copy views and builders.
 
 pub mod batch;
 pub mod builder;
@@ -10,6 +10,6 @@ pub mod inspect;
 pub mod legacy;
 mod lz4_high;
 pub mod recode;
-#[expect(clippy::module_inception, reason = "the file is named after Kafka's `Record`, as its siblings are")]
+#[expect(clippy::module_inception, reason = "the file is named after Kafka's `Record`, like its siblings")]
 pub mod record;
 pub mod varint;

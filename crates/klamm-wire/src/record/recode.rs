@@ -1,36 +1,38 @@
-//! Compressing records again with the codec of their topic (`compression.type`). This is the one
-//! costly part of an append, so it can be done beforehand, while nobody waits.
+//! Recompresses records with their topic's codec (`compression.type`). This is the only expensive
+//! part of an append, so it can be done in advance without blocking other requests.
 
 use crate::record::batch::{BatchHeader, RecordBatch};
 use crate::record::compress::{Compression, compress};
 use crate::record::error::RecordError;
 
-/// What to compress with.
+/// A compression codec and level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Codec {
-    /// The codec.
     pub compression: Compression,
-    /// Its level, where it has levels.
+    /// The compression level, if the codec has levels.
     pub level: Option<i32>,
 }
 
-/// What a topic wants of the batches in a Produce request: by topic, then by partition, in the
-/// request's order. `None` where a batch may stay as it came.
+/// The target codec for each batch of a Produce request, by topic and then by partition, in the
+/// request's order. It is `None` if the batch can stay as it is.
 pub type Codecs = Vec<Vec<Option<Codec>>>;
 
-/// A batch in another codec than it came in, made in advance.
+/// A batch that was recompressed in advance.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recoded {
-    /// The codec. Whoever wants another one by now has to begin anew.
+    /// The codec that was used. If the topic's codec has changed since, the batch must be
+    /// recompressed again.
     pub codec: Codec,
-    /// The batch, or why there is none.
+    /// The recompressed batch, or the error from recompressing it.
     pub batch: Result<RecordBatch, RecordError>,
 }
 
-/// The same records in another codec: producer, sequence, offsets, flags and timestamps stay.
+/// Recompresses a batch with another codec. The producer, sequence, offsets, flags and timestamps
+/// are preserved.
 ///
 /// # Errors
-/// When the records expand beyond `limit` bytes, or a codec finds nonsense.
+///
+/// Returns an error if the records expand beyond `limit` bytes or the compressed data is invalid.
 pub fn recode(batch: &RecordBatch, codec: Codec, limit: usize) -> Result<RecordBatch, RecordError> {
     if batch.header.compression() == Some(codec.compression) {
         return Ok(batch.clone());

@@ -1,15 +1,15 @@
-//! Records as they lie in a batch: read one at a time, as slices, allocating nothing.
+//! Reads the records of a batch one at a time, as slices and without allocating.
 
 use bytes::Bytes;
 
 use crate::record::error::RecordError;
 use crate::record::varint::{read_i32, read_i64};
 
-/// One record. Everything in it borrows from the (decompressed) records of its batch;
-/// `Bytes::slice_ref` turns a slice into a shared one.
+/// A record that borrows from its batch's decompressed records. Use `Bytes::slice_ref` to turn a
+/// slice into shared bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Record<'a> {
-    /// The record's attributes; no bit has a meaning yet.
+    /// The record's attributes, which are currently unused.
     pub attributes: i8,
     /// Offset minus the batch's base offset.
     pub offset_delta: i32,
@@ -17,11 +17,11 @@ pub struct Record<'a> {
     pub timestamp_delta: i64,
     /// The key, if there is one.
     pub key: Option<&'a [u8]>,
-    /// The value; `None` is a tombstone.
+    /// The value, or `None` for a tombstone.
     pub value: Option<&'a [u8]>,
     /// The headers, in the order they were written.
     pub headers: Headers<'a>,
-    /// How long the record is behind its length prefix, in bytes.
+    /// The size of the record in bytes, without its length prefix.
     pub size: u32,
 }
 
@@ -32,36 +32,34 @@ pub struct Headers<'a> {
     bytes: &'a [u8],
 }
 
-/// One header. Keys are bytes: Kafka writes UTF-8, but a record with another key is still
-/// delivered as it is.
+/// A record header. The key is bytes, because although Kafka writes UTF-8, a record with another
+/// key is still delivered unchanged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header<'a> {
-    /// The key.
     pub key: &'a [u8],
-    /// The value, if there is one.
     pub value: Option<&'a [u8]>,
 }
 
 impl<'a> Headers<'a> {
-    /// How many there are.
+    /// Returns the number of headers.
     pub const fn len(&self) -> usize {
         self.count as usize
     }
 
-    /// Whether there are none.
+    /// Returns `true` if there are no headers.
     pub const fn is_empty(&self) -> bool {
         self.count == 0
     }
 
-    /// The headers as they lie on the wire, their count included not.
+    /// Returns the encoded headers, without their count.
     pub const fn as_bytes(&self) -> &'a [u8] {
         self.bytes
     }
 
-    /// Reads them one by one.
+    /// Returns an iterator over the headers.
     pub fn iter(&self) -> impl Iterator<Item = Header<'a>> + use<'a> {
         let mut bytes = self.bytes;
-        // The structure was checked when the record was read, so no header is missed here.
+        // The structure was validated when the record was read, so `read_header` cannot fail here.
         (0..self.count).map_while(move |_| read_header(&mut bytes))
     }
 }
@@ -74,17 +72,19 @@ pub struct Records {
 }
 
 impl Records {
-    /// `count` records that lie in `bytes`.
+    /// Wraps `bytes` that contain `count` records.
     pub const fn new(bytes: Bytes, count: i32) -> Self {
         Self { bytes, count }
     }
 
-    /// The bytes that the records borrow from: `records.bytes().slice_ref(key)` shares a key.
+    /// Returns the bytes that the records borrow from. For example,
+    /// `records.bytes().slice_ref(key)` shares a key.
     pub const fn bytes(&self) -> &Bytes {
         &self.bytes
     }
 
-    /// Reads them one by one. Ends after an error, and with an error when bytes are left over.
+    /// Returns an iterator over the records. It ends after an error, and yields an error if bytes
+    /// remain after the last record.
     pub fn iter(&self) -> RecordIter<'_> {
         RecordIter { bytes: &self.bytes, left: self.count, checked_end: false }
     }
@@ -99,7 +99,7 @@ impl<'a> IntoIterator for &'a Records {
     }
 }
 
-/// Reads the records of a batch (`DefaultRecordBatch.RecordIterator`).
+/// An iterator over the records of a batch (`DefaultRecordBatch.RecordIterator`).
 #[derive(Debug, Clone)]
 pub struct RecordIter<'a> {
     bytes: &'a [u8],
@@ -162,8 +162,8 @@ fn read_body<'a>(body: &mut &'a [u8], size: u32) -> Option<Record<'a>> {
     let key = read_nullable(body)?;
     let value = read_nullable(body)?;
     let count = read_i32(body)?;
-    // A header takes two bytes at least, so a count that the bytes cannot back ends in `None`
-    // after at most that many steps; nothing is allocated for it.
+    // A header takes at least two bytes, so an excessive count fails once the bytes run out.
+    // Nothing is allocated for it.
     if count < 0 {
         return None;
     }
@@ -182,7 +182,7 @@ fn read_header<'a>(bytes: &mut &'a [u8]) -> Option<Header<'a>> {
     Some(Header { key, value })
 }
 
-/// Any negative length reads as null, as in Kafka (`Utils.readBytes`).
+/// Reads nullable bytes. As in Kafka, any negative length means null (`Utils.readBytes`).
 fn read_nullable<'a>(bytes: &mut &'a [u8]) -> Option<Option<&'a [u8]>> {
     let Ok(size) = usize::try_from(read_i32(bytes)?) else { return Some(None) };
     bytes.split_off(..size).map(Some)

@@ -1,10 +1,10 @@
-//! Kafka's variable-length integers: seven bits a byte, least significant first; signed ones
-//! zigzag (`org.apache.kafka.common.utils.ByteUtils`).
+//! Kafka's variable-length integers (`org.apache.kafka.common.utils.ByteUtils`): seven bits per
+//! byte, least significant first, with zigzag encoding for signed values.
 
 use bytes::BufMut;
 
-/// Reads an unsigned varint of up to 32 bits from the front of `bytes`; `None` when it is cut off
-/// or too long.
+/// Reads an unsigned varint of up to 32 bits from the front of `bytes`. Returns `None` if it is
+/// truncated or too long.
 pub fn read_unsigned(bytes: &mut &[u8]) -> Option<u32> {
     // Almost every varint in a record is one byte.
     if let Some((&first, rest)) = bytes.split_first()
@@ -75,17 +75,17 @@ pub fn write_i64(out: &mut impl BufMut, value: i64) {
     out.put_u8(raw as u8);
 }
 
-/// How many bytes [`write_unsigned`] takes for `value`.
+/// Returns the number of bytes that [`write_unsigned`] writes for `value`.
 pub const fn len_unsigned(value: u32) -> usize {
     ((38 - (value | 1).leading_zeros()) / 7) as usize
 }
 
-/// How many bytes [`write_i32`] takes for `value`.
+/// Returns the number of bytes that [`write_i32`] writes for `value`.
 pub const fn len_i32(value: i32) -> usize {
     len_unsigned(zigzag32(value))
 }
 
-/// How many bytes [`write_i64`] takes for `value`.
+/// Returns the number of bytes that [`write_i64`] writes for `value`.
 pub const fn len_i64(value: i64) -> usize {
     ((70 - (zigzag64(value) | 1).leading_zeros()) / 7) as usize
 }

@@ -18,7 +18,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-/** Prints what Kafka itself writes, as "name hex" lines; tests/it compares klamm with them. */
+/** Prints Kafka's own encodings as "name hex" lines, which tests/it compares with klamm's. */
 public class Golden {
     static void print(String name, ByteBuffer bytes) {
         byte[] out = new byte[bytes.remaining()];

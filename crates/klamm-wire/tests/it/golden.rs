@@ -1,11 +1,11 @@
-//! Bytes that Kafka 4.4.0 wrote. `tests/golden/Golden.java` says how to write them again:
-//! `java -cp $KAFKA_JARS Golden.java > kafka-4.4.0.txt`.
+//! Golden bytes written by Kafka 4.4.0. To regenerate them, run `java -cp $KAFKA_JARS Golden.java >
+//! kafka-4.4.0.txt` in `tests/golden`.
 
 use bytes::Bytes;
 
 const LINES: &str = include_str!("../golden/kafka-4.4.0.txt");
 
-/// The bytes under a name.
+/// Returns the golden bytes with this name.
 pub(crate) fn golden(name: &str) -> Bytes {
     let mut lines = LINES.lines().filter_map(|line| line.split_once(' '));
     let (_, hex) = lines.find(|(known, _)| *known == name).unwrap_or_else(|| panic!("no golden {name:?}"));

@@ -1,4 +1,4 @@
-//! The internal records: what Kafka wrote is read, and written back the same.
+//! Tests that internal records written by Kafka are decoded and re-encoded to the same bytes.
 
 use bytes::Bytes;
 use klamm_wire::StrBytes;
@@ -14,7 +14,7 @@ fn text(text: &'static str) -> StrBytes {
     StrBytes::from_static_str(text)
 }
 
-/// Reads a version-prefixed value and writes it back.
+/// Decodes a version-prefixed golden value and checks that it re-encodes to the same bytes.
 fn value<T: Schema + PartialEq + std::fmt::Debug>(name: &str, version: i16) -> T {
     let bytes = golden(name);
     let (value, read_version) = T::from_versioned_bytes(&bytes).unwrap();

@@ -1,6 +1,6 @@
-//! What klamm-wire reads and writes, against Kafka itself and against hostile bytes.
+//! Tests klamm-wire's encoding and decoding against Kafka's output and against malformed input.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
+#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod golden;
 mod internal;

@@ -1,5 +1,5 @@
-//! Messages whose schemas stand beside `kafka-protocol`'s: where both have a version, both read
-//! and write the same bytes; in those that only klamm has, what is written is what is read again.
+//! Tests the generated messages that replace `kafka-protocol`'s. In versions that both have, they
+//! must read and write the same bytes. In versions that only klamm has, they must round-trip.
 
 use std::fmt::Debug;
 
@@ -8,7 +8,7 @@ use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message, Req
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-/// Bytes of which many are some message: short lengths, and no varint that goes on.
+/// Generates bytes that often form a valid message, with short lengths and no multi-byte varints.
 fn plausible() -> impl Strategy<Value = Bytes> {
     let byte = prop_oneof![3 => Just(0u8), 12 => Just(1), 4 => Just(2), 2 => Just(3), 1 => 0x20u8..0x80];
     vec(byte, 0..400).prop_map(Bytes::from)
@@ -22,19 +22,21 @@ fn read<M: Decodable>(bytes: &Bytes, version: i16) -> Option<(M, usize)> {
 
 fn written(message: &impl Encodable, version: i16) -> Bytes {
     let mut out = BytesMut::new();
-    message.encode(&mut out, version).expect("what was read can be written");
-    assert_eq!(message.compute_size(version).expect("as above"), out.len());
+    message.encode(&mut out, version).expect("a decoded message can be encoded");
+    assert_eq!(message.compute_size(version).expect("a decoded message has a size"), out.len());
     out.freeze()
 }
 
-/// Ours, in a version of its own.
+/// Checks that klamm's message round-trips in a version.
 fn goes_there_and_back<M: Message + Decodable + Encodable + PartialEq + Debug>(bytes: &Bytes, version: i16) {
     let Some((message, _)) = read::<M>(bytes, version) else { return };
     let bytes = written(&message, version);
     assert_eq!(read::<M>(&bytes, version), Some((message, 0)), "v{version}");
 }
 
-/// Ours and theirs, in a version that both have. (Theirs takes null where there must be none.)
+/// Checks that klamm's and `kafka-protocol`'s messages agree in a version that both have.
+/// `kafka-protocol` also accepts null in non-nullable fields, so only input that klamm accepts is
+/// compared.
 fn are_the_same<M, K>(bytes: &Bytes, version: i16)
 where
     M: Message + Decodable + Encodable + HeaderVersion + PartialEq + Debug,
@@ -72,7 +74,7 @@ macro_rules! messages {
                 type Theirs = kafka_protocol::messages::$request;
                 assert_eq!(Ours::KEY, Theirs::KEY);
                 let (ours, theirs) = (Ours::VERSIONS, Theirs::VERSIONS);
-                assert!(ours.min < theirs.min || ours.max > theirs.max, "kafka-protocol has all of them now");
+                assert!(ours.min < theirs.min || ours.max > theirs.max, "kafka-protocol has these versions");
                 compare::<Ours, Theirs>(&bytes);
                 compare::<<Ours as Request>::Response, <Theirs as Request>::Response>(&bytes);
             })*
@@ -80,14 +82,14 @@ macro_rules! messages {
     };
 }
 
-/// Those that `kafka-protocol` does not have at all.
+/// Defines tests for the messages that `kafka-protocol` does not have at all.
 macro_rules! messages_of_our_own {
     ($($test:ident: $request:ident;)*) => {
         proptest! {
             $(#[test]
             fn $test(bytes in plausible()) {
                 type Ours = klamm_wire::messages::$request;
-                assert!(kafka_protocol::messages::ApiKey::try_from(Ours::KEY).is_err(), "kafka-protocol has it now");
+                assert!(kafka_protocol::messages::ApiKey::try_from(Ours::KEY).is_err(), "kafka-protocol has this API");
                 for version in Ours::VERSIONS.min..=Ours::VERSIONS.max {
                     goes_there_and_back::<Ours>(&bytes, version);
                     goes_there_and_back::<<Ours as Request>::Response>(&bytes, version);
@@ -126,7 +128,7 @@ messages! {
     write_txn_markers: WriteTxnMarkersRequest;
 }
 
-/// Most of what is plausible is read, so that the comparison says something.
+/// Enough generated inputs must decode for the comparisons to be meaningful.
 #[test]
 fn plausible_bytes_are_messages() {
     use proptest::strategy::ValueTree;

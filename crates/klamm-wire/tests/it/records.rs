@@ -1,5 +1,4 @@
-//! Record batches: what Kafka wrote is read, what klamm writes is the same, and what is wrong is
-//! refused.
+//! Tests that record batches match Kafka's encoding, and that invalid batches are rejected.
 
 use std::io::Write as _;
 
@@ -21,12 +20,12 @@ use crate::golden::golden;
 
 fn only(bytes: &Bytes) -> RecordBatch {
     let mut batches = BatchIter::new(bytes.clone());
-    let batch = batches.next().expect("a batch").expect("a good batch");
+    let batch = batches.next().expect("a batch").expect("a valid batch");
     assert!(batches.next().is_none() && batches.rest().is_empty());
     batch
 }
 
-/// What `Golden.append` appends.
+/// Appends the same records as `Golden.append`.
 fn append(batch: &mut BatchBuilder) {
     batch.push(
         1000,
@@ -101,8 +100,8 @@ fn transaction_markers_are_what_kafka_writes() {
     assert_eq!(EndTxnMarker::read(&ControlType::LeaderChange.key(), &[0; 6]), None);
 }
 
-/// A batch that a producer may send, after `change` has touched its header; lengths and CRC are
-/// made to hold again.
+/// Returns a producer's batch whose header is modified by `change`, with the length and CRC
+/// recomputed.
 fn produced(change: impl FnOnce(&mut BatchHeader)) -> Bytes {
     let batch = sample(Compression::None);
     let mut header = BatchHeader { base_offset: 0, ..batch.header };
@@ -132,7 +131,7 @@ fn a_good_batch_is_taken_and_its_facts_are_found() {
     }
 }
 
-/// The records of a batch in an LZ4 frame with blocks of this mode.
+/// Compresses a batch's records into an LZ4 frame with the given block mode.
 fn in_lz4_frame(batch: &RecordBatch, mode: BlockMode) -> Bytes {
     let info = FrameInfo::new().block_mode(mode).block_size(BlockSize::Max64KB);
     let mut frame = FrameEncoder::with_frame_info(info, Vec::new());
@@ -154,7 +153,7 @@ fn a_producer_sends_lz4_blocks_that_stand_alone() {
     let error = inspect_produced(&linked, 9).unwrap_err();
     assert_eq!(error.code, ErrorCode::UnknownServerError);
     assert!(error.message.contains("Dependent block stream is unsupported"), "{error}");
-    // What lies in a log already can still be read.
+    // A batch that is already in a log can still be read.
     assert_eq!(inspect_batches(&linked).unwrap()[0].batch.header.records_count, 20_000);
 }
 
@@ -196,7 +195,7 @@ fn corrupt_and_cut_off_batches_are_refused() {
     for len in 0..good.len() {
         inspect_produced(&good.slice(..len), 9).unwrap_err();
     }
-    // What is cut off behind a whole batch is left out, as Kafka leaves it out.
+    // As in Kafka, a truncated batch after a complete one is ignored.
     inspect_produced(&[&good[..], &good[..50]].concat().into(), 9).unwrap();
     for length in [-1, 0, 13, 48, i32::MIN] {
         let mut bytes = good.to_vec();
@@ -334,13 +333,13 @@ proptest! {
             let at = at.index(bytes.len());
             bytes[at] ^= mask;
         }
-        // With the CRC made to hold again, the damage reaches the codecs and the record reader.
+        // Recomputing the CRC lets the corruption reach the codecs and the record reader.
         let mut bytes = Bytes::from(bytes);
         if reseal && let Ok(Some(batch)) = RecordBatch::read(&bytes) {
             bytes = RecordBatch::seal(batch.header, batch.body).to_bytes();
         }
         if let Ok(inspected) = inspect_produced(&bytes, 13) && !reseal {
-            // Only what lies outside the CRC can have changed.
+            // Only fields that the CRC does not cover can have changed.
             prop_assert_eq!(inspected.batch.body, good.body);
         }
     }

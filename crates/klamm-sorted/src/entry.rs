@@ -1,25 +1,25 @@
-//! One entry of a map, be it there or not.
+//! The entry API of a map.
 
 use std::fmt;
 
 use crate::map::{Place, SortedMap};
 
-/// What [`SortedMap::entry`] found.
+/// An occupied or vacant entry, returned by [`SortedMap::entry`].
 #[derive(Debug)]
 pub enum Entry<'a, K, V> {
-    /// There is an entry.
+    /// The key is present.
     Occupied(OccupiedEntry<'a, K, V>),
-    /// There is none yet.
+    /// The key is absent.
     Vacant(VacantEntry<'a, K, V>),
 }
 
-/// An entry that is there.
+/// An entry whose key is present.
 pub struct OccupiedEntry<'a, K, V> {
     pub(crate) map: &'a mut SortedMap<K, V>,
     pub(crate) place: Place,
 }
 
-/// The place of an entry that is not there.
+/// An entry whose key is absent.
 pub struct VacantEntry<'a, K, V> {
     pub(crate) map: &'a mut SortedMap<K, V>,
     pub(crate) place: Place,
@@ -27,7 +27,7 @@ pub struct VacantEntry<'a, K, V> {
 }
 
 impl<'a, K, V> Entry<'a, K, V> {
-    /// The value, which becomes `value` if there is none.
+    /// Inserts `value` if the entry is vacant, and returns the entry's value.
     pub fn or_insert(self, value: V) -> &'a mut V {
         match self {
             Self::Occupied(entry) => entry.into_mut(),
@@ -35,7 +35,7 @@ impl<'a, K, V> Entry<'a, K, V> {
         }
     }
 
-    /// The value, which `value` makes if there is none.
+    /// Inserts the result of `value` if the entry is vacant, and returns the entry's value.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
         match self {
             Self::Occupied(entry) => entry.into_mut(),
@@ -43,7 +43,7 @@ impl<'a, K, V> Entry<'a, K, V> {
         }
     }
 
-    /// The value, which is the type's default if there is none.
+    /// Inserts the default value if the entry is vacant, and returns the entry's value.
     pub fn or_default(self) -> &'a mut V
     where
         V: Default,
@@ -54,7 +54,7 @@ impl<'a, K, V> Entry<'a, K, V> {
         }
     }
 
-    /// Changes the value if there is one.
+    /// Modifies the value if the entry is occupied.
     #[must_use]
     pub fn and_modify(mut self, change: impl FnOnce(&mut V)) -> Self {
         if let Self::Occupied(entry) = &mut self {
@@ -65,53 +65,53 @@ impl<'a, K, V> Entry<'a, K, V> {
 }
 
 impl<'a, K, V> OccupiedEntry<'a, K, V> {
-    /// The key.
+    /// Returns the key.
     #[must_use]
     pub fn key(&self) -> &K {
         &self.map.chunks[self.place.0][self.place.1].0
     }
 
-    /// The value.
+    /// Returns the value.
     #[must_use]
     pub fn get(&self) -> &V {
         &self.map.chunks[self.place.0][self.place.1].1
     }
 
-    /// The value, to change it.
+    /// Returns a mutable reference to the value.
     pub fn get_mut(&mut self) -> &mut V {
         &mut self.map.chunks[self.place.0][self.place.1].1
     }
 
-    /// The value, to change it for as long as the map is borrowed.
+    /// Returns a mutable reference to the value with the lifetime of the map's borrow.
     #[must_use]
     pub fn into_mut(self) -> &'a mut V {
         &mut self.map.chunks[self.place.0][self.place.1].1
     }
 
-    /// Sets the value, and returns the one that was there.
+    /// Replaces the value and returns the old one.
     pub fn insert(&mut self, value: V) -> V {
         std::mem::replace(self.get_mut(), value)
     }
 
-    /// Takes the entry out, and returns its value.
+    /// Removes the entry and returns its value.
     pub fn remove(self) -> V {
         self.remove_entry().1
     }
 
-    /// Takes the entry out.
+    /// Removes the entry and returns its key and value.
     pub fn remove_entry(self) -> (K, V) {
         self.map.remove_at(self.place)
     }
 }
 
 impl<'a, K, V> VacantEntry<'a, K, V> {
-    /// The key that an entry would have.
+    /// Returns the key that would be inserted.
     #[must_use]
     pub const fn key(&self) -> &K {
         &self.key
     }
 
-    /// Makes the entry.
+    /// Inserts the value and returns a mutable reference to it.
     pub fn insert(self, value: V) -> &'a mut V {
         let (chunk, entry) = self.map.insert_at(self.place, self.key, value);
         &mut self.map.chunks[chunk][entry].1

@@ -1,4 +1,4 @@
-//! Ways through a map's entries.
+//! Iterators over a map.
 
 use std::{fmt, slice, vec};
 
@@ -6,7 +6,7 @@ use crate::map::Place;
 
 type Chunk<K, V> = Vec<(K, V)>;
 
-/// A map's entries, in order.
+/// An iterator over a map's entries, in key order.
 pub struct Iter<'a, K, V> {
     pub(crate) chunks: &'a [Chunk<K, V>],
     pub(crate) from: Place,
@@ -14,7 +14,7 @@ pub struct Iter<'a, K, V> {
 }
 
 impl<K, V> Iter<'_, K, V> {
-    /// How many entries are left.
+    /// Returns the number of remaining entries.
     fn left(&self) -> usize {
         let mut left = 0;
         let (mut chunk, mut entry) = self.from;
@@ -76,7 +76,7 @@ impl<K, V> Clone for Iter<'_, K, V> {
     }
 }
 
-/// A map's entries, in order, to change their values.
+/// An iterator over a map's entries with mutable values, in key order.
 pub struct IterMut<'a, K, V> {
     front: slice::IterMut<'a, (K, V)>,
     chunks: slice::IterMut<'a, Chunk<K, V>>,
@@ -101,7 +101,7 @@ impl<'a, K, V> IterMut<'a, K, V> {
             Some((first, between)) => {
                 Self { front: first[from.1..].iter_mut(), chunks: between.iter_mut(), back: last.iter_mut() }
             }
-            // Both ends lie in one chunk.
+            // Both ends are in the same chunk.
             None => Self { front: last[from.1..].iter_mut(), chunks: [].iter_mut(), back: [].iter_mut() },
         }
     }
@@ -145,7 +145,7 @@ impl<'a, K, V> DoubleEndedIterator for IterMut<'a, K, V> {
     }
 }
 
-/// The entries of a map that is used up, in order.
+/// An owning iterator over a map's entries, in key order.
 pub struct IntoIter<K, V> {
     front: vec::IntoIter<(K, V)>,
     chunks: vec::IntoIter<Chunk<K, V>>,
@@ -204,7 +204,7 @@ impl<K, V> DoubleEndedIterator for IntoIter<K, V> {
 
 impl<K, V> ExactSizeIterator for IntoIter<K, V> {}
 
-/// One half of another iterator's entries.
+/// Defines an iterator over the keys or the values of an entry iterator.
 macro_rules! half {
     ($(#[$doc:meta])* $name:ident<$($lifetime:lifetime)?> of $entries:ty, $item:ty, $part:tt) => {
         $(#[$doc])*
@@ -243,23 +243,23 @@ macro_rules! half {
 }
 
 half! {
-    /// A map's keys, in order.
+    /// An iterator over a map's keys, in order.
     Keys<'a> of Iter<'a, K, V>, &'a K, 0
 }
 half! {
-    /// A map's values, in the order of their keys.
+    /// An iterator over a map's values, in key order.
     Values<'a> of Iter<'a, K, V>, &'a V, 1
 }
 half! {
-    /// A map's values, in the order of their keys, to change them.
+    /// A mutable iterator over a map's values, in key order.
     ValuesMut<'a> of IterMut<'a, K, V>, &'a mut V, 1
 }
 half! {
-    /// The keys of a map that is used up, in order.
+    /// An owning iterator over a map's keys, in order.
     IntoKeys<> of IntoIter<K, V>, K, 0
 }
 half! {
-    /// The values of a map that is used up, in the order of their keys.
+    /// An owning iterator over a map's values, in key order.
     IntoValues<> of IntoIter<K, V>, V, 1
 }
 

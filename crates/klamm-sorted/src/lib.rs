@@ -1,12 +1,12 @@
-//! Sorted maps and sets that are quick to compile.
+//! Sorted maps and sets that compile quickly.
 //!
-//! They do what `BTreeMap` and `BTreeSet` of the standard library do, and are used in the same way.
-//! The compiler writes the code of a collection anew for every pair of types in it, and klamm has
-//! hundreds of pairs. These have about a quarter of `BTreeMap`'s.
+//! They have the same API and behavior as the standard library's `BTreeMap` and `BTreeSet`. A
+//! generic collection is monomorphized for every pair of key and value types, and klamm has
+//! hundreds of pairs. These types generate about a quarter as much code as `BTreeMap`.
 //!
-//! Entries lie in chunks of a few kilobytes, in order. A look-up searches the chunks' first keys
-//! and then one chunk. A change moves entries within one chunk. Where a chunk comes or goes, the
-//! list of chunks moves too.
+//! Entries are stored in order, in chunks of a few kilobytes. A lookup does a binary search over
+//! the chunks' first keys and then within one chunk. An insertion or removal shifts entries within
+//! one chunk, and shifts the list of chunks only if a chunk is added or removed.
 
 mod entry;
 mod iter;

@@ -1,4 +1,4 @@
-//! The map.
+//! The `SortedMap` type.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -9,10 +9,10 @@ use std::ops::{Bound, Index, RangeBounds};
 use crate::entry::{Entry, OccupiedEntry, VacantEntry};
 use crate::iter::{IntoIter, IntoKeys, IntoValues, Iter, IterMut, Keys, Values, ValuesMut};
 
-/// A chunk and the place of an entry in it.
+/// The index of a chunk and the index of an entry in that chunk.
 pub(crate) type Place = (usize, usize);
 
-/// A map whose entries are in the order of their keys.
+/// A map that is sorted by key.
 ///
 /// ```
 /// let mut leaders = klamm_sorted::SortedMap::from([("payments", 2), ("orders", 1)]);
@@ -20,14 +20,14 @@ pub(crate) type Place = (usize, usize);
 /// assert_eq!(leaders.first_key_value(), Some((&"orders", &3)));
 /// ```
 pub struct SortedMap<K, V> {
-    /// No chunk is empty, but for the one that an empty map may have kept.
+    /// No chunk is empty, except for the one that an empty map may retain.
     pub(crate) chunks: Vec<Vec<(K, V)>>,
     len: usize,
 }
 
 impl<K, V> SortedMap<K, V> {
-    /// How many entries a chunk has at most: about two kilobytes, since a change moves half of
-    /// them.
+    /// The maximum number of entries in a chunk. A chunk is about two kilobytes, because an
+    /// insertion or removal shifts half of it on average.
     const FULL: usize = {
         let entries = 2048 / (size_of::<(K, V)>() + 1);
         if entries < 32 {
@@ -39,34 +39,34 @@ impl<K, V> SortedMap<K, V> {
         }
     };
 
-    /// A map that becomes empty keeps its memory if that has room for so many entries at most: many
-    /// maps have an entry now and then.
+    /// A map that becomes empty keeps its allocation if the capacity is at most this many entries,
+    /// because many maps hold an entry only occasionally.
     const KEPT: usize = 8;
 
-    /// A map without entries. It allocates nothing.
+    /// Creates an empty map without allocating.
     #[must_use]
     pub const fn new() -> Self {
         Self { chunks: Vec::new(), len: 0 }
     }
 
-    /// How many entries there are.
+    /// Returns the number of entries.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether there is no entry.
+    /// Returns `true` if the map has no entries.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Takes all entries out.
+    /// Removes all entries.
     pub fn clear(&mut self) {
         *self = Self::new();
     }
 
-    /// The last chunk whose first key is not greater than `key`, or else the first chunk.
+    /// Returns the last chunk whose first key is not greater than `key`, or else the first chunk.
     fn find_chunk<Q: Ord + ?Sized>(&self, key: &Q) -> usize
     where
         K: Borrow<Q>,
@@ -83,7 +83,7 @@ impl<K, V> SortedMap<K, V> {
         low - 1
     }
 
-    /// Whether there is an entry at `key`, and its place: the one that it has or would get.
+    /// Returns whether `key` is present, and its position or the position at which to insert it.
     fn find<Q: Ord + ?Sized>(&self, key: &Q) -> (bool, Place)
     where
         K: Borrow<Q>,
@@ -102,7 +102,7 @@ impl<K, V> SortedMap<K, V> {
         (false, (chunk, low))
     }
 
-    /// The value at `key`.
+    /// Returns the value for `key`.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
@@ -113,7 +113,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// The entry at `key`.
+    /// Returns the stored key and the value for `key`.
     pub fn get_key_value<Q: Ord + ?Sized>(&self, key: &Q) -> Option<(&K, &V)>
     where
         K: Borrow<Q>,
@@ -124,7 +124,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// The value at `key`, to change it.
+    /// Returns a mutable reference to the value for `key`.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -135,7 +135,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// Whether there is an entry at `key`.
+    /// Returns `true` if the map contains `key`.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -143,13 +143,13 @@ impl<K, V> SortedMap<K, V> {
         self.find(key).0
     }
 
-    /// The entry with the smallest key.
+    /// Returns the entry with the smallest key.
     #[must_use]
     pub fn first_key_value(&self) -> Option<(&K, &V)> {
         if self.is_empty() { None } else { Some(self.at((0, 0))) }
     }
 
-    /// The entry with the greatest key.
+    /// Returns the entry with the greatest key.
     #[must_use]
     pub fn last_key_value(&self) -> Option<(&K, &V)> {
         if self.is_empty() { None } else { Some(self.at(self.last())) }
@@ -160,13 +160,13 @@ impl<K, V> SortedMap<K, V> {
         (&entry.0, &entry.1)
     }
 
-    /// Where the last entry is, in a map that has one.
+    /// Returns the position of the last entry. The map must not be empty.
     fn last(&self) -> Place {
         let chunk = self.chunks.len() - 1;
         (chunk, self.chunks[chunk].len() - 1)
     }
 
-    /// Sets the value at `key`, and returns the one that was there.
+    /// Inserts a value for `key` and returns the previous value, if any.
     pub fn insert(&mut self, key: K, value: V) -> Option<V>
     where
         K: Ord,
@@ -180,14 +180,15 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// Puts an entry where `find` said that it belongs; returns where it is.
+    /// Inserts an entry at a position returned by `find`, and returns its final position.
     pub(crate) fn insert_at(&mut self, (mut chunk, mut entry): Place, key: K, value: V) -> Place {
         self.len += 1;
         if self.chunks.is_empty() {
             self.chunks.reserve_exact(1);
             self.chunks.push(Vec::new());
         } else if self.chunks[chunk].len() >= Self::FULL {
-            // Keys mostly come in order: a chunk that grows at its end stays full.
+            // Keys are mostly inserted in order, so appending to a full chunk leaves it full
+            // instead of splitting it in half.
             let half = if entry == Self::FULL { entry } else { Self::FULL / 2 };
             let rest = self.chunks[chunk].split_off(half);
             self.chunks.insert(chunk + 1, rest);
@@ -200,7 +201,7 @@ impl<K, V> SortedMap<K, V> {
         (chunk, entry)
     }
 
-    /// Takes out the entry at `key`, and returns its value.
+    /// Removes `key` and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -211,7 +212,7 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// Takes out the entry at `key`.
+    /// Removes `key` and returns the stored key and its value.
     pub fn remove_entry<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
     where
         K: Borrow<Q>,
@@ -222,12 +223,12 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// Takes out the entry with the smallest key.
+    /// Removes and returns the entry with the smallest key.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
         if self.is_empty() { None } else { Some(self.remove_at((0, 0))) }
     }
 
-    /// Takes out the entry with the greatest key.
+    /// Removes and returns the entry with the greatest key.
     pub fn pop_last(&mut self) -> Option<(K, V)> {
         if self.is_empty() { None } else { Some(self.remove_at(self.last())) }
     }
@@ -241,7 +242,7 @@ impl<K, V> SortedMap<K, V> {
                 self.chunks.remove(chunk);
             }
         } else if left < Self::FULL / 4 && chunk + 1 < self.chunks.len() {
-            // Two chunks that are nearly empty become one, so that a map that shrank is small.
+            // Merge two nearly empty chunks, so that a map that has shrunk uses little memory.
             if left + self.chunks[chunk + 1].len() <= Self::FULL / 2 {
                 let mut next = self.chunks.remove(chunk + 1);
                 self.chunks[chunk].append(&mut next);
@@ -250,7 +251,7 @@ impl<K, V> SortedMap<K, V> {
         removed
     }
 
-    /// The entry at `key`, be it there or not, to look at it and change it with one search.
+    /// Returns the entry for `key`, to inspect and modify it with a single lookup.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V>
     where
         K: Ord,
@@ -261,12 +262,12 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// The entry with the smallest key, to change it or take it out.
+    /// Returns the entry with the smallest key, to modify or remove it.
     pub fn first_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
         if self.is_empty() { None } else { Some(OccupiedEntry { map: self, place: (0, 0) }) }
     }
 
-    /// The entry with the greatest key, to change it or take it out.
+    /// Returns the entry with the greatest key, to modify or remove it.
     pub fn last_entry(&mut self) -> Option<OccupiedEntry<'_, K, V>> {
         if self.is_empty() {
             return None;
@@ -275,7 +276,7 @@ impl<K, V> SortedMap<K, V> {
         Some(OccupiedEntry { map: self, place })
     }
 
-    /// Keeps the entries for which `keep` says so.
+    /// Retains only the entries for which `keep` returns `true`.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         let mut len = 0;
         let mut chunk = 0;
@@ -291,7 +292,7 @@ impl<K, V> SortedMap<K, V> {
         self.len = len;
     }
 
-    /// Takes out the entries for which `is_meant` says so, all of them at once.
+    /// Eagerly removes and returns all entries for which `predicate` returns `true`.
     pub fn take_if(&mut self, mut is_meant: impl FnMut(&K, &mut V) -> bool) -> IntoIter<K, V> {
         let mut taken = Vec::new();
         let mut chunk = 0;
@@ -309,7 +310,7 @@ impl<K, V> SortedMap<K, V> {
         IntoIter::new(vec![taken])
     }
 
-    /// Takes out the entries from `key` on.
+    /// Removes and returns the entries whose keys are `>= key`.
     #[must_use]
     pub fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Self
     where
@@ -336,8 +337,7 @@ impl<K, V> SortedMap<K, V> {
         Self { chunks, len }
     }
 
-    /// Moves all entries of `other` into this map. They take the place of entries that have the
-    /// same keys.
+    /// Moves all entries of `other` into this map, replacing the values of existing keys.
     pub fn append(&mut self, other: &mut Self)
     where
         K: Ord,
@@ -347,48 +347,48 @@ impl<K, V> SortedMap<K, V> {
         }
     }
 
-    /// The entries, in order.
+    /// Returns an iterator over the entries, in key order.
     #[must_use]
     pub fn iter(&self) -> Iter<'_, K, V> {
         Iter { chunks: &self.chunks, from: (0, 0), to: (self.chunks.len(), 0) }
     }
 
-    /// The entries, in order, to change their values.
+    /// Returns an iterator over the entries with mutable values, in key order.
     pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
         IterMut::new(&mut self.chunks)
     }
 
-    /// The keys, in order.
+    /// Returns an iterator over the keys, in order.
     #[must_use]
     pub fn keys(&self) -> Keys<'_, K, V> {
         Keys(self.iter())
     }
 
-    /// The values, in the order of their keys.
+    /// Returns an iterator over the values, in key order.
     #[must_use]
     pub fn values(&self) -> Values<'_, K, V> {
         Values(self.iter())
     }
 
-    /// The values, in the order of their keys, to change them.
+    /// Returns a mutable iterator over the values, in key order.
     pub fn values_mut(&mut self) -> ValuesMut<'_, K, V> {
         ValuesMut(self.iter_mut())
     }
 
-    /// The keys, in order, without the values.
+    /// Consumes the map and returns its keys, in order.
     #[must_use]
     pub fn into_keys(self) -> IntoKeys<K, V> {
         IntoKeys(self.into_iter())
     }
 
-    /// The values, in the order of their keys.
+    /// Consumes the map and returns its values, in key order.
     #[must_use]
     pub fn into_values(self) -> IntoValues<K, V> {
         IntoValues(self.into_iter())
     }
 
-    /// The entries whose keys lie in `range`, in order. A range that ends before it begins has
-    /// none.
+    /// Returns the entries whose keys are in `range`, in order. A range whose end precedes its
+    /// start is empty.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
@@ -397,7 +397,7 @@ impl<K, V> SortedMap<K, V> {
         Iter { chunks: &self.chunks, from, to }
     }
 
-    /// The entries whose keys lie in `range`, in order, to change their values.
+    /// Returns the entries whose keys are in `range` with mutable values, in order.
     pub fn range_mut<Q: Ord + ?Sized>(&mut self, range: impl RangeBounds<Q>) -> IterMut<'_, K, V>
     where
         K: Borrow<Q>,
@@ -423,7 +423,7 @@ impl<K, V> SortedMap<K, V> {
         (from, to)
     }
 
-    /// The place of the first entry behind `key`.
+    /// Returns the position of the first entry whose key is greater than `key`.
     fn after<Q: Ord + ?Sized>(&self, key: &Q) -> Place
     where
         K: Borrow<Q>,
@@ -433,7 +433,7 @@ impl<K, V> SortedMap<K, V> {
     }
 }
 
-// Not derived: `Vec` clones with much more code than this.
+// Not derived, because `Vec::clone` generates much more code than this.
 impl<K: Clone, V: Clone> Clone for SortedMap<K, V> {
     fn clone(&self) -> Self {
         let mut chunks = Vec::with_capacity(self.chunks.len());
@@ -493,7 +493,7 @@ impl<K: Borrow<Q>, V, Q: Ord + ?Sized> Index<&Q> for SortedMap<K, V> {
     type Output = V;
 
     fn index(&self, key: &Q) -> &V {
-        self.get(key).expect("no entry has this key")
+        self.get(key).expect("key not found in map")
     }
 }
 

@@ -1,4 +1,4 @@
-//! The set: a map whose values are nothing.
+//! The `SortedSet` type, a map with `()` values.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -9,12 +9,12 @@ use std::ops::RangeBounds;
 use crate::iter::{IntoKeys, Keys};
 use crate::map::SortedMap;
 
-/// The elements of a set, in order.
+/// An iterator over a set's elements, in order.
 pub type Elements<'a, T> = Keys<'a, T, ()>;
-/// The elements of a set that is used up, in order.
+/// An owning iterator over a set's elements, in order.
 pub type IntoElements<T> = IntoKeys<T, ()>;
 
-/// A set whose elements are in order.
+/// A sorted set.
 ///
 /// ```
 /// let in_sync = klamm_sorted::SortedSet::from([3, 1, 2]);
@@ -26,30 +26,30 @@ pub struct SortedSet<T> {
 }
 
 impl<T> SortedSet<T> {
-    /// A set without elements. It allocates nothing.
+    /// Creates an empty set without allocating.
     #[must_use]
     pub const fn new() -> Self {
         Self { map: SortedMap::new() }
     }
 
-    /// How many elements there are.
+    /// Returns the number of elements.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.map.len()
     }
 
-    /// Whether there is no element.
+    /// Returns `true` if the set has no elements.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.map.is_empty()
     }
 
-    /// Takes all elements out.
+    /// Removes all elements.
     pub fn clear(&mut self) {
         self.map.clear();
     }
 
-    /// Whether `element` is there.
+    /// Returns `true` if the set contains `element`.
     pub fn contains<Q: Ord + ?Sized>(&self, element: &Q) -> bool
     where
         T: Borrow<Q>,
@@ -57,7 +57,7 @@ impl<T> SortedSet<T> {
         self.map.contains_key(element)
     }
 
-    /// The element that is equal to `element`.
+    /// Returns the stored element that is equal to `element`.
     pub fn get<Q: Ord + ?Sized>(&self, element: &Q) -> Option<&T>
     where
         T: Borrow<Q>,
@@ -65,19 +65,19 @@ impl<T> SortedSet<T> {
         self.map.get_key_value(element).map(|(element, ())| element)
     }
 
-    /// The smallest element.
+    /// Returns the smallest element.
     #[must_use]
     pub fn first(&self) -> Option<&T> {
         self.iter().next()
     }
 
-    /// The greatest element.
+    /// Returns the greatest element.
     #[must_use]
     pub fn last(&self) -> Option<&T> {
         self.iter().next_back()
     }
 
-    /// Puts an element in. Says whether it was not there before.
+    /// Inserts an element. Returns `true` if it was not present.
     pub fn insert(&mut self, element: T) -> bool
     where
         T: Ord,
@@ -85,7 +85,7 @@ impl<T> SortedSet<T> {
         self.map.insert(element, ()).is_none()
     }
 
-    /// Takes an element out. Says whether it was there.
+    /// Removes an element. Returns `true` if it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, element: &Q) -> bool
     where
         T: Borrow<Q>,
@@ -93,7 +93,7 @@ impl<T> SortedSet<T> {
         self.map.remove(element).is_some()
     }
 
-    /// Takes the element that is equal to `element` out.
+    /// Removes and returns the stored element that is equal to `element`.
     pub fn take<Q: Ord + ?Sized>(&mut self, element: &Q) -> Option<T>
     where
         T: Borrow<Q>,
@@ -101,27 +101,27 @@ impl<T> SortedSet<T> {
         self.map.remove_entry(element).map(|(element, ())| element)
     }
 
-    /// Takes the smallest element out.
+    /// Removes and returns the smallest element.
     pub fn pop_first(&mut self) -> Option<T> {
         self.map.pop_first().map(|(element, ())| element)
     }
 
-    /// Takes the greatest element out.
+    /// Removes and returns the greatest element.
     pub fn pop_last(&mut self) -> Option<T> {
         self.map.pop_last().map(|(element, ())| element)
     }
 
-    /// Keeps the elements for which `keep` says so.
+    /// Retains only the elements for which `keep` returns `true`.
     pub fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
         self.map.retain(|element, ()| keep(element));
     }
 
-    /// Takes out the elements for which `is_meant` says so, all of them at once.
+    /// Eagerly removes and returns all elements for which `predicate` returns `true`.
     pub fn take_if(&mut self, mut is_meant: impl FnMut(&T) -> bool) -> IntoElements<T> {
         IntoKeys(self.map.take_if(|element, ()| is_meant(element)))
     }
 
-    /// Takes out the elements from `element` on.
+    /// Removes and returns the elements that are `>= element`.
     #[must_use]
     pub fn split_off<Q: Ord + ?Sized>(&mut self, element: &Q) -> Self
     where
@@ -138,13 +138,13 @@ impl<T> SortedSet<T> {
         self.map.append(&mut other.map);
     }
 
-    /// The elements, in order.
+    /// Returns an iterator over the elements, in order.
     #[must_use]
     pub fn iter(&self) -> Elements<'_, T> {
         self.map.keys()
     }
 
-    /// The elements in `range`, in order. A range that ends before it begins has none.
+    /// Returns the elements in `range`, in order. A range whose end precedes its start is empty.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Elements<'_, T>
     where
         T: Borrow<Q>,
@@ -152,7 +152,7 @@ impl<T> SortedSet<T> {
         Keys(self.map.range(range))
     }
 
-    /// The elements that `other` does not have, in order.
+    /// Returns the elements that are not in `other`, in order.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl DoubleEndedIterator<Item = &'a T>
     where
         T: Ord,
@@ -160,7 +160,7 @@ impl<T> SortedSet<T> {
         self.iter().filter(|element| !other.contains(*element))
     }
 
-    /// The elements that `other` has too, in order.
+    /// Returns the elements that are also in `other`, in order.
     pub fn intersection<'a>(&'a self, other: &'a Self) -> impl DoubleEndedIterator<Item = &'a T>
     where
         T: Ord,
@@ -168,7 +168,7 @@ impl<T> SortedSet<T> {
         self.iter().filter(|element| other.contains(*element))
     }
 
-    /// Whether `other` has every element of this set.
+    /// Returns `true` if `other` contains every element of this set.
     #[must_use]
     pub fn is_subset(&self, other: &Self) -> bool
     where
@@ -177,7 +177,7 @@ impl<T> SortedSet<T> {
         self.iter().all(|element| other.contains(element))
     }
 
-    /// Whether this set has every element of `other`.
+    /// Returns `true` if this set contains every element of `other`.
     #[must_use]
     pub fn is_superset(&self, other: &Self) -> bool
     where
@@ -186,7 +186,7 @@ impl<T> SortedSet<T> {
         other.is_subset(self)
     }
 
-    /// Whether no element is in both sets.
+    /// Returns `true` if the sets have no element in common.
     #[must_use]
     pub fn is_disjoint(&self, other: &Self) -> bool
     where

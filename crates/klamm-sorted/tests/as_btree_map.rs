@@ -1,11 +1,11 @@
-//! Whatever is done to a sorted map or set, it holds what the standard library's holds.
+//! Property tests that compare `SortedMap` and `SortedSet` with the standard library's collections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_sorted::{Entry, SortedMap, SortedSet};
 use proptest::prelude::*;
 
-/// Chunks hold up to 128 entries of this size: runs of numbers make several.
+/// A chunk holds up to 128 entries of this size, so runs of keys span several chunks.
 type Value = [u8; 7];
 
 #[derive(Clone, Debug)]
@@ -123,7 +123,7 @@ proptest! {
         prop_assert!(ours.range_mut(..to).rev().eq(theirs.range_mut(..to).rev()));
         prop_assert!(ours.range_mut(from..).eq(theirs.range_mut(from..)));
 
-        // From both ends at once, in turns.
+        // Iterate from both ends alternately.
         let (mut our_ends, mut their_ends) = (ours.clone().into_iter(), theirs.clone().into_iter());
         while let Some(entry) = their_ends.next() {
             prop_assert_eq!(our_ends.next(), Some(entry));
@@ -152,7 +152,7 @@ proptest! {
 #[test]
 fn a_range_that_ends_before_it_begins_has_no_entries() {
     let mut map: SortedMap<u16, u16> = (0..1000).map(|key| (key, key)).collect();
-    #[expect(clippy::reversed_empty_ranges, reason = "that is what is tried")]
+    #[expect(clippy::reversed_empty_ranges, reason = "the reversed range is what is being tested")]
     let range = 700..100;
     assert_eq!(map.range(range.clone()).next(), None);
     assert_eq!(map.range(range.clone()).len(), 0);

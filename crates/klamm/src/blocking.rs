@@ -90,10 +90,10 @@ impl Cluster {
     /// Returns [`Error::Timeout`] if the timeout expires.
     pub fn wait_until_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         condition: impl FnMut(&World) -> bool,
     ) -> Result<(), Error> {
-        block_on(self.inner.wait_until_for(deadline, condition))
+        block_on(self.inner.wait_until_for(timeout, condition))
     }
 
     /// Creates a topic with the given number of partitions and replication factor. Returns once
@@ -193,12 +193,12 @@ impl Cluster {
     /// See [`cluster::Cluster::wait_for_new_leader`].
     pub fn wait_for_new_leader_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         topic: &str,
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        block_on(self.inner.wait_for_new_leader_for(deadline, topic, partition, old))
+        block_on(self.inner.wait_for_new_leader_for(timeout, topic, partition, old))
     }
 
     /// Ends the recording, if there is one, and completes its file. The cluster keeps running.

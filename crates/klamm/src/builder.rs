@@ -11,7 +11,7 @@ use klamm_world::LinkSettings;
 use crate::blocking;
 use crate::cluster::Cluster;
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 use crate::report::Report;
 
 /// A builder that configures and starts a cluster.
@@ -35,7 +35,7 @@ use crate::report::Report;
 pub struct Builder {
     settings: ServerSettings,
     /// Topology settings, which override the server properties.
-    shape: Shape,
+    topology: Shape,
     /// The path of a `server.properties` file.
     properties: Option<PathBuf>,
     secure: Option<SecurityProtocol>,
@@ -55,7 +55,7 @@ impl Builder {
     /// Sets the id of the first broker, which must be at least 0. The other brokers get consecutive
     /// ids. The default is 1.
     pub const fn first_broker_id(mut self, id: i32) -> Self {
-        self.shape.first_broker_id = Some(id);
+        self.topology.first_broker_id = Some(id);
         self
     }
 
@@ -175,7 +175,7 @@ impl Builder {
 
     /// Sets the brokers' racks, in order of broker id.
     pub fn racks<R: Into<String>>(mut self, racks: impl IntoIterator<Item = R>) -> Self {
-        self.shape.racks = racks.into_iter().map(Into::into).collect();
+        self.topology.racks = racks.into_iter().map(Into::into).collect();
         self
     }
 
@@ -208,7 +208,7 @@ impl Builder {
     /// Sets the first broker's port. The other brokers use the following ports. By default, each
     /// broker binds any free port.
     pub const fn port(mut self, port: u16) -> Self {
-        self.shape.port = Some(port);
+        self.topology.port = Some(port);
         self
     }
 
@@ -221,13 +221,13 @@ impl Builder {
 
     /// Sets the address to listen on. The default is 127.0.0.1.
     pub fn host(mut self, host: impl Into<String>) -> Self {
-        self.shape.host = Some(host.into());
+        self.topology.host = Some(host.into());
         self
     }
 
     /// Sets the host that brokers advertise to clients. The default is the listen address.
     pub fn advertise(mut self, host: impl Into<String>) -> Self {
-        self.shape.advertise = Some(host.into());
+        self.topology.advertise = Some(host.into());
         self
     }
 
@@ -295,8 +295,8 @@ impl Builder {
     /// Returns an error if the configuration is invalid, a port is in use, or the cluster does not
     /// become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
-        let (settings, live) = self.prepare()?;
-        Ok(Cluster::new(live(Server::start_async(settings).await?)))
+        let (settings, into_handle) = self.prepare()?;
+        Ok(Cluster::new(into_handle(Server::start_async(settings).await?)))
     }
 
     /// Like [`Builder::start`], but blocks and returns a cluster with blocking methods.
@@ -305,19 +305,19 @@ impl Builder {
     ///
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
-        let (settings, live) = self.prepare()?;
-        Ok(blocking::Cluster::new(Cluster::new(live(Server::start(settings)?))))
+        let (settings, into_handle) = self.prepare()?;
+        Ok(blocking::Cluster::new(Cluster::new(into_handle(Server::start(settings)?))))
     }
 
     /// Returns the server settings, and a closure that wraps the started server in a
     /// `ServerHandle`.
-    fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> Live), StartError> {
+    fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> ServerHandle), StartError> {
         let faults_must_fire = self.faults_must_fire;
-        let reports = klamm_failure::is_wanted(self.report);
+        let report_enabled = klamm_failure::is_wanted(self.report);
         let (mut settings, clients) = self.settings()?;
-        settings.keep_recording = reports;
-        let report = reports.then(Report::of_this_test);
-        Ok((settings, move |server| Live::new(server, clients, report, faults_must_fire)))
+        settings.keep_recording = report_enabled;
+        let report = report_enabled.then(Report::for_current_test);
+        Ok((settings, move |server| ServerHandle::new(server, clients, report, faults_must_fire)))
     }
 
     /// Resolves the server settings and each user's client configuration.
@@ -330,14 +330,14 @@ impl Builder {
         for (key, value) in std::mem::take(&mut settings.config) {
             properties.set(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
         }
-        if let Some(notes) = settings.take_properties(properties, &self.shape)? {
+        if let Some(notes) = settings.take_properties(properties, &self.topology)? {
             tracing::warn!("server properties: {notes}");
         }
-        let unsaid = !settings.users.is_empty() && settings.is_open();
-        let secure = self.secure.or_else(|| unsaid.then_some(SecurityProtocol::SaslPlaintext));
-        let folder = settings.data_dir.as_ref().map(|dir| dir.join("secure"));
+        let needs_default_sasl = !settings.users.is_empty() && settings.is_open();
+        let secure = self.secure.or_else(|| needs_default_sasl.then_some(SecurityProtocol::SaslPlaintext));
+        let secure_dir = settings.data_dir.as_ref().map(|dir| dir.join("secure"));
         let clients = match secure {
-            Some(protocol) => settings.secure(protocol, folder.as_deref())?,
+            Some(protocol) => settings.secure(protocol, secure_dir.as_deref())?,
             None => settings.clients(),
         };
         Ok((settings, clients))

@@ -10,10 +10,10 @@ use klamm_world::{Command, PartitionStatus, QuorumView, Snapshot, World};
 use crate::builder::Builder;
 use crate::clock::Clock;
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// The timeout of [`Cluster::wait_until`].
-const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running cluster with async methods. Dropping it frees all its resources.
 ///
@@ -33,7 +33,7 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
 /// ```
 #[derive(Debug)]
 pub struct Cluster {
-    live: Live,
+    handle: ServerHandle,
 }
 
 impl Cluster {
@@ -42,28 +42,28 @@ impl Cluster {
         Builder::default()
     }
 
-    pub(crate) const fn new(live: Live) -> Self {
-        Self { live }
+    pub(crate) const fn new(handle: ServerHandle) -> Self {
+        Self { handle }
     }
 
-    pub(crate) const fn live(&self) -> &Live {
-        &self.live
+    pub(crate) const fn handle(&self) -> &ServerHandle {
+        &self.handle
     }
 
     pub(crate) const fn server(&self) -> &Server {
-        &self.live.server
+        &self.handle.server
     }
 
     /// Returns the brokers' addresses for a client's `bootstrap.servers`, such as
     /// `127.0.0.1:40001,127.0.0.1:40002`.
     pub fn bootstrap_servers(&self) -> String {
-        self.live.bootstrap_servers()
+        self.handle.bootstrap_servers()
     }
 
     /// Returns the controllers' addresses for `bootstrap.controllers`, which clients use to connect
     /// to controllers directly.
     pub fn bootstrap_controllers(&self) -> String {
-        self.live.bootstrap_controllers()
+        self.handle.bootstrap_controllers()
     }
 
     /// Returns the client configuration for a user added with [`Builder::user`], with librdkafka's
@@ -77,7 +77,7 @@ impl Cluster {
     ///
     /// Returns [`Error::NoUser`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
-        let client = self.live.clients.iter().find(|client| client.user.name == user);
+        let client = self.handle.clients.iter().find(|client| client.user.name == user);
         let client = client.ok_or_else(|| Error::NoUser { user: user.to_owned() })?;
         Ok(client.librdkafka(&self.bootstrap_servers()))
     }
@@ -90,11 +90,11 @@ impl Cluster {
     /// cluster's broker ids do not start at 1.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
-        let brokers = self.live.brokers();
+        let brokers = self.handle.brokers();
         match brokers.iter().find(|broker| broker.id == id) {
             Some(endpoint) => {
                 let address = klamm_node::host_port(&endpoint.host, endpoint.port);
-                Ok(Broker { live: &self.live, id, address })
+                Ok(Broker { handle: &self.handle, id, address })
             }
             None if brokers[0].id != 1 => Err(NodeError::Unknown(id).into()),
             None => Err(Error::NoBroker { broker: id, last: brokers.last().map_or(0, |last| last.id) }),
@@ -108,9 +108,9 @@ impl Cluster {
     /// Returns [`Error::NoController`] if the controller does not exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let BrokerId(id) = id.into();
-        let all = self.live.controllers();
+        let all = self.handle.controllers();
         if all.contains(&id) {
-            Ok(Controller { server: &self.live.server, id })
+            Ok(Controller { server: &self.handle.server, id })
         } else {
             Err(Error::NoController { controller: id, all })
         }
@@ -118,12 +118,12 @@ impl Cluster {
 
     /// Returns the id of the active controller, or `None` if there is none.
     pub fn active_controller(&self) -> Option<NodeId> {
-        self.live.look(World::active_controller)
+        self.handle.look(World::active_controller)
     }
 
     /// Returns the cluster's clock, to pause, advance or speed up time.
     pub const fn clock(&self) -> Clock<'_> {
-        Clock { server: &self.live.server }
+        Clock { server: &self.handle.server }
     }
 
     /// Returns a partition's state: the leader, epochs and ISR according to the controller, and the
@@ -133,11 +133,11 @@ impl Cluster {
     ///
     /// Returns [`Error::NoPartition`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
-        self.live.look(|world| {
+        self.handle.look(|world| {
             world.partition(topic, partition).ok_or_else(|| Error::NoPartition {
                 topic: topic.to_owned(),
                 partition,
-                hint: hint(world, topic),
+                hint: partition_hint(world, topic),
             })
         })
     }
@@ -153,19 +153,19 @@ impl Cluster {
     /// Returns [`Error::Metric`] if the name or a tag is unknown. The message suggests a similar
     /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
-        Ok(self.live.look(|world| world.metric(name, None))?.value)
+        Ok(self.handle.look(|world| world.metric(name, None))?.value)
     }
 
     /// Calls `f` with the world, which holds the cluster's entire state. The cluster is locked
     /// while `f` runs, so keep it short.
     pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.live.look(f)
+        self.handle.look(f)
     }
 
     /// Returns a consistent snapshot of all replicas, nodes and groups, and of the quorum. Compare
     /// two snapshots with [`Snapshot::diff`].
     pub fn snapshot(&self) -> Snapshot {
-        self.live.look(World::snapshot)
+        self.handle.look(World::snapshot)
     }
 
     /// Returns an independent simulated world that starts from the cluster's current state. Run it
@@ -177,13 +177,13 @@ impl Cluster {
     // Inlined for the same reason as `World::fork`.
     #[inline]
     pub fn fork(&self) -> Result<World, Error> {
-        Ok(self.live.look(World::fork)?)
+        Ok(self.handle.look(World::fork)?)
     }
 
     /// Applies a command to the world, for example to change a link's latency or a node's wall
     /// clock.
     pub fn command(&self, command: Command) {
-        self.live.command(command);
+        self.handle.command(command);
     }
 
     /// Waits until `condition` returns `true`. The condition is evaluated immediately and after
@@ -193,7 +193,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn wait_until(&self, condition: impl FnMut(&World) -> bool) -> Result<(), Error> {
-        self.wait_until_for(DEFAULT_DEADLINE, condition).await
+        self.wait_until_for(DEFAULT_TIMEOUT, condition).await
     }
 
     /// Like [`Cluster::wait_until`], with a custom timeout in real time.
@@ -203,13 +203,13 @@ impl Cluster {
     /// Returns [`Error::Timeout`] if the timeout expires.
     pub async fn wait_until_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         mut condition: impl FnMut(&World) -> bool,
     ) -> Result<(), Error> {
-        let result = self.live.wait_for(deadline, |world| condition(world).then_some(())).await;
+        let result = self.handle.wait_for(timeout, |world| condition(world).then_some(())).await;
         result.ok_or_else(|| Error::Timeout {
-            after: deadline,
-            state: self.live.look(|world| world.status().to_string()),
+            after: timeout,
+            state: self.handle.look(|world| world.status().to_string()),
         })
     }
 
@@ -230,7 +230,7 @@ impl Cluster {
         partition: i32,
         old: impl Into<BrokerId>,
     ) -> Result<NodeId, Error> {
-        self.wait_for_new_leader_for(DEFAULT_DEADLINE, topic, partition, old).await
+        self.wait_for_new_leader_for(DEFAULT_TIMEOUT, topic, partition, old).await
     }
 
     /// Like [`Cluster::wait_for_new_leader`], with a custom timeout in real time.
@@ -240,7 +240,7 @@ impl Cluster {
     /// See [`Cluster::wait_for_new_leader`].
     pub async fn wait_for_new_leader_for(
         &self,
-        deadline: Duration,
+        timeout: Duration,
         topic: &str,
         partition: i32,
         old: impl Into<BrokerId>,
@@ -250,31 +250,31 @@ impl Cluster {
         let new_leader = |world: &World| {
             let status = world.partition(topic, partition)?;
             let leader = status.leader.filter(|leader| *leader != old)?;
-            let knows = status.logs.get(&leader)?.leader_epoch == status.leader_epoch;
-            knows.then_some(leader)
+            let has_applied = status.logs.get(&leader)?.leader_epoch == status.leader_epoch;
+            has_applied.then_some(leader)
         };
-        self.live.wait_for(deadline, new_leader).await.ok_or_else(|| {
-            let mut status = self.live.look(World::status);
+        self.handle.wait_for(timeout, new_leader).await.ok_or_else(|| {
+            let mut status = self.handle.look(World::status);
             status.partitions.retain(|it, _| *it.topic == *topic && it.partition == partition);
             status.groups.clear();
             let state = format!("{topic}-{partition} has no leader other than {old}\n{status}");
-            Error::Timeout { after: deadline, state }
+            Error::Timeout { after: timeout, state }
         })
     }
 
     /// Ends the recording, if there is one, and completes its file. The cluster keeps running.
     pub async fn end_recording(&self) {
-        self.live.end_recording().await;
+        self.handle.end_recording().await;
     }
 
     /// Shuts down every broker gracefully, then frees the cluster's resources.
     pub async fn stop(self) {
-        self.live.stop_nodes().await;
+        self.handle.stop_nodes().await;
     }
 }
 
 /// Describes the existing partitions or topics, for the error about a missing partition.
-fn hint(world: &World, topic: &str) -> String {
+fn partition_hint(world: &World, topic: &str) -> String {
     let topics = world.topics();
     match topics.get(&klamm_wire::StrBytes::from(topic.to_owned())) {
         Some(1) => "the topic has only partition 0".to_owned(),
@@ -325,14 +325,14 @@ impl From<NodeId> for BrokerId {
 /// ```
 #[derive(Debug, Clone)]
 pub struct Broker<'a> {
-    live: &'a Live,
+    handle: &'a ServerHandle,
     id: i32,
     address: String,
 }
 
 impl<'a> Broker<'a> {
-    pub(crate) const fn live(&self) -> &'a Live {
-        self.live
+    pub(crate) const fn handle(&self) -> &'a ServerHandle {
+        self.handle
     }
 
     /// Returns the broker's node id.
@@ -347,7 +347,7 @@ impl<'a> Broker<'a> {
 
     /// Returns `true` if the broker's process is running.
     pub fn is_up(&self) -> bool {
-        self.live.look(|world| world.is_up(NodeId(self.id)))
+        self.handle.look(|world| world.is_up(NodeId(self.id)))
     }
 
     /// Shuts the broker down gracefully. It hands over its leaderships first (controlled shutdown).
@@ -356,7 +356,7 @@ impl<'a> Broker<'a> {
     ///
     /// Returns an error if the cluster is no longer running.
     pub async fn stop(&self) -> Result<(), Error> {
-        Ok(self.live.stop_node(self.id).await?)
+        Ok(self.handle.stop_node(self.id).await?)
     }
 
     /// Kills the broker's process without a leadership handover. All written data survives.
@@ -365,7 +365,7 @@ impl<'a> Broker<'a> {
     ///
     /// Returns an error if the cluster is no longer running.
     pub async fn crash(&self) -> Result<(), Error> {
-        Ok(self.live.crash_node(self.id).await?)
+        Ok(self.handle.crash_node(self.id).await?)
     }
 
     /// Simulates a power loss on the broker. Only flushed data is guaranteed to survive.
@@ -374,7 +374,7 @@ impl<'a> Broker<'a> {
     ///
     /// Returns an error if the cluster is no longer running.
     pub async fn power_loss(&self) -> Result<(), Error> {
-        Ok(self.live.power_loss(self.id).await?)
+        Ok(self.handle.power_loss(self.id).await?)
     }
 
     /// Restarts the broker with its existing disk and port. A running broker is shut down
@@ -391,7 +391,7 @@ impl<'a> Broker<'a> {
         if self.is_up() {
             self.stop().await?;
         }
-        Ok(self.live.start_node(self.id).await?)
+        Ok(self.handle.start_node(self.id).await?)
     }
 }
 

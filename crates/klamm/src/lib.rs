@@ -58,11 +58,11 @@ mod clock;
 mod cluster;
 mod error;
 mod fault;
-mod live;
+mod server_handle;
 mod report;
-mod rights;
+mod security;
 mod topics;
-mod traced;
+mod trace_assertions;
 
 pub use builder::Builder;
 pub use clock::Clock;
@@ -91,10 +91,10 @@ pub use klamm_world::{
 pub use klamm_world::{Fault, FaultError, FaultId, FaultStatus};
 pub use klamm_world::{login, scripted};
 
-fn text(text: &str) -> klamm_wire::StrBytes {
-    klamm_wire::StrBytes::from_string(text.to_owned())
+fn str_bytes(str_bytes: &str) -> klamm_wire::StrBytes {
+    klamm_wire::StrBytes::from_string(str_bytes.to_owned())
 }
 
 fn topic_partition(topic: &str, partition: i32) -> klamm_node::TopicPartition {
-    klamm_node::TopicPartition::new(text(topic), partition)
+    klamm_node::TopicPartition::new(str_bytes(topic), partition)
 }

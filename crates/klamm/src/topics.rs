@@ -8,7 +8,7 @@ use crate::cluster::Cluster;
 use crate::error::Error;
 
 /// The timeout for a new topic to become ready, in real time.
-const DEADLINE: Duration = Duration::from_secs(30);
+const CREATE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Cluster {
     /// Creates a topic with the given number of partitions and replication factor. Returns once
@@ -57,6 +57,6 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        Ok(self.server().create_topic(&topic, DEADLINE).await?)
+        Ok(self.server().create_topic(&topic, CREATE_TIMEOUT).await?)
     }
 }

@@ -9,23 +9,23 @@ use klamm_world::fault::Breakpoint;
 use super::{FaultHandle, inject};
 use crate::cluster::BrokerId;
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// The timeout of [`ArmedBreakpoint::reached`].
-const DEFAULT_DEADLINE: Duration = Duration::from_secs(30);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A builder for a breakpoint. It has no effect until it is armed.
 #[derive(Debug, Clone)]
 #[must_use = "a breakpoint has no effect until arm() is called"]
 pub struct BreakpointBuilder<'a> {
-    live: &'a Live,
+    handle: &'a ServerHandle,
     breakpoint: Result<Breakpoint, String>,
 }
 
 impl<'a> BreakpointBuilder<'a> {
-    pub(super) fn new(live: &'a Live, name: &str) -> Self {
+    pub(super) fn new(handle: &'a ServerHandle, name: &str) -> Self {
         let point = name.parse::<PausePoint>();
-        Self { live, breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()) }
+        Self { handle, breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()) }
     }
 
     /// Restricts the breakpoint to this node.
@@ -52,11 +52,11 @@ impl<'a> BreakpointBuilder<'a> {
     #[track_caller]
     pub fn arm(self) -> Result<ArmedBreakpoint<'a>, Error> {
         let breakpoint = self.breakpoint.map_err(|message| Error::NoBreakpoint { message })?;
-        Ok(ArmedBreakpoint { fault: inject(self.live, breakpoint)? })
+        Ok(ArmedBreakpoint { fault: inject(self.handle, breakpoint)? })
     }
 
     fn with(self, change: impl FnOnce(Breakpoint) -> Breakpoint) -> Self {
-        Self { live: self.live, breakpoint: self.breakpoint.map(change) }
+        Self { handle: self.handle, breakpoint: self.breakpoint.map(change) }
     }
 }
 
@@ -84,12 +84,12 @@ impl<'a> ArmedBreakpoint<'a> {
     ///
     /// Returns [`Error::Timeout`] after 30 seconds of real time.
     pub async fn reached(self) -> Result<(), Error> {
-        let (live, id) = (self.fault.live, self.fault.id);
+        let (handle, id) = (self.fault.handle, self.fault.id);
         let holds = |world: &klamm_world::World| world.fault(id).is_some_and(|status| status.held > 0);
-        let reached = live.wait_for(DEFAULT_DEADLINE, |world| holds(world).then_some(())).await;
+        let reached = handle.wait_for(DEFAULT_TIMEOUT, |world| holds(world).then_some(())).await;
         reached.ok_or_else(|| Error::Timeout {
-            after: DEFAULT_DEADLINE,
-            state: live.look(|world| world.status().to_string()),
+            after: DEFAULT_TIMEOUT,
+            state: handle.look(|world| world.status().to_string()),
         })
     }
 

@@ -15,7 +15,7 @@ pub use self::node::Node;
 pub use self::request::RequestRule;
 use crate::cluster::{BrokerId, Cluster};
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// The entry point for injecting, listing and healing a cluster's faults.
 ///
@@ -37,19 +37,19 @@ use crate::live::Live;
 /// ```
 #[derive(Debug, Clone, Copy)]
 pub struct Faults<'a> {
-    live: &'a Live,
+    handle: &'a ServerHandle,
 }
 
 impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
     /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
-        RequestRule { live: self.live, on: RequestMatch::api(api.into()) }
+        RequestRule { handle: self.handle, filter: RequestMatch::api(api.into()) }
     }
 
     /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
-        RequestRule { live: self.live, on: RequestMatch::any() }
+        RequestRule { handle: self.handle, filter: RequestMatch::any() }
     }
 
     /// Injects any fault, using the fault types that scenarios and the simulator also use.
@@ -60,7 +60,7 @@ impl<'a> Faults<'a> {
     /// applies to the other methods that inject a fault.
     #[track_caller]
     pub fn inject(self, fault: impl Into<Fault>) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, fault)
+        inject(self.handle, fault)
     }
 
     /// Moves a partition's leadership to another in-sync replica immediately.
@@ -80,7 +80,7 @@ impl<'a> Faults<'a> {
     /// Returns an error if the group does not exist, or if the broker has no in-sync replica of the
     /// group's `__consumer_offsets` partition.
     pub fn move_coordinator(self, group: &str, to: impl Into<BrokerId>) -> Result<(), Error> {
-        let group = crate::text(group);
+        let group = crate::str_bytes(group);
         self.inject(ClusterFault::MoveCoordinator { group, to: to.into().node() }).map(drop)
     }
 
@@ -157,7 +157,7 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the group does not exist or has no members.
     pub fn force_rebalance(self, group: &str) -> Result<(), Error> {
-        self.inject(ClusterFault::ForceRebalance { group: crate::text(group) }).map(drop)
+        self.inject(ClusterFault::ForceRebalance { group: crate::str_bytes(group) }).map(drop)
     }
 
     /// Makes a group's coordinator expire a member's session. `member` is the member id or the
@@ -167,18 +167,18 @@ impl<'a> Faults<'a> {
     ///
     /// Returns an error if the group or the member does not exist.
     pub fn expire_member(self, group: &str, member: &str) -> Result<(), Error> {
-        let (group, member) = (crate::text(group), crate::text(member));
+        let (group, member) = (crate::str_bytes(group), crate::str_bytes(member));
         self.inject(ClusterFault::ExpireMember { group, member }).map(drop)
     }
 
     /// Returns all injected faults, including those that have ended.
     pub fn list(self) -> Vec<FaultStatus> {
-        self.live.look(klamm_world::World::faults)
+        self.handle.look(klamm_world::World::faults)
     }
 
     /// Returns the faults that have not fired.
     pub fn inert(self) -> Vec<FaultStatus> {
-        self.live.look(klamm_world::World::inert_faults)
+        self.handle.look(klamm_world::World::inert_faults)
     }
 
     /// Asserts that every injected fault has fired, so that a test cannot pass because its fault
@@ -193,30 +193,30 @@ impl<'a> Faults<'a> {
     /// line that injected the fault.
     #[track_caller]
     pub fn assert_all_fired(self) {
-        self.live.assert_all_fired();
+        self.handle.assert_all_fired();
     }
 
     /// Heals all faults and releases everything that they hold.
     pub fn heal_all(self) {
-        self.live.command(klamm_world::Command::HealAll);
+        self.handle.command(klamm_world::Command::HealAll);
     }
 }
 
 impl Cluster {
     /// Returns the entry point for injecting, listing and healing faults.
     pub const fn faults(&self) -> Faults<'_> {
-        Faults { live: self.live() }
+        Faults { handle: self.handle() }
     }
 
     /// Returns the network, to inject faults between nodes or between nodes and clients.
     pub const fn network(&self) -> Network<'_> {
-        Network { live: self.live() }
+        Network { handle: self.handle() }
     }
 
     /// Returns a broker or controller, to inject node and disk faults. The first controller's id is
     /// 100 by default.
     pub const fn node(&self, id: i32) -> Node<'_> {
-        Node { live: self.live(), id: klamm_node::NodeId(id) }
+        Node { handle: self.handle(), id: klamm_node::NodeId(id) }
     }
 
     /// Starts configuring a breakpoint, which holds a node at a named point.
@@ -233,7 +233,7 @@ impl Cluster {
     /// # }
     /// ```
     pub fn breakpoint(&self, name: &str) -> BreakpointBuilder<'_> {
-        BreakpointBuilder::new(self.live(), name)
+        BreakpointBuilder::new(self.handle(), name)
     }
 }
 
@@ -241,7 +241,7 @@ impl Cluster {
 #[derive(Debug, Clone, Copy)]
 #[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
 pub struct FaultHandle<'a> {
-    live: &'a Live,
+    handle: &'a ServerHandle,
     id: FaultId,
 }
 
@@ -253,29 +253,29 @@ impl FaultHandle<'_> {
 
     /// Returns the number of times the fault has fired.
     pub fn fired(self) -> u64 {
-        self.live.look(|world| world.fault(self.id).map_or(0, |status| status.fired))
+        self.handle.look(|world| world.fault(self.id).map_or(0, |status| status.fired))
     }
 
     /// Returns the number of messages that the fault is currently holding.
     pub fn held(self) -> usize {
-        self.live.look(|world| world.fault(self.id).map_or(0, |status| status.held))
+        self.handle.look(|world| world.fault(self.id).map_or(0, |status| status.held))
     }
 
     /// Returns `true` if the fault can still fire.
     pub fn is_armed(self) -> bool {
-        self.live.look(|world| world.fault(self.id).is_some_and(|status| status.armed))
+        self.handle.look(|world| world.fault(self.id).is_some_and(|status| status.armed))
     }
 
     /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
     /// ended.
     pub fn heal(self) {
         // The only possible errors mean that there is nothing to heal.
-        let _ = self.live.heal(self.id);
+        let _ = self.handle.heal(self.id);
     }
 }
 
 #[track_caller]
-fn inject(live: &Live, fault: impl Into<Fault>) -> Result<FaultHandle<'_>, Error> {
-    let id = live.inject(fault.into())?;
-    Ok(FaultHandle { live, id })
+fn inject(handle: &ServerHandle, fault: impl Into<Fault>) -> Result<FaultHandle<'_>, Error> {
+    let id = handle.inject(fault.into())?;
+    Ok(FaultHandle { handle, id })
 }

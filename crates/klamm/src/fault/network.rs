@@ -7,7 +7,7 @@ use klamm_world::{Command, Fault};
 
 use super::{FaultHandle, inject};
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// The network between a cluster's nodes, and between nodes and clients. A peer is a node id,
 /// [`Peer::Clients`] or [`Peer::Anyone`].
@@ -32,7 +32,7 @@ use crate::live::Live;
 /// ends of a link are the same node.
 #[derive(Debug, Clone, Copy)]
 pub struct Network<'a> {
-    pub(super) live: &'a Live,
+    pub(super) handle: &'a ServerHandle,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
@@ -41,13 +41,13 @@ impl<'a> Network<'a> {
     /// healed, and requests time out.
     #[track_caller]
     pub fn cut(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::cut(Link::between(a, b)))
+        inject(self.handle, NetworkFault::cut(Link::between(a, b)))
     }
 
     /// Like [`Network::cut`], but only in the direction from `from` to `to`.
     #[track_caller]
     pub fn cut_one_way(self, from: impl Into<Peer>, to: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::cut(Link::one_way(from, to)))
+        inject(self.handle, NetworkFault::cut(Link::one_way(from, to)))
     }
 
     /// Drops the given kinds of messages between two peers. They are not delivered when the fault
@@ -59,7 +59,7 @@ impl<'a> Network<'a> {
         b: impl Into<Peer>,
         messages: Messages,
     ) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::Cut { link: Link::between(a, b), messages, fate: Fate::Lost })
+        inject(self.handle, NetworkFault::Cut { link: Link::between(a, b), messages, fate: Fate::Lost })
     }
 
     /// Partitions the network so that no messages are delivered between the groups. A peer that is
@@ -67,7 +67,7 @@ impl<'a> Network<'a> {
     #[track_caller]
     pub fn partition<P: Into<Peer> + Clone>(self, groups: &[&[P]]) -> Result<FaultHandle<'a>, Error> {
         let groups = groups.iter().map(|group| group.iter().cloned().map(Into::into).collect()).collect();
-        inject(self.live, NetworkFault::Partition { groups, fate: Fate::Held })
+        inject(self.handle, NetworkFault::Partition { groups, fate: Fate::Held })
     }
 
     /// Adds a fixed delay to each message between two peers.
@@ -78,7 +78,7 @@ impl<'a> Network<'a> {
         b: impl Into<Peer>,
         by: Duration,
     ) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::Latency { link: Link::between(a, b), by })
+        inject(self.handle, NetworkFault::Latency { link: Link::between(a, b), by })
     }
 
     /// Adds a random delay of at most `up_to` to each message between two peers.
@@ -89,7 +89,7 @@ impl<'a> Network<'a> {
         b: impl Into<Peer>,
         up_to: Duration,
     ) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::Jitter { link: Link::between(a, b), up_to })
+        inject(self.handle, NetworkFault::Jitter { link: Link::between(a, b), up_to })
     }
 
     /// Limits the bandwidth between two peers to `bytes_per_second` in each direction.
@@ -100,21 +100,21 @@ impl<'a> Network<'a> {
         b: impl Into<Peer>,
         bytes_per_second: u64,
     ) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::Bandwidth { link: Link::between(a, b), bytes_per_second })
+        inject(self.handle, NetworkFault::Bandwidth { link: Link::between(a, b), bytes_per_second })
     }
 
     /// Resets all connections between two peers, once.
     #[track_caller]
     pub fn reset(self, a: impl Into<Peer>, b: impl Into<Peer>) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, NetworkFault::Reset { link: Link::between(a, b) })
+        inject(self.handle, NetworkFault::Reset { link: Link::between(a, b) })
     }
 
     /// Heals all network faults.
     pub fn heal(self) {
-        let armed = self.live.look(klamm_world::World::faults);
+        let armed = self.handle.look(klamm_world::World::faults);
         for status in armed {
             if status.armed && matches!(status.fault, Fault::Network(_)) {
-                self.live.command(Command::Heal(status.id));
+                self.handle.command(Command::Heal(status.id));
             }
         }
     }

@@ -9,7 +9,7 @@ use klamm_world::fault::{DiskFault, NodeFault, WrongCertificate};
 use super::{FaultHandle, inject};
 use crate::cluster::Broker;
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// A broker or controller as the target of node and disk faults.
 ///
@@ -32,7 +32,7 @@ use crate::live::Live;
 /// to the node in its current state.
 #[derive(Debug, Clone, Copy)]
 pub struct Node<'a> {
-    pub(super) live: &'a Live,
+    pub(super) handle: &'a ServerHandle,
     pub(super) id: NodeId,
 }
 
@@ -93,13 +93,13 @@ impl<'a> Node<'a> {
     /// Injects a fault into the node's disk.
     #[track_caller]
     pub fn disk(self, fault: DiskFault) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, Fault::Disk { node: self.id, fault })
+        inject(self.handle, Fault::Disk { node: self.id, fault })
     }
 
     /// Injects any node fault, using the fault type that scenarios and the simulator also use.
     #[track_caller]
     pub fn fault(self, fault: NodeFault) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, Fault::Node { node: self.id, fault })
+        inject(self.handle, Fault::Node { node: self.id, fault })
     }
 }
 
@@ -107,7 +107,7 @@ impl<'a> Node<'a> {
 impl<'a> Broker<'a> {
     /// Returns the broker as a `Node`, which offers all node faults.
     pub const fn node(&self) -> Node<'a> {
-        Node { live: self.live(), id: NodeId(self.id()) }
+        Node { handle: self.handle(), id: NodeId(self.id()) }
     }
 
     /// Pauses the broker's process, like `SIGSTOP`. When it is resumed, it acts on stale state, as

@@ -8,7 +8,7 @@ use klamm_world::fault::{Chance, RequestAction, RequestMatch};
 use super::{FaultHandle, inject};
 use crate::cluster::BrokerId;
 use crate::error::Error;
-use crate::live::Live;
+use crate::server_handle::ServerHandle;
 
 /// A builder for a request fault. Add filters to select requests, then call an action method to
 /// inject the fault. A request must match every filter.
@@ -20,15 +20,15 @@ use crate::live::Live;
 #[derive(Debug, Clone)]
 #[must_use = "a rule has no effect until an action is called, such as error() or drop_response()"]
 pub struct RequestRule<'a> {
-    pub(super) live: &'a Live,
-    pub(super) on: RequestMatch,
+    pub(super) handle: &'a ServerHandle,
+    pub(super) filter: RequestMatch,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
 impl<'a> RequestRule<'a> {
     /// Matches only requests with this `client.id`.
     pub fn client_id(self, client_id: &str) -> Self {
-        self.with(|on| on.client_id(crate::text(client_id)))
+        self.with(|on| on.client_id(crate::str_bytes(client_id)))
     }
 
     /// Matches only requests from clients.
@@ -53,12 +53,12 @@ impl<'a> RequestRule<'a> {
 
     /// Matches only requests that include this topic.
     pub fn topic(self, topic: &str) -> Self {
-        self.with(|on| on.topic(crate::text(topic)))
+        self.with(|on| on.topic(crate::str_bytes(topic)))
     }
 
     /// Matches only requests that include this partition.
     pub fn partition(self, topic: &str, partition: i32) -> Self {
-        self.with(|on| on.partition(crate::text(topic), partition))
+        self.with(|on| on.partition(crate::str_bytes(topic), partition))
     }
 
     /// Fires only on the `n`th matching request, counted from 1.
@@ -155,10 +155,10 @@ impl<'a> RequestRule<'a> {
     /// Applies any action, using the action type that scenarios and the simulator also use.
     #[track_caller]
     pub fn then(self, action: RequestAction) -> Result<FaultHandle<'a>, Error> {
-        inject(self.live, self.on.then(action))
+        inject(self.handle, self.filter.then(action))
     }
 
     fn with(self, change: impl FnOnce(RequestMatch) -> RequestMatch) -> Self {
-        Self { live: self.live, on: change(self.on) }
+        Self { handle: self.handle, filter: change(self.filter) }
     }
 }

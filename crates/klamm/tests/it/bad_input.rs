@@ -27,26 +27,26 @@ fn cluster() -> (klamm::blocking::Cluster, String) {
 }
 
 /// Runs `bad` against a new cluster, and checks that a well-behaved client works before and after.
-fn beside_a_good_client(bad: impl FnOnce(&str)) {
+fn with_good_client(bad: impl FnOnce(&str)) {
     let (cluster, address) = cluster();
-    beside(&cluster, Client::connect(&address), || bad(&address));
+    check_good_client_unaffected(&cluster, Client::connect(&address), || bad(&address));
 }
 
-/// Like [`beside_a_good_client`], for an existing cluster with a topic `t`.
-pub(crate) fn beside(cluster: &klamm::blocking::Cluster, mut good: Client, bad: impl FnOnce()) {
-    let mut everyday = |value: &str| {
+/// Like [`with_good_client`], for an existing cluster with a topic `t`.
+pub(crate) fn check_good_client_unaffected(cluster: &klamm::blocking::Cluster, mut good: Client, bad: impl FnOnce()) {
+    let mut round_trip = |value: &str| {
         let offset = good.produce("t", 0, &[value], -1).unwrap();
         assert_eq!(good.fetch("t", 0, offset), [value]);
     };
-    everyday("before");
+    round_trip("before");
     bad();
-    everyday("after");
+    round_trip("after");
     assert!(cluster.look(|world| world.is_ready()));
     drop(good);
     cluster.wait_until(|world| world.connections() == 0).unwrap();
 }
 
-pub(crate) fn closes(address: &str, bytes: &[u8]) {
+pub(crate) fn assert_closes_connection(address: &str, bytes: &[u8]) {
     let mut client = Client::connect(address);
     // The broker may close the connection before all bytes are written.
     let _ = client.stream.write_all(bytes);
@@ -66,20 +66,20 @@ impl Random {
 }
 
 #[test]
-fn frames_of_impossible_size_close_the_connection() {
-    beside_a_good_client(|address| {
+fn invalid_frame_size_closes_connection() {
+    with_good_client(|address| {
         for length in [-1, i32::MIN, i32::MAX, 1_000_001] {
-            closes(address, &length.to_be_bytes());
+            assert_closes_connection(address, &length.to_be_bytes());
         }
-        closes(address, b"GET / HTTP/1.1\r\nHost: klamm\r\n\r\n");
-        closes(address, &[0, 0, 0, 0]);
-        closes(address, &[0, 0, 0, 3, 0, 0, 0]);
+        assert_closes_connection(address, b"GET / HTTP/1.1\r\nHost: klamm\r\n\r\n");
+        assert_closes_connection(address, &[0, 0, 0, 0]);
+        assert_closes_connection(address, &[0, 0, 0, 3, 0, 0, 0]);
     });
 }
 
 #[test]
-fn unknown_apis_and_versions_close_the_connection_except_api_versions() {
-    beside_a_good_client(|address| {
+fn unknown_api_or_version_closes_connection_except_for_api_versions() {
+    with_good_client(|address| {
         let frame = |key: i16, version: i16| {
             let mut body = Vec::new();
             body.extend(key.to_be_bytes());
@@ -94,20 +94,20 @@ fn unknown_apis_and_versions_close_the_connection_except_api_versions() {
         for (key, version) in
             [(999, 0), (-1, 0), (0, 2), (0, 99), (0, -1), (1, 3), (3, 999), (52, 0), (56, 2)]
         {
-            closes(address, &frame(key, version));
+            assert_closes_connection(address, &frame(key, version));
         }
         let mut client = Client::connect(address);
         client.stream.write_all(&frame(18, 99)).unwrap();
-        let answer = client.receive_frame().unwrap();
-        assert_eq!(answer[..4], 7_i32.to_be_bytes());
-        assert_eq!(answer[4..6], ErrorCode::UnsupportedVersion.code().to_be_bytes());
+        let response = client.receive_frame().unwrap();
+        assert_eq!(response[..4], 7_i32.to_be_bytes());
+        assert_eq!(response[4..6], ErrorCode::UnsupportedVersion.code().to_be_bytes());
         client.api_versions();
     });
 }
 
 #[test]
-fn truncated_frames_wait_and_end_with_their_connection() {
-    beside_a_good_client(|address| {
+fn connection_with_truncated_frame_closes_on_eof() {
+    with_good_client(|address| {
         let mut client = Client::connect(address);
         let whole = client.frame(ApiKey::Produce, 9, &produce("t", 0, batch(&["cut off"]), -1));
         for len in 0..whole.len() {
@@ -120,8 +120,8 @@ fn truncated_frames_wait_and_end_with_their_connection() {
 }
 
 #[test]
-fn bit_flipped_and_random_frames_never_harm() {
-    beside_a_good_client(|address| {
+fn corrupted_and_random_frames_do_not_affect_other_clients() {
+    with_good_client(|address| {
         let mut random = Random(0x9e37_79b9_7f4a_7c15);
         let mut client = Client::connect(address);
         let whole = client.frame(ApiKey::Produce, 9, &produce("t", 0, batch(&["flipped", "bits"]), 1));
@@ -154,13 +154,13 @@ fn bit_flipped_and_random_frames_never_harm() {
 }
 
 #[test]
-fn absurd_array_lengths_allocate_nothing() {
-    beside_a_good_client(|address| {
+fn huge_array_lengths_are_rejected_without_allocating() {
+    with_good_client(|address| {
         // Metadata v1 with 2,147,483,647 topics, and v12 with a compact array of similar length.
-        closes(address, b"\0\0\0\x0e\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff");
-        closes(address, b"\0\0\0\x10\0\x03\0\x0c\0\0\0\x01\xff\xff\0\xff\xff\xff\xff\x0f");
+        assert_closes_connection(address, b"\0\0\0\x0e\0\x03\0\x01\0\0\0\x01\xff\xff\x7f\xff\xff\xff");
+        assert_closes_connection(address, b"\0\0\0\x10\0\x03\0\x0c\0\0\0\x01\xff\xff\0\xff\xff\xff\xff\x0f");
         // Produce v9 with the same compact array length.
-        closes(
+        assert_closes_connection(
             address,
             b"\0\0\0\x18\0\0\0\x09\0\0\0\x01\xff\xff\0\0\xff\xff\0\0\0\x01\xff\xff\xff\xff\x0f\0",
         );
@@ -168,14 +168,14 @@ fn absurd_array_lengths_allocate_nothing() {
 }
 
 #[test]
-fn a_wrong_crc_is_told_and_the_connection_goes_on() {
-    beside_a_good_client(|address| {
+fn invalid_crc_returns_corrupt_message_and_keeps_connection_open() {
+    with_good_client(|address| {
         let mut client = Client::connect(address);
         let mut records = batch(&["wrong"]).to_vec();
         let last = records.len() - 1;
         records[last] ^= 1;
         let request = produce("t", 0, records.into(), -1);
-        let ResponseKind::Produce(response) = client.ask(ApiKey::Produce, 9, &request) else { panic!() };
+        let ResponseKind::Produce(response) = client.call(ApiKey::Produce, 9, &request) else { panic!() };
         assert_eq!(produced(&response), Err(ErrorCode::CorruptMessage.code()));
         client.api_versions();
     });
@@ -183,27 +183,27 @@ fn a_wrong_crc_is_told_and_the_connection_goes_on() {
 
 /// A frame of a few kilobytes decompresses to hundreds of megabytes.
 #[test]
-fn nobody_waits_while_compressed_bombs_are_read() {
-    beside_a_good_client(|address| {
+fn decompressing_compression_bombs_does_not_block_other_clients() {
+    with_good_client(|address| {
         let partitions = 100..105;
-        for answer in drop_bombs(address, partitions, 100 << 20) {
-            assert_eq!(answer, ErrorCode::UnknownTopicOrPartition.code());
+        for response in send_compression_bombs(address, partitions, 100 << 20) {
+            assert_eq!(response, ErrorCode::UnknownTopicOrPartition.code());
         }
     });
 }
 
 #[test]
-fn nobody_waits_while_compressed_bombs_are_compressed_anew() {
+fn recompressing_compression_bombs_does_not_block_other_clients() {
     let builder = Cluster::builder().brokers(1).config("compression.type", "gzip");
     let cluster = builder.topic("t", 3, 1).start_blocking().unwrap();
-    for answer in drop_bombs(&leader(&cluster, "t", 0), 0..3, 50 << 20) {
-        assert_eq!(answer, 0);
+    for response in send_compression_bombs(&leader(&cluster, "t", 0), 0..3, 50 << 20) {
+        assert_eq!(response, 0);
     }
 }
 
 /// Sends compressed zeros to several partitions in one request, and asserts that another client is
 /// not blocked meanwhile. Returns the error code of each partition.
-fn drop_bombs(address: &str, partitions: Range<i32>, size: usize) -> Vec<i16> {
+fn send_compression_bombs(address: &str, partitions: Range<i32>, size: usize) -> Vec<i16> {
     let zeros = vec![0; size];
     let mut bomb = BatchBuilder::new().compression(Compression::Zstd, None);
     bomb.push(0, None, Some(&zeros), &[]);
@@ -218,20 +218,20 @@ fn drop_bombs(address: &str, partitions: Range<i32>, size: usize) -> Vec<i16> {
     let mut client = Client::connect(address);
     // Use a generous timeout, because other tests run in parallel.
     client.stream.set_read_timeout(Some(Duration::from_secs(120))).unwrap();
-    let bomber = std::thread::spawn(move || client.ask(ApiKey::Produce, 9, &request));
+    let sender = std::thread::spawn(move || client.call(ApiKey::Produce, 9, &request));
     let (mut good, mut longest) = (Client::connect(address), Duration::ZERO);
-    while !bomber.is_finished() {
+    while !sender.is_finished() {
         let asked = Instant::now();
         good.api_versions();
         longest = longest.max(asked.elapsed());
     }
     assert!(longest < sent.elapsed() / 3, "waited {longest:?} of {:?}", sent.elapsed());
-    let ResponseKind::Produce(answer) = bomber.join().unwrap() else { panic!() };
-    answer.responses[0].partition_responses.iter().map(|it| it.error_code).collect()
+    let ResponseKind::Produce(response) = sender.join().unwrap() else { panic!() };
+    response.responses[0].partition_responses.iter().map(|it| it.error_code).collect()
 }
 
 #[test]
-fn pipelined_requests_are_answered_in_order() {
+fn pipelined_requests_get_responses_in_order() {
     let (_cluster, address) = cluster();
     let mut client = Client::connect(&address);
     let mut bytes = Vec::new();
@@ -254,7 +254,7 @@ fn pipelined_requests_are_answered_in_order() {
 }
 
 #[test]
-fn a_client_that_has_said_its_last_is_still_answered() {
+fn half_closed_client_still_gets_response() {
     let (_cluster, address) = cluster();
     let mut client = Client::connect(&address);
     client.send(ApiKey::Produce, 9, &produce("t", 0, batch(&["last words"]), -1));
@@ -265,23 +265,23 @@ fn a_client_that_has_said_its_last_is_still_answered() {
 }
 
 #[test]
-fn a_slow_reader_holds_up_nobody_and_fills_no_memory() {
-    beside_a_good_client(|address| {
+fn slow_reader_gets_backpressure_and_does_not_block_other_clients() {
+    with_good_client(|address| {
         let mut slow = Client::connect(address);
         let big = "x".repeat(500_000);
         slow.produce("t", 0, &[&big], -1).unwrap();
         // Requests gigabytes and reads nothing. The broker stops reading from the connection, so
         // not all requests can be sent.
         slow.stream.set_write_timeout(Some(Duration::from_millis(300))).unwrap();
-        let mut asked = 0;
+        let mut sent = 0;
         for _ in 0..200_000 {
             let frame = slow.frame(ApiKey::Fetch, 12, &fetch("t", 0, 1, 0));
             if slow.stream.write_all(&frame).is_err() {
                 break;
             }
-            asked += 1;
+            sent += 1;
         }
-        assert!(asked < 200_000, "the broker kept reading requests");
+        assert!(sent < 200_000, "the broker kept reading requests");
     });
 }
 
@@ -298,7 +298,7 @@ fn idle_connections_are_closed() {
 }
 
 #[test]
-fn a_connection_that_waits_for_an_answer_is_idle_too() {
+fn connection_waiting_for_response_counts_as_idle() {
     const IDLE: Duration = Duration::from_millis(300);
     let cluster = Cluster::builder()
         .brokers(1)
@@ -314,19 +314,19 @@ fn a_connection_that_waits_for_an_answer_is_idle_too() {
         "a fetch shorter than the idle timeout gets a response"
     );
 
-    let asked = Instant::now();
+    let sent = Instant::now();
     client.send(ApiKey::Fetch, 12, &fetch("t", 0, 0, 10_000));
     assert!(client.is_closed());
     assert!(
-        (IDLE..IDLE * 30).contains(&asked.elapsed()),
+        (IDLE..IDLE * 30).contains(&sent.elapsed()),
         "the connection was closed after {:?}",
-        asked.elapsed()
+        sent.elapsed()
     );
 }
 
 #[test]
-fn a_thousand_connections_at_once() {
-    beside_a_good_client(|address| {
+fn broker_serves_a_thousand_concurrent_connections() {
+    with_good_client(|address| {
         let mut clients: Vec<_> = (0..1_000).map(|_| Client::connect(address)).collect();
         for client in &mut clients {
             client.api_versions();
@@ -348,7 +348,7 @@ fn a_thousand_connections_at_once() {
 }
 
 #[test]
-fn a_quorum_of_two_and_a_controller_that_is_not_there() {
+fn invalid_controller_count_and_unknown_controller_id_are_rejected() {
     let error = Cluster::builder().controllers(2).start_blocking().unwrap_err().to_string();
     assert!(error.ends_with("a cluster has 1 or 3 controllers, not 2"), "{error}");
     let (cluster, _) = cluster();
@@ -357,15 +357,15 @@ fn a_quorum_of_two_and_a_controller_that_is_not_there() {
 }
 
 #[test]
-fn what_was_answered_before_the_connection_is_closed_still_arrives() {
-    beside_a_good_client(|address| {
+fn earlier_response_is_delivered_before_connection_closes() {
+    with_good_client(|address| {
         let mut client = Client::connect(address);
-        let asked =
+        let sent =
             client.frame(ApiKey::ApiVersions, 0, &Request::ApiVersions(ApiVersionsRequest::default()));
         // With acks=0, the broker reports an error by closing the connection. Both requests arrive
         // in one read.
-        let wrong = client.frame(ApiKey::Produce, 9, &produce("t", 99, batch(&["x"]), 0));
-        client.stream.write_all(&[&asked[..], &wrong[..]].concat()).unwrap();
+        let invalid = client.frame(ApiKey::Produce, 9, &produce("t", 99, batch(&["x"]), 0));
+        client.stream.write_all(&[&sent[..], &invalid[..]].concat()).unwrap();
         assert!(matches!(client.receive(), ResponseKind::ApiVersions(_)));
         assert!(client.is_closed());
     });

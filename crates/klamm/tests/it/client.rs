@@ -16,12 +16,12 @@ use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, RecordBatch, Request, StrBytes};
 
 /// The time after which a test fails if it has received no response.
-const PATIENCE: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Client {
     pub(crate) stream: TcpStream,
-    next: i32,
-    asked: std::collections::VecDeque<(i32, ApiKey, i16)>,
+    next_correlation_id: i32,
+    in_flight: std::collections::VecDeque<(i32, ApiKey, i16)>,
 }
 
 impl Client {
@@ -32,15 +32,15 @@ impl Client {
     pub(crate) fn try_connect(address: &str) -> std::io::Result<Self> {
         let stream = TcpStream::connect(address)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
-        Ok(Self { stream, next: 1, asked: std::collections::VecDeque::new() })
+        stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+        Ok(Self { stream, next_correlation_id: 1, in_flight: std::collections::VecDeque::new() })
     }
 
     /// Encodes a request frame and records the request as in flight.
     pub(crate) fn frame(&mut self, api_key: ApiKey, api_version: i16, request: &Request) -> Bytes {
-        let correlation_id = self.next;
-        self.next += 1;
-        self.asked.push_back((correlation_id, api_key, api_version));
+        let correlation_id = self.next_correlation_id;
+        self.next_correlation_id += 1;
+        self.in_flight.push_back((correlation_id, api_key, api_version));
         let client_id = Some(StrBytes::from_static_str("test"));
         encode_request(&RequestHeader { api_key, api_version, correlation_id, client_id }, request).unwrap()
     }
@@ -52,7 +52,7 @@ impl Client {
 
     /// Reads the response to the oldest in-flight request.
     pub(crate) fn receive(&mut self) -> ResponseKind {
-        let (expected, key, version) = self.asked.pop_front().expect("a request is in flight");
+        let (expected, key, version) = self.in_flight.pop_front().expect("a request is in flight");
         let frame = self.receive_frame().unwrap();
         let (correlation_id, response) = decode_response(key, version, frame).unwrap();
         assert_eq!(correlation_id, expected);
@@ -67,7 +67,7 @@ impl Client {
         Ok(frame.into())
     }
 
-    pub(crate) fn ask(&mut self, api_key: ApiKey, api_version: i16, request: &Request) -> ResponseKind {
+    pub(crate) fn call(&mut self, api_key: ApiKey, api_version: i16, request: &Request) -> ResponseKind {
         self.send(api_key, api_version, request);
         self.receive()
     }
@@ -93,7 +93,7 @@ impl Client {
                 .with_client_software_name("test".into())
                 .with_client_software_version("1".into()),
         );
-        let ResponseKind::ApiVersions(response) = self.ask(ApiKey::ApiVersions, 3, &request) else {
+        let ResponseKind::ApiVersions(response) = self.call(ApiKey::ApiVersions, 3, &request) else {
             panic!()
         };
         assert_eq!(response.error_code, 0);
@@ -109,14 +109,14 @@ impl Client {
         acks: i16,
     ) -> Result<i64, i16> {
         let request = produce(topic, partition, batch(values), acks);
-        let ResponseKind::Produce(response) = self.ask(ApiKey::Produce, 9, &request) else { panic!() };
+        let ResponseKind::Produce(response) = self.call(ApiKey::Produce, 9, &request) else { panic!() };
         produced(&response)
     }
 
     /// Returns the values that one Fetch request at `offset` returns.
     pub(crate) fn fetch(&mut self, topic: &str, partition: i32, offset: i64) -> Vec<String> {
         let ResponseKind::Fetch(response) =
-            self.ask(ApiKey::Fetch, 12, &fetch(topic, partition, offset, 500))
+            self.call(ApiKey::Fetch, 12, &fetch(topic, partition, offset, 500))
         else {
             panic!()
         };

@@ -12,7 +12,7 @@ use crate::cluster::leader;
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[test]
-fn a_paused_clock_stands_still_and_a_long_poll_waits_until_it_is_moved() {
+fn paused_clock_delays_long_poll_until_advanced() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let clock = cluster.clock();
     clock.pause();
@@ -31,7 +31,7 @@ fn a_paused_clock_stands_still_and_a_long_poll_waits_until_it_is_moved() {
 }
 
 #[test]
-fn an_hour_passes_in_no_time_and_the_cluster_is_well_after_it() {
+fn cluster_is_healthy_after_advancing_an_hour() {
     let cluster = Cluster::builder().topic("t", 3, 3).start_blocking().unwrap();
     cluster.clock().advance(HOUR);
     assert!(cluster.look(|world| world.is_ready()));
@@ -43,7 +43,7 @@ fn an_hour_passes_in_no_time_and_the_cluster_is_well_after_it() {
 
 /// Takes a fraction of a second. Simulating all ten million messages would take an hour.
 #[test]
-fn after_a_week_old_records_are_gone() {
+fn retention_deletes_records_after_advancing_a_week() {
     let cluster = Cluster::builder().topic("t", 1, 3).trace(10_000).start_blocking().unwrap();
     let log_starts = || {
         let logs = cluster.partition("t", 0).unwrap().logs;
@@ -64,7 +64,7 @@ fn after_a_week_old_records_are_gone() {
 }
 
 #[test]
-fn a_scaled_clock_runs_ahead() {
+fn scaled_clock_runs_faster_than_real_time() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     cluster.clock().scale(100_000.0);
     cluster.wait_until(|world| world.now().as_millis() > 3_600_000).unwrap();
@@ -74,7 +74,7 @@ fn a_scaled_clock_runs_ahead() {
 /// If the machine cannot keep up with the scaled clock, the backlog must not grow. Otherwise, tasks
 /// that share a thread with this cluster would starve.
 #[test]
-fn a_clock_that_is_too_fast_for_the_machine_holds_up_nobody() {
+fn clock_scale_beyond_machine_speed_does_not_starve_clients() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     // This fault never fires, but idle time is not skipped while it is armed.
     let _ = cluster.faults().on(ApiKey::DeleteTopics).first(1).close_after().unwrap();

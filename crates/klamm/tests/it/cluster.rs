@@ -17,12 +17,12 @@ pub(crate) fn leader(cluster: &Cluster, topic: &str, partition: i32) -> String {
 }
 
 /// Speeds up the clock so that session and replica lag timeouts expire quickly.
-pub(crate) fn fast(cluster: &Cluster) {
+pub(crate) fn speed_up_clock(cluster: &Cluster) {
     cluster.clock().scale(200.0);
 }
 
 #[test]
-fn a_record_comes_back_from_three_replicas() {
+fn produced_records_are_replicated_to_three_brokers_and_fetched() {
     let cluster = Cluster::builder()
         .brokers(3)
         .topic("orders", 6, 3)
@@ -45,12 +45,12 @@ fn a_record_comes_back_from_three_replicas() {
 }
 
 #[test]
-fn the_leader_crashes_another_leads_and_nothing_is_lost() {
+fn leader_crash_fails_over_without_data_loss() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let first = cluster.partition("t", 0).unwrap().leader.unwrap();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["before"], -1).unwrap();
 
-    fast(&cluster);
+    speed_up_clock(&cluster);
     cluster.broker(first).unwrap().crash().unwrap();
     assert!(Client::try_connect(cluster.broker(first).unwrap().address()).is_err(), "the port is closed");
     cluster
@@ -67,9 +67,9 @@ fn the_leader_crashes_another_leads_and_nothing_is_lost() {
 }
 
 #[test]
-fn a_broker_that_stops_in_order_hands_over_first() {
+fn graceful_shutdown_hands_over_leadership() {
     let cluster = Cluster::builder().topic("t", 3, 3).start_blocking().unwrap();
-    fast(&cluster);
+    speed_up_clock(&cluster);
     cluster.broker(1).unwrap().stop().unwrap();
     for partition in 0..3 {
         let partition = cluster.partition("t", partition).unwrap();
@@ -83,7 +83,7 @@ fn a_broker_that_stops_in_order_hands_over_first() {
 }
 
 #[test]
-fn the_new_leader_of_a_partition_is_waited_for_in_one_call() {
+fn wait_for_new_leader_returns_new_leader_or_times_out() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let first = cluster.partition("t", 0).unwrap().leader.unwrap();
     // The broker hands over its leadership before `stop` returns.
@@ -96,20 +96,20 @@ fn the_new_leader_of_a_partition_is_waited_for_in_one_call() {
     cluster.broker(second).unwrap().crash().unwrap();
     let early = cluster.wait_for_new_leader_for(Duration::from_millis(20), "t", 0, second);
     let message = early.unwrap_err().to_string();
-    let begin = format!(
+    let start = format!(
         "timed out after 20ms waiting for the condition; cluster state:\nt-0 has no leader other than \
          {second}\nbroker 1: "
     );
-    assert!(message.starts_with(&begin), "{message}");
+    assert!(message.starts_with(&start), "{message}");
     assert!(message.contains(&format!("\nt-0: leader {second} epoch 1 ")), "{message}");
 
-    fast(&cluster);
+    speed_up_clock(&cluster);
     let third = cluster.wait_for_new_leader("t", 0, second).unwrap();
     assert!(third != first && third != second, "{third}");
 }
 
 #[test]
-fn nobody_waits_for_a_new_leader_of_what_is_not_there() {
+fn wait_for_new_leader_rejects_unknown_partition_or_broker() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let error = |topic, old: i32| cluster.wait_for_new_leader(topic, 0, old).unwrap_err().to_string();
     assert_eq!(error("u", 1), "partition u-0 does not exist; the topics are t");
@@ -117,15 +117,15 @@ fn nobody_waits_for_a_new_leader_of_what_is_not_there() {
 }
 
 #[test]
-fn from_start_to_the_first_acknowledged_record_takes_milliseconds() {
+fn startup_to_first_acknowledged_record_takes_milliseconds() {
     // Warm up the shared runtime, which starts once per process.
     drop(Cluster::builder().brokers(1).start_blocking().unwrap());
     let mut times: Vec<_> = (0..9)
         .map(|_| {
-            let begin = Instant::now();
+            let start = Instant::now();
             let cluster = Cluster::builder().brokers(3).topic("t", 1, 3).start_blocking().unwrap();
             Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["first"], -1).unwrap();
-            begin.elapsed()
+            start.elapsed()
         })
         .collect();
     times.sort();
@@ -135,12 +135,12 @@ fn from_start_to_the_first_acknowledged_record_takes_milliseconds() {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn a_blocking_client_on_the_callers_runtime_does_not_block_the_cluster() {
+async fn blocking_client_on_callers_runtime_does_not_block_cluster() {
     let cluster = Cluster::builder().topic("t", 1, 3).start().await.unwrap();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     assert_eq!(client.produce("t", 0, &["x"], -1), Ok(0));
     let first = cluster.partition("t", 0).unwrap().leader.unwrap();
-    fast(&cluster);
+    speed_up_clock(&cluster);
     cluster.broker(first).unwrap().crash().await.unwrap();
     cluster
         .wait_until(|world| world.partition("t", 0).is_some_and(|p| p.leader.is_some_and(|l| l != first)))
@@ -150,7 +150,7 @@ async fn a_blocking_client_on_the_callers_runtime_does_not_block_the_cluster() {
 }
 
 #[test]
-fn a_connection_that_carries_a_lot_is_answered_like_any_other() {
+fn high_throughput_connection_is_served_like_any_other() {
     let cluster = Cluster::builder().brokers(3).topic("t", 3, 3).start_blocking().unwrap();
     let value = "x".repeat(100_000);
     // Each partition has a different leader, so at least one leader is not on the thread that takes
@@ -206,7 +206,7 @@ fn dropping_a_cluster_closes_its_files() {
 }
 
 #[test]
-fn a_stopped_brokers_port_is_kept_for_it() {
+fn stopped_broker_keeps_its_port_reserved() {
     let cluster = Cluster::builder().brokers(3).start_blocking().unwrap();
     let address = cluster.broker(2).unwrap().address().to_owned();
     for _ in 0..5 {
@@ -223,7 +223,7 @@ fn a_stopped_brokers_port_is_kept_for_it() {
 }
 
 #[test]
-fn a_data_directory_is_taken_up_where_it_was_left() {
+fn cluster_resumes_from_existing_data_directory() {
     let dir = tempfile::tempdir().unwrap();
     let build =
         || Cluster::builder().brokers(3).topic("t", 1, 3).data_dir(dir.path()).start_blocking().unwrap();
@@ -244,7 +244,7 @@ fn a_data_directory_is_taken_up_where_it_was_left() {
 }
 
 #[test]
-fn a_cluster_that_was_killed_is_there_again_at_once() {
+fn crashed_cluster_restarts_without_waiting_for_session_timeout() {
     let dir = tempfile::tempdir().unwrap();
     // The timeout is shorter than `broker.session.timeout.ms`, for which the controller keeps the
     // sessions of crashed brokers.
@@ -258,17 +258,17 @@ fn a_cluster_that_was_killed_is_there_again_at_once() {
     drop(cluster);
 
     let cluster = build().unwrap();
-    let begun = cluster.look(|world| world.settings().wall_epoch.millis());
-    let shown = Duration::from_millis(u64::try_from(begun).unwrap()) + cluster.clock().elapsed();
+    let started_at = cluster.look(|world| world.settings().wall_epoch.millis());
+    let cluster_time = Duration::from_millis(u64::try_from(started_at).unwrap()) + cluster.clock().elapsed();
     let real = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     assert!(
-        shown.abs_diff(real) < Duration::from_secs(3),
+        cluster_time.abs_diff(real) < Duration::from_secs(3),
         "the cluster's wall clock has caught up with real time"
     );
 }
 
 #[test]
-fn mistakes_are_told_with_a_hint() {
+fn errors_include_hints() {
     let error = |result: Result<klamm::blocking::Cluster, Error>| result.err().unwrap().to_string();
     assert_eq!(
         error(Cluster::builder().config("min.insync.replica", "2").start_blocking()),

@@ -19,7 +19,7 @@ const CONTROLLERS: [i32; 3] = [100, 101, 102];
 
 fn describe(client: &mut Client) -> DescribeClusterResponse {
     let request = DescribeClusterRequest::default().with_endpoint_type(2);
-    match client.ask(ApiKey::DescribeCluster, 1, &request.into()) {
+    match client.call(ApiKey::DescribeCluster, 1, &request.into()) {
         ResponseKind::DescribeCluster(response) => response,
         other => panic!("{other:?}"),
     }
@@ -32,7 +32,7 @@ fn create(address: &str, topic: &str) -> (i16, Option<String>) {
         .with_num_partitions(2)
         .with_replication_factor(1);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-    match Client::connect(address).ask(ApiKey::CreateTopics, 7, &request.into()) {
+    match Client::connect(address).call(ApiKey::CreateTopics, 7, &request.into()) {
         ResponseKind::CreateTopics(response) => {
             let topic = &response.topics[0];
             (topic.error_code, topic.error_message.as_ref().map(ToString::to_string))
@@ -42,37 +42,37 @@ fn create(address: &str, topic: &str) -> (i16, Option<String>) {
 }
 
 #[test]
-fn each_controller_tells_where_all_of_them_are() {
+fn every_controller_describes_all_controller_endpoints() {
     let cluster = Cluster::builder().brokers(1).controllers(3).start_blocking().unwrap();
     let leader = cluster.active_controller().unwrap();
     let addresses = CONTROLLERS.map(|id| cluster.controller(id).unwrap().address());
     assert_eq!(cluster.bootstrap_controllers(), addresses.join(","));
     for address in &addresses {
-        let told = describe(&mut Client::connect(address));
-        let found: Vec<_> = told.brokers.iter().map(|node| format!("{}:{}", node.host, node.port)).collect();
-        assert_eq!((found.as_slice(), told.controller_id.0), (&addresses[..], leader.0));
+        let response = describe(&mut Client::connect(address));
+        let found: Vec<_> = response.brokers.iter().map(|node| format!("{}:{}", node.host, node.port)).collect();
+        assert_eq!((found.as_slice(), response.controller_id.0), (&addresses[..], leader.0));
     }
 }
 
 #[test]
-fn only_the_controller_that_leads_creates_topics() {
+fn only_active_controller_creates_topics() {
     let cluster = Cluster::builder().brokers(1).controllers(3).start_blocking().unwrap();
     let leader = cluster.active_controller().unwrap().0;
     for id in CONTROLLERS {
         let topic = format!("by-{id}");
-        let answer = create(&cluster.controller(id).unwrap().address(), &topic);
+        let result = create(&cluster.controller(id).unwrap().address(), &topic);
         if id == leader {
-            assert_eq!(answer, (0, None));
+            assert_eq!(result, (0, None));
             cluster.wait_until(|world| world.partition(&topic, 1).is_some()).unwrap();
         } else {
             let message = format!("The active controller appears to be node {leader}.");
-            assert_eq!(answer, (ErrorCode::NotController.code(), Some(message)));
+            assert_eq!(result, (ErrorCode::NotController.code(), Some(message)));
         }
     }
 }
 
 #[test]
-fn what_only_nodes_ask_each_other_ends_a_connection() {
+fn inter_node_request_from_client_closes_connection() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let mut client = Client::connect(&cluster.controller(100).unwrap().address());
     client.send(ApiKey::Vote, 0, &VoteRequest::default().into());
@@ -82,7 +82,7 @@ fn what_only_nodes_ask_each_other_ends_a_connection() {
 }
 
 #[test]
-fn a_controllers_connections_share_its_fate() {
+fn controller_pause_and_crash_affect_its_connections() {
     let cluster = Cluster::builder().brokers(1).controllers(3).start_blocking().unwrap();
     let controller = cluster.controller(101).unwrap();
     let address = controller.address();
@@ -109,10 +109,10 @@ fn a_controllers_connections_share_its_fate() {
 }
 
 #[test]
-fn a_controller_that_comes_later_listens_too() {
+fn added_controller_accepts_connections() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
-    let refused = cluster.faults().add_controller(100).unwrap_err().to_string();
-    assert!(refused.contains("there is a node 100 already"), "{refused}");
+    let error = cluster.faults().add_controller(100).unwrap_err().to_string();
+    assert!(error.contains("there is a node 100 already"), "{error}");
     assert_eq!(cluster.bootstrap_controllers(), cluster.controller(100).unwrap().address());
 
     cluster.faults().add_controller(103).unwrap();

@@ -19,15 +19,15 @@ use crate::cluster::leader;
 /// Waits for the coordinator of group `g` and connects to it.
 fn coordinator(cluster: &Cluster) -> Client {
     let request = FindCoordinatorRequest::default().with_key("g".into());
-    let any = cluster.broker(1).unwrap().address().to_owned();
+    let bootstrap = cluster.broker(1).unwrap().address().to_owned();
     let deadline = Instant::now() + Duration::from_secs(20);
     loop {
-        let answer = Client::connect(&any).ask(ApiKey::FindCoordinator, 3, &request.clone().into());
-        let ResponseKind::FindCoordinator(answer) = answer else { panic!("{answer:?}") };
-        if answer.error_code == 0 {
-            return Client::connect(&format!("{}:{}", &*answer.host, answer.port));
+        let response = Client::connect(&bootstrap).call(ApiKey::FindCoordinator, 3, &request.clone().into());
+        let ResponseKind::FindCoordinator(response) = response else { panic!("{response:?}") };
+        if response.error_code == 0 {
+            return Client::connect(&format!("{}:{}", &*response.host, response.port));
         }
-        assert!(Instant::now() < deadline, "no coordinator was found: error code {}", answer.error_code);
+        assert!(Instant::now() < deadline, "no coordinator was found: error code {}", response.error_code);
     }
 }
 
@@ -41,8 +41,8 @@ fn join(client: &mut Client) -> JoinGroupResponse {
         .with_rebalance_timeout_ms(6_000)
         .with_protocol_type("consumer".into())
         .with_protocols(vec![protocol]);
-    let answer = client.ask(ApiKey::JoinGroup, 3, &request.into());
-    let ResponseKind::JoinGroup(joined) = answer else { panic!("{answer:?}") };
+    let response = client.call(ApiKey::JoinGroup, 3, &request.into());
+    let ResponseKind::JoinGroup(joined) = response else { panic!("{response:?}") };
     assert_eq!(joined.error_code, 0);
     let assignment = SyncGroupRequestAssignment::default().with_member_id(joined.member_id.clone());
     let request = SyncGroupRequest::default()
@@ -50,8 +50,8 @@ fn join(client: &mut Client) -> JoinGroupResponse {
         .with_generation_id(joined.generation_id)
         .with_member_id(joined.member_id.clone())
         .with_assignments(vec![assignment]);
-    let answer = client.ask(ApiKey::SyncGroup, 3, &request.into());
-    let ResponseKind::SyncGroup(synced) = answer else { panic!("{answer:?}") };
+    let response = client.call(ApiKey::SyncGroup, 3, &request.into());
+    let ResponseKind::SyncGroup(synced) = response else { panic!("{response:?}") };
     assert_eq!(synced.error_code, 0);
     joined
 }
@@ -63,9 +63,9 @@ fn heartbeat(client: &mut Client, member: &JoinGroupResponse) -> ErrorCode {
         .with_generation_id(member.generation_id)
         .with_member_id(member.member_id.clone());
     loop {
-        let answer = client.ask(ApiKey::Heartbeat, 3, &request.clone().into());
-        let ResponseKind::Heartbeat(answer) = answer else { panic!("{answer:?}") };
-        match ErrorCode::from_code(answer.error_code).unwrap() {
+        let response = client.call(ApiKey::Heartbeat, 3, &request.clone().into());
+        let ResponseKind::Heartbeat(response) = response else { panic!("{response:?}") };
+        match ErrorCode::from_code(response.error_code).unwrap() {
             ErrorCode::CoordinatorLoadInProgress => {}
             code => return code,
         }
@@ -73,8 +73,8 @@ fn heartbeat(client: &mut Client, member: &JoinGroupResponse) -> ErrorCode {
 }
 
 #[test]
-fn members_of_groups_stay_through_a_restart() {
-    for in_order in [true, false] {
+fn group_members_survive_cluster_restart() {
+    for graceful in [true, false] {
         let dir = tempfile::tempdir().unwrap();
         let build = || {
             Cluster::builder()
@@ -86,7 +86,7 @@ fn members_of_groups_stay_through_a_restart() {
         };
         let cluster = build();
         let member = join(&mut coordinator(&cluster));
-        if !in_order {
+        if !graceful {
             cluster.broker(1).unwrap().crash().unwrap();
             cluster.controller(100).unwrap().crash().unwrap();
         }
@@ -97,20 +97,20 @@ fn members_of_groups_stay_through_a_restart() {
         assert_eq!(
             heartbeat(&mut coordinator(&cluster), &member),
             ErrorCode::None,
-            "graceful shutdown: {in_order}"
+            "graceful shutdown: {graceful}"
         );
     }
 }
 
 /// Returns the names that start with `prefix` in a node's log directory.
-fn logs(data: &Path, node: i32, begin: &str) -> Vec<String> {
+fn logs(data: &Path, node: i32, prefix: &str) -> Vec<String> {
     let entries = std::fs::read_dir(data.join(format!("node-{node}/logs"))).unwrap();
     let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    names.filter(|name| name.starts_with(begin)).collect()
+    names.filter(|name| name.starts_with(prefix)).collect()
 }
 
 #[test]
-fn a_log_that_the_metadata_does_not_know_is_set_aside() {
+fn log_missing_from_metadata_is_renamed_as_stray() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = Cluster::builder().topic("t", 1, 3).data_dir(dir.path()).start_blocking().unwrap();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["kept"], -1).unwrap();
@@ -118,10 +118,10 @@ fn a_log_that_the_metadata_does_not_know_is_set_aside() {
     let request = DeleteTopicsRequest::default()
         .with_topic_names(vec![TopicName(StrBytes::from_static_str("t"))])
         .with_timeout_ms(10_000);
-    let answer =
-        Client::connect(cluster.broker(1).unwrap().address()).ask(ApiKey::DeleteTopics, 5, &request.into());
-    let ResponseKind::DeleteTopics(answer) = answer else { panic!("{answer:?}") };
-    assert_eq!(answer.responses[0].error_code, 0);
+    let response =
+        Client::connect(cluster.broker(1).unwrap().address()).call(ApiKey::DeleteTopics, 5, &request.into());
+    let ResponseKind::DeleteTopics(response) = response else { panic!("{response:?}") };
+    assert_eq!(response.responses[0].error_code, 0);
 
     cluster.broker(3).unwrap().restart().unwrap();
     // The session of the previous incarnation must expire first.
@@ -137,7 +137,7 @@ fn a_log_that_the_metadata_does_not_know_is_set_aside() {
 }
 
 #[test]
-fn one_cluster_at_a_time_has_a_data_directory() {
+fn data_directory_is_locked_by_one_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let start = |brokers| Cluster::builder().brokers(brokers).data_dir(dir.path()).start_blocking();
     let cluster = start(1).unwrap();
@@ -154,10 +154,10 @@ fn share_version(cluster: &Cluster) -> i16 {
     let request = ApiVersionsRequest::default()
         .with_client_software_name("test".into())
         .with_client_software_version("1".into());
-    let answer =
-        Client::connect(cluster.broker(1).unwrap().address()).ask(ApiKey::ApiVersions, 3, &request.into());
-    let ResponseKind::ApiVersions(answer) = answer else { panic!("{answer:?}") };
-    let share = answer.finalized_features.iter().find(|feature| &*feature.name == "share.version");
+    let response =
+        Client::connect(cluster.broker(1).unwrap().address()).call(ApiKey::ApiVersions, 3, &request.into());
+    let ResponseKind::ApiVersions(response) = response else { panic!("{response:?}") };
+    let share = response.finalized_features.iter().find(|feature| &*feature.name == "share.version");
     share.expect("the cluster supports share groups").max_version_level
 }
 
@@ -165,16 +165,16 @@ fn share_version(cluster: &Cluster) -> i16 {
 fn set_share_version(cluster: &Cluster, level: i16) {
     const UPGRADE: i8 = 1;
     const SAFE_DOWNGRADE: i8 = 2;
-    let how = if level > share_version(cluster) { UPGRADE } else { SAFE_DOWNGRADE };
+    let upgrade_type = if level > share_version(cluster) { UPGRADE } else { SAFE_DOWNGRADE };
     let update = FeatureUpdateKey::default()
         .with_feature("share.version".into())
         .with_max_version_level(level)
-        .with_upgrade_type(how);
+        .with_upgrade_type(upgrade_type);
     let request = UpdateFeaturesRequest::default().with_feature_updates(vec![update]);
-    let answer =
-        Client::connect(cluster.broker(1).unwrap().address()).ask(ApiKey::UpdateFeatures, 1, &request.into());
-    let ResponseKind::UpdateFeatures(answer) = answer else { panic!("{answer:?}") };
-    assert_eq!(answer.error_code, 0, "{:?}", answer.error_message);
+    let response =
+        Client::connect(cluster.broker(1).unwrap().address()).call(ApiKey::UpdateFeatures, 1, &request.into());
+    let ResponseKind::UpdateFeatures(response) = response else { panic!("{response:?}") };
+    assert_eq!(response.error_code, 0, "{:?}", response.error_message);
     let deadline = Instant::now() + Duration::from_secs(20);
     while share_version(cluster) != level {
         assert!(Instant::now() < deadline, "the broker did not apply the new feature level");
@@ -182,7 +182,7 @@ fn set_share_version(cluster: &Cluster, level: i16) {
 }
 
 #[test]
-fn a_feature_keeps_its_level_until_somebody_changes_it() {
+fn feature_level_persists_across_restarts_until_changed() {
     let dir = tempfile::tempdir().unwrap();
     let start = |release: &str| {
         Cluster::builder().brokers(1).kafka_version(release).data_dir(dir.path()).start_blocking()

@@ -11,18 +11,18 @@ use klamm_wire::messages::{CreateTopicsRequest, IncrementalAlterConfigsRequest, 
 use klamm_world::fault::Place;
 
 use crate::client::Client;
-use crate::cluster::{fast, leader};
+use crate::cluster::{speed_up_clock, leader};
 
-fn log_of(partition: &str) -> DiskScope {
+fn partition_scope(partition: &str) -> DiskScope {
     let (topic, index) = partition.rsplit_once('-').unwrap();
     DiskScope::Partition(TopicPartition::new(topic.to_owned(), index.parse().unwrap()))
 }
 
 /// Returns the path of a partition's first segment, searching all of the node's log directories.
 fn segment(data: &Path, node: NodeId, partition: &str) -> PathBuf {
-    let folders = std::fs::read_dir(data.join(format!("node-{node}"))).unwrap();
-    let places = folders.map(|folder| folder.unwrap().path().join(partition));
-    let found = places.map(|folder| folder.join("00000000000000000000.log")).find(|file| file.exists());
+    let dirs = std::fs::read_dir(data.join(format!("node-{node}"))).unwrap();
+    let partition_dirs = dirs.map(|log_dir| log_dir.unwrap().path().join(partition));
+    let found = partition_dirs.map(|log_dir| log_dir.join("00000000000000000000.log")).find(|file| file.exists());
     found.unwrap_or_else(|| data.join(format!("node-{node}/{partition}/00000000000000000000.log")))
 }
 
@@ -36,7 +36,7 @@ fn leads(world: &klamm::World, node: NodeId, index: i32) -> bool {
 }
 
 #[test]
-fn bits_that_flip_in_a_file_are_found_at_the_next_start_and_fetched_anew() {
+fn bit_rot_is_detected_on_restart_and_refetched_from_leader() {
     let dir = tempfile::tempdir().unwrap();
     let cluster =
         Cluster::builder().brokers(3).topic("t", 1, 3).data_dir(dir.path()).start_blocking().unwrap();
@@ -46,36 +46,36 @@ fn bits_that_flip_in_a_file_are_found_at_the_next_start_and_fetched_anew() {
     for (value, offset) in [("a", 0), ("b", 1), ("c", 2)] {
         assert_eq!(client.produce("t", 0, &[value], -1), Ok(offset));
     }
-    let [sound, rotten] = [first, follower].map(|node| segment(dir.path(), node, "t-0"));
-    let before = std::fs::read(&sound).unwrap();
-    assert_eq!(std::fs::read(&rotten).unwrap(), before);
+    let [intact, corrupted] = [first, follower].map(|node| segment(dir.path(), node, "t-0"));
+    let before = std::fs::read(&intact).unwrap();
+    assert_eq!(std::fs::read(&corrupted).unwrap(), before);
 
     let place = Place::Batch { partition: TopicPartition::new("t", 0), offset: 1, byte: 65 };
     let fault = cluster.broker(follower).unwrap().disk(DiskFault::BitRot { place, mask: 0x01 }).unwrap();
     assert_eq!(fault.fired(), 1);
-    let flipped = std::fs::read(&rotten).unwrap();
+    let flipped = std::fs::read(&corrupted).unwrap();
     let differ: Vec<_> = (0..before.len()).filter(|at| before[*at] != flipped[*at]).collect();
     assert_eq!((flipped.len(), differ.len()), (before.len(), 1));
     assert_eq!(before[differ[0]] ^ flipped[differ[0]], 0x01);
 
-    fast(&cluster);
+    speed_up_clock(&cluster);
     cluster.broker(follower).unwrap().crash().unwrap();
     cluster.node(follower.0).start().unwrap();
-    let whole = |world: &klamm::World| {
+    let caught_up = |world: &klamm::World| {
         let partition = world.partition("t", 0);
         partition.is_some_and(|partition| {
             partition.isr.len() == 3 && partition.logs.get(&follower).is_some_and(|log| log.log_end == 3)
         })
     };
-    cluster.wait_until(whole).unwrap();
+    cluster.wait_until(caught_up).unwrap();
     // The follower truncated its log before the corrupt batch and fetched the rest. The file is
     // written shortly after.
-    cluster.wait_until(|_| std::fs::read(&rotten).unwrap() == before).unwrap();
+    cluster.wait_until(|_| std::fs::read(&corrupted).unwrap() == before).unwrap();
     assert_eq!(client.fetch("t", 0, 0), ["a", "b", "c"]);
 }
 
 #[test]
-fn a_log_directory_of_files_fails_alone() {
+fn failed_log_directory_does_not_affect_other_directories() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = Cluster::builder()
         .brokers(2)
@@ -85,16 +85,16 @@ fn a_log_directory_of_files_fails_alone() {
         .start_blocking()
         .unwrap();
     let one = NodeId(1);
-    let is_in = |folder: &str, index: i32| dir.path().join(format!("node-1/{folder}/t-{index}")).is_dir();
+    let is_in = |log_dir: &str, index: i32| dir.path().join(format!("node-1/{log_dir}/t-{index}")).is_dir();
     // The directories are created asynchronously, after the CreateTopics response.
     cluster.wait_until(|_| (0..4).all(|index| is_in("d0", index) || is_in("d1", index))).unwrap();
-    let of = |folder: &str| {
+    let partition_in = |log_dir: &str| {
         (0..4)
-            .find(|index| is_in(folder, *index))
+            .find(|index| is_in(log_dir, *index))
             .expect("partitions are spread evenly over the log directories")
     };
     // The first directory holds the metadata, so it must not be the one that fails.
-    let (kept, lost) = (of("d0"), of("d1"));
+    let (kept, lost) = (partition_in("d0"), partition_in("d1"));
     for index in [kept, lost] {
         if cluster.partition("t", index).unwrap().leader != Some(one) {
             cluster.faults().move_leader("t", index, 1).unwrap();
@@ -105,7 +105,7 @@ fn a_log_directory_of_files_fails_alone() {
     assert_eq!(client.produce("t", lost, &["a"], -1), Ok(0));
 
     let broken =
-        DiskFault::Error { scope: log_of(&format!("t-{lost}")), on: DiskOperation::Write, times: None };
+        DiskFault::Error { scope: partition_scope(&format!("t-{lost}")), on: DiskOperation::Write, times: None };
     let fault = cluster.broker(1).unwrap().disk(broken).unwrap();
     assert_eq!(client.produce("t", lost, &["b"], 1), Err(ErrorCode::KafkaStorageError.code()));
     assert!(fault.fired() > 0);
@@ -117,14 +117,14 @@ fn a_log_directory_of_files_fails_alone() {
 
     // After the fault is healed and the broker restarts, the directory comes back with its data.
     fault.heal();
-    fast(&cluster);
+    speed_up_clock(&cluster);
     cluster.broker(1).unwrap().restart().unwrap();
-    let whole = |world: &klamm::World| {
+    let caught_up = |world: &klamm::World| {
         world.partition("t", lost).is_some_and(|partition| {
             partition.isr.len() == 2 && partition.logs.get(&one).is_some_and(|log| log.log_end == 2)
         })
     };
-    cluster.wait_until(whole).unwrap();
+    cluster.wait_until(caught_up).unwrap();
     // The files are written shortly after.
     let file = |node| std::fs::read(segment(dir.path(), node, &format!("t-{lost}"))).unwrap();
     cluster.wait_until(|_| file(one) == file(NodeId(2))).unwrap();
@@ -133,7 +133,7 @@ fn a_log_directory_of_files_fails_alone() {
 /// The directories of new logs are created asynchronously, after the CreateTopics response. A
 /// failure must be detected even if nothing is ever written to them.
 #[test]
-fn a_log_directory_in_which_no_log_can_be_made_fails_at_once() {
+fn log_directory_fails_immediately_if_partition_directory_cannot_be_created() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = Cluster::builder()
         .brokers(2)
@@ -152,22 +152,22 @@ fn a_log_directory_in_which_no_log_can_be_made_fails_at_once() {
         .with_replication_factor(2);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
     let mut client = Client::connect(cluster.broker(2).unwrap().address());
-    let answer = client.ask(ApiKey::CreateTopics, 7, &request.into());
-    let ResponseKind::CreateTopics(answer) = answer else { panic!("{answer:?}") };
-    assert_eq!(answer.topics[0].error_code, 0, "{answer:?}");
+    let response = client.call(ApiKey::CreateTopics, 7, &request.into());
+    let ResponseKind::CreateTopics(response) = response else { panic!("{response:?}") };
+    assert_eq!(response.topics[0].error_code, 0, "{response:?}");
 
     // Partitions are spread evenly over a broker's log directories.
-    let alone = |world: &klamm::World, index: &i32| {
+    let is_sole_isr_member = |world: &klamm::World, index: &i32| {
         world.partition("t", *index).is_some_and(|partition| partition.isr == [NodeId(2)])
     };
-    cluster.wait_until(|world| (0..4).filter(|index| alone(world, index)).count() == 2).unwrap();
+    cluster.wait_until(|world| (0..4).filter(|index| is_sole_isr_member(world, index)).count() == 2).unwrap();
     assert!(cluster.broker(1).unwrap().is_up(), "the other log directory is still online");
 }
 
 /// Enabling `preallocate` on an existing topic takes effect from the next segment.
 #[test]
-fn a_topic_that_gets_preallocate_takes_the_room_of_its_next_segment_at_once() {
-    const ROOM: u64 = 1 << 20;
+fn enabling_preallocate_applies_to_next_segment() {
+    const SEGMENT_BYTES: u64 = 1 << 20;
     let dir = tempfile::tempdir().unwrap();
     let cluster =
         Cluster::builder().brokers(1).topic("t", 1, 1).data_dir(dir.path()).start_blocking().unwrap();
@@ -185,19 +185,19 @@ fn a_topic_that_gets_preallocate_takes_the_room_of_its_next_segment_at_once() {
             .with_resource_name("t".into())
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        let answer = client.ask(ApiKey::IncrementalAlterConfigs, 1, &request.into());
-        let ResponseKind::IncrementalAlterConfigs(answer) = answer else { panic!("{answer:?}") };
-        assert_eq!(answer.responses[0].error_code, 0, "{answer:?}");
+        let response = client.call(ApiKey::IncrementalAlterConfigs, 1, &request.into());
+        let ResponseKind::IncrementalAlterConfigs(response) = response else { panic!("{response:?}") };
+        assert_eq!(response.responses[0].error_code, 0, "{response:?}");
     };
-    set("segment.bytes", &ROOM.to_string());
+    set("segment.bytes", &SEGMENT_BYTES.to_string());
     set("preallocate", "true");
     // Each record fills two thirds of a segment, so the second record starts a new segment.
     let value = "v".repeat(700_000);
     assert_eq!(client.produce("t", 0, &[&value], -1), Ok(0));
     let one = size(0).unwrap();
-    assert!(one < ROOM, "{one}");
+    assert!(one < SEGMENT_BYTES, "{one}");
     assert_eq!(client.produce("t", 0, &[&value], -1), Ok(1));
-    assert_eq!((size(0), size(1)), (Some(one), Some(ROOM)));
+    assert_eq!((size(0), size(1)), (Some(one), Some(SEGMENT_BYTES)));
     assert_eq!(client.produce("t", 0, &[&value], -1), Ok(2));
-    assert_eq!((size(1), size(2)), (Some(one), Some(ROOM)));
+    assert_eq!((size(1), size(2)), (Some(one), Some(SEGMENT_BYTES)));
 }

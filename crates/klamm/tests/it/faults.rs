@@ -21,7 +21,7 @@ fn versions() -> Request {
 }
 
 /// Reads from the connection until it is closed.
-fn rest(client: &mut Client) -> Vec<u8> {
+fn read_to_end(client: &mut Client) -> Vec<u8> {
     let mut bytes = Vec::new();
     client.stream.read_to_end(&mut bytes).unwrap();
     bytes
@@ -36,7 +36,7 @@ fn is_silent(client: &mut Client) -> bool {
 }
 
 #[test]
-fn an_error_is_answered_once() {
+fn error_fault_fires_only_on_nth_request() {
     let cluster = cluster();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     let fault =
@@ -51,37 +51,37 @@ fn an_error_is_answered_once() {
 
 #[test]
 #[should_panic(expected = "1 faults never fired")]
-fn a_fault_that_never_fired_fails_the_test_that_asks() {
+fn assert_all_fired_panics_on_unfired_fault() {
     let cluster = cluster();
     let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
     cluster.faults().assert_all_fired();
 }
 
 #[test]
-fn the_line_that_asks_is_the_one_that_fails() {
-    static PLACE: Mutex<Option<(String, u32)>> = Mutex::new(None);
+fn assert_all_fired_panics_at_callers_location() {
+    static PANIC_LOCATION: Mutex<Option<(String, u32)>> = Mutex::new(None);
     let cluster = cluster();
     let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
     let (before, here) = (std::panic::take_hook(), std::thread::current().id());
     std::panic::set_hook(Box::new(move |panic| {
         if std::thread::current().id() == here {
-            *PLACE.lock().unwrap() = panic.location().map(|at| (at.file().to_owned(), at.line()));
+            *PANIC_LOCATION.lock().unwrap() = panic.location().map(|at| (at.file().to_owned(), at.line()));
         } else {
             before(panic);
         }
     }));
-    let asks = || cluster.faults().assert_all_fired();
+    let assert_fired = || cluster.faults().assert_all_fired();
     let line = line!() - 1;
-    assert!(catch_unwind(AssertUnwindSafe(asks)).is_err());
-    assert_eq!(*PLACE.lock().unwrap(), Some((file!().to_owned(), line)));
+    assert!(catch_unwind(AssertUnwindSafe(assert_fired)).is_err());
+    assert_eq!(*PANIC_LOCATION.lock().unwrap(), Some((file!().to_owned(), line)));
 }
 
-fn that_must_fire() -> klamm::blocking::Cluster {
+fn cluster_with_faults_must_fire() -> klamm::blocking::Cluster {
     Cluster::builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap()
 }
 
 /// Runs `f` and returns its panic message.
-fn panics(f: impl FnOnce()) -> String {
+fn panic_message(f: impl FnOnce()) -> String {
     let payload = catch_unwind(AssertUnwindSafe(f)).unwrap_err();
     payload
         .downcast_ref::<String>()
@@ -90,9 +90,9 @@ fn panics(f: impl FnOnce()) -> String {
 }
 
 #[test]
-fn the_end_of_a_cluster_names_the_faults_that_never_fired_and_their_lines() {
+fn dropping_cluster_reports_unfired_faults_with_source_lines() {
     for end in [drop as fn(_), klamm::blocking::Cluster::stop] {
-        let cluster = that_must_fire();
+        let cluster = cluster_with_faults_must_fire();
         let address = leader(&cluster, "t", 0);
         let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
         let first = line!() - 1;
@@ -101,7 +101,7 @@ fn the_end_of_a_cluster_names_the_faults_that_never_fired_and_their_lines() {
         let last = line!() - 1;
         Client::connect(&address).api_versions();
 
-        let message = panics(|| end(cluster));
+        let message = panic_message(|| end(cluster));
         assert!(message.starts_with("2 faults never fired:\n  fault #0 "), "{message}");
         for line in [first, last] {
             assert!(message.contains(&format!(", injected at {}:{line}:", file!())), "{message}");
@@ -111,9 +111,9 @@ fn the_end_of_a_cluster_names_the_faults_that_never_fired_and_their_lines() {
 }
 
 #[test]
-fn a_test_that_fails_already_fails_for_its_own_reason() {
-    let message = panics(|| {
-        let cluster = that_must_fire();
+fn unfired_fault_does_not_hide_test_panic() {
+    let message = panic_message(|| {
+        let cluster = cluster_with_faults_must_fire();
         let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
         panic!("the reason");
     });
@@ -121,8 +121,8 @@ fn a_test_that_fails_already_fails_for_its_own_reason() {
 }
 
 #[test]
-fn a_cluster_whose_faults_all_fired_ends_in_peace() {
-    let cluster = that_must_fire();
+fn dropping_cluster_does_not_panic_if_all_faults_fired() {
+    let cluster = cluster_with_faults_must_fire();
     // Faults that take effect immediately count as fired.
     cluster.faults().set_isr("t", 0, &[1, 2, 3]).unwrap();
     cluster.node(100).monotonic_clock(Duration::from_millis(10)).unwrap();
@@ -131,7 +131,7 @@ fn a_cluster_whose_faults_all_fired_ends_in_peace() {
 }
 
 #[test]
-fn what_changes_nothing_is_accepted() {
+fn no_op_commands_and_faults_on_future_topics_are_accepted() {
     let cluster = cluster();
     let broker = cluster.broker(2).unwrap();
     broker.crash().unwrap();
@@ -145,7 +145,7 @@ fn what_changes_nothing_is_accepted() {
 }
 
 #[test]
-fn a_lost_acknowledgement_leaves_the_connection_silent_and_the_record_there() {
+fn dropped_produce_response_silences_connection_and_keeps_record() {
     let cluster = cluster();
     let address = leader(&cluster, "t", 0);
     let mut client = Client::connect(&address);
@@ -158,7 +158,7 @@ fn a_lost_acknowledgement_leaves_the_connection_silent_and_the_record_there() {
 }
 
 #[test]
-fn frames_are_cut_off_and_corrupted() {
+fn responses_can_be_truncated_and_corrupted() {
     let cluster = cluster();
     let address = leader(&cluster, "t", 0);
     let mut whole = Client::connect(&address);
@@ -168,7 +168,7 @@ fn frames_are_cut_off_and_corrupted() {
     let _ = cluster.faults().on(ApiKey::ApiVersions).nth(1).truncate_answer(11).unwrap();
     let mut cut = Client::connect(&address);
     cut.send(ApiKey::ApiVersions, 3, &versions());
-    let bytes = rest(&mut cut);
+    let bytes = read_to_end(&mut cut);
     assert_eq!(bytes.len(), 11);
     assert_eq!(bytes[4..], frame[..7]);
 
@@ -187,7 +187,7 @@ fn frames_are_cut_off_and_corrupted() {
 }
 
 #[test]
-fn connections_close_before_and_after() {
+fn connection_can_be_closed_before_or_after_handling() {
     let cluster = cluster();
     let address = leader(&cluster, "t", 0);
     for (end, before) in [(0, true), (1, false)] {
@@ -202,7 +202,7 @@ fn connections_close_before_and_after() {
 }
 
 #[test]
-fn a_cut_client_gets_its_answer_when_the_link_is_healed() {
+fn client_gets_response_after_cut_link_is_healed() {
     let cluster = cluster();
     let leader_id = cluster.partition("t", 0).unwrap().leader.unwrap();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
@@ -216,7 +216,7 @@ fn a_cut_client_gets_its_answer_when_the_link_is_healed() {
 }
 
 #[test]
-fn a_breakpoint_is_reached_and_released() {
+fn breakpoint_holds_request_until_released() {
     let cluster = cluster();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     let held = cluster.breakpoint("after_append_before_ack").partition("t", 0).arm().unwrap();
@@ -234,7 +234,7 @@ fn a_breakpoint_is_reached_and_released() {
 }
 
 #[test]
-fn a_paused_broker_keeps_its_connections_and_answers_when_it_goes_on() {
+fn paused_broker_keeps_connections_and_responds_after_resume() {
     let cluster = cluster();
     let id = cluster.partition("t", 0).unwrap().leader.unwrap();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
@@ -249,7 +249,7 @@ fn a_paused_broker_keeps_its_connections_and_answers_when_it_goes_on() {
 }
 
 #[test]
-fn every_kind_of_fault_can_be_said_in_one_line() {
+fn every_fault_kind_can_be_injected_in_one_call() {
     let cluster = cluster();
     let faults = cluster.faults();
     let broker = cluster.broker(1).unwrap();
@@ -281,8 +281,8 @@ fn every_kind_of_fault_can_be_said_in_one_line() {
     faults.set_isr("t", 0, &[1, 2, 3]).unwrap();
     broker.expire_session().unwrap();
     assert!(faults.list().iter().all(|status| !status.armed));
-    let wrong = broker.wrong_certificate(klamm::WrongCertificate::OtherHost).unwrap_err().to_string();
-    assert!(wrong.ends_with("start the cluster with --secure ssl"), "{wrong}");
+    let error = broker.wrong_certificate(klamm::WrongCertificate::OtherHost).unwrap_err().to_string();
+    assert!(error.ends_with("start the cluster with --secure ssl"), "{error}");
     assert!(faults.move_leader("t", 7, 1).unwrap_err().to_string().contains("there is no partition t-7"));
     assert!(faults.force_rebalance("g").unwrap_err().to_string().contains("there is no group g"));
     assert!(faults.expire_member("g", "m").is_err() && faults.move_coordinator("g", 2).is_err());

@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::cluster::leader;
 
 #[test]
-fn two_hundred_clusters_live_side_by_side() {
+fn two_hundred_clusters_run_concurrently() {
     thread::scope(|scope| {
         for i in 0..200 {
             scope.spawn(move || {

@@ -17,7 +17,7 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use crate::client::Client;
 
 /// The timeout for every wait.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A signing key and its key id.
 struct Key(&'static str, Ed25519KeyPair);
@@ -29,7 +29,7 @@ impl Key {
         Self(id, Ed25519KeyPair::from_seed_unchecked(&seed).unwrap())
     }
 
-    fn set(&self) -> String {
+    fn jwks(&self) -> String {
         let (id, x) = (self.0, URL_SAFE_NO_PAD.encode(self.1.public_key()));
         format!(r#"{{"keys":[{{"kty":"OKP","crv":"Ed25519","kid":"{id}","x":"{x}"}}]}}"#)
     }
@@ -46,10 +46,10 @@ impl Key {
 }
 
 fn start(keys: &str) -> Result<Cluster, klamm::Error> {
-    described(keys).start_blocking()
+    oauth_builder(keys).start_blocking()
 }
 
-fn described(keys: &str) -> klamm::Builder {
+fn oauth_builder(keys: &str) -> klamm::Builder {
     klamm::Cluster::builder()
         .brokers(1)
         .config("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT")
@@ -63,58 +63,58 @@ fn described(keys: &str) -> klamm::Builder {
         .config("sasl.oauthbearer.jwks.endpoint.url", keys)
 }
 
-fn log_in(cluster: &Cluster, token: &str) -> bool {
+fn authenticate(cluster: &Cluster, token: &str) -> bool {
     let mut client = Client::connect(&cluster.bootstrap_servers());
     let handshake = SaslHandshakeRequest::default().with_mechanism("OAUTHBEARER".into());
-    client.ask(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
+    client.call(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
     let message = format!("n,,\x01auth=Bearer {token}\x01\x01");
     let request = SaslAuthenticateRequest::default().with_auth_bytes(message.into_bytes().into());
-    let ResponseKind::SaslAuthenticate(answer) =
-        client.ask(ApiKey::SaslAuthenticate, 2, &Request::SaslAuthenticate(request))
+    let ResponseKind::SaslAuthenticate(response) =
+        client.call(ApiKey::SaslAuthenticate, 2, &Request::SaslAuthenticate(request))
     else {
         panic!("unexpected response type")
     };
-    if !answer.auth_bytes.is_empty() {
+    if !response.auth_bytes.is_empty() {
         return false;
     }
-    client.ask(ApiKey::Metadata, 12, &Request::Metadata(MetadataRequest::default()));
+    client.call(ApiKey::Metadata, 12, &Request::Metadata(MetadataRequest::default()));
     true
 }
 
-fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let begun = Instant::now();
+fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
+    let start = Instant::now();
     while !condition() {
-        assert!(begun.elapsed() < PATIENCE, "timed out waiting for {what}");
+        assert!(start.elapsed() < TIMEOUT, "timed out waiting for {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
 
 /// A mock JWKS endpoint. It responds with a configurable body and counts its requests.
-struct Authority {
+struct JwksEndpoint {
     address: SocketAddr,
-    answer: Arc<Mutex<String>>,
-    asked: Arc<AtomicUsize>,
+    body: Arc<Mutex<String>>,
+    request_count: Arc<AtomicUsize>,
 }
 
-impl Authority {
+impl JwksEndpoint {
     fn open(address: &str, keys: &str) -> Self {
         let listener = TcpListener::bind(address).unwrap();
         let address = listener.local_addr().unwrap();
-        let (answer, asked) = (Arc::new(Mutex::new(keys.to_owned())), Arc::new(AtomicUsize::new(0)));
-        let (told, count) = (answer.clone(), asked.clone());
+        let (response, request_count) = (Arc::new(Mutex::new(keys.to_owned())), Arc::new(AtomicUsize::new(0)));
+        let (served_body, count) = (response.clone(), request_count.clone());
         std::thread::spawn(move || {
             for stream in listener.incoming() {
                 let mut stream = stream.unwrap();
                 let read = stream.read(&mut [0; 4096]).unwrap();
                 assert!(read > 0);
                 count.fetch_add(1, Ordering::Relaxed);
-                let keys = told.lock().unwrap().clone();
+                let keys = served_body.lock().unwrap().clone();
                 let head =
                     format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n", keys.len());
                 stream.write_all((head + &keys).as_bytes()).unwrap();
             }
         });
-        Self { address, answer, asked }
+        Self { address, body: response, request_count }
     }
 
     fn url(&self) -> String {
@@ -123,66 +123,66 @@ impl Authority {
 }
 
 #[test]
-fn keys_may_be_in_a_file_that_changes() {
+fn jwks_file_is_reloaded_when_it_changes() {
     let (old, new) = (Key::new("old"), Key::new("newer"));
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("keys.json");
-    std::fs::write(&file, old.set()).unwrap();
+    std::fs::write(&file, old.jwks()).unwrap();
     let cluster = start(&format!("file://{}", file.display())).unwrap();
-    assert!(log_in(&cluster, &old.sign()) && !log_in(&cluster, &new.sign()));
-    std::fs::write(&file, new.set()).unwrap();
-    assert!(log_in(&cluster, &new.sign()) && !log_in(&cluster, &old.sign()));
+    assert!(authenticate(&cluster, &old.sign()) && !authenticate(&cluster, &new.sign()));
+    std::fs::write(&file, new.jwks()).unwrap();
+    assert!(authenticate(&cluster, &new.sign()) && !authenticate(&cluster, &old.sign()));
     // An invalid file is ignored.
     std::fs::write(&file, "{}").unwrap();
-    assert!(log_in(&cluster, &new.sign()));
+    assert!(authenticate(&cluster, &new.sign()));
 }
 
 #[test]
-fn an_authority_is_asked_again_for_a_key_that_nobody_knows() {
+fn unknown_key_id_triggers_jwks_refresh() {
     let (old, new) = (Key::new("old"), Key::new("new"));
-    let authority = Authority::open("127.0.0.1:0", &old.set());
-    let cluster = start(&authority.url()).unwrap();
-    assert!(log_in(&cluster, &old.sign()));
-    assert_eq!(authority.asked.load(Ordering::Relaxed), 1);
-    *authority.answer.lock().unwrap() = new.set();
-    assert!(!log_in(&cluster, &new.sign()), "the refresh starts, but authentication does not wait for it");
-    until("the new key", || log_in(&cluster, &new.sign()));
-    assert_eq!(authority.asked.load(Ordering::Relaxed), 2);
+    let endpoint = JwksEndpoint::open("127.0.0.1:0", &old.jwks());
+    let cluster = start(&endpoint.url()).unwrap();
+    assert!(authenticate(&cluster, &old.sign()));
+    assert_eq!(endpoint.request_count.load(Ordering::Relaxed), 1);
+    *endpoint.body.lock().unwrap() = new.jwks();
+    assert!(!authenticate(&cluster, &new.sign()), "the refresh starts, but authentication does not wait for it");
+    wait_for("the new key", || authenticate(&cluster, &new.sign()));
+    assert_eq!(endpoint.request_count.load(Ordering::Relaxed), 2);
 
     // A key stays valid until the next JWKS refresh, which happens every hour.
-    *authority.answer.lock().unwrap() = old.set();
-    assert!(log_in(&cluster, &new.sign()));
+    *endpoint.body.lock().unwrap() = old.jwks();
+    assert!(authenticate(&cluster, &new.sign()));
     cluster.clock().advance(Duration::from_secs(3601));
-    until("the hourly refresh", || !log_in(&cluster, &new.sign()));
-    assert!(log_in(&cluster, &old.sign()));
+    wait_for("the hourly refresh", || !authenticate(&cluster, &new.sign()));
+    assert!(authenticate(&cluster, &old.sign()));
 }
 
 #[test]
-fn a_cluster_goes_on_without_its_authority() {
+fn cluster_runs_while_jwks_endpoint_is_unavailable() {
     let key = Key::new("one");
     // Nothing listens on this address until the endpoint is opened below.
     let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let cluster = start(&format!("http://{address}/keys")).unwrap();
-    assert!(!log_in(&cluster, &key.sign()));
+    assert!(!authenticate(&cluster, &key.sign()));
     cluster.create_topic("t", 1, 1).unwrap();
-    let _authority = Authority::open(&address.to_string(), &key.set());
-    until("the JWKS to be fetched", || log_in(&cluster, &key.sign()));
+    let _endpoint = JwksEndpoint::open(&address.to_string(), &key.jwks());
+    wait_for("the JWKS to be fetched", || authenticate(&cluster, &key.sign()));
 
     // An endpoint that accepts the connection but never responds.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let begun = Instant::now();
     let cluster = start(&format!("http://{}/keys", silent.local_addr().unwrap())).unwrap();
     assert!(begun.elapsed() < Duration::from_secs(10));
-    assert!(!log_in(&cluster, &key.sign()));
+    assert!(!authenticate(&cluster, &key.sign()));
 }
 
 #[test]
-fn keys_that_cannot_be_there_are_refused_at_the_start() {
+fn invalid_jwks_url_fails_startup() {
     let dir = tempfile::tempdir().unwrap();
     let url = |name: &str| format!("file://{}/{name}", dir.path().display());
     std::fs::write(dir.path().join("text"), "no keys").unwrap();
     std::fs::write(dir.path().join("large"), vec![b' '; 2 << 20]).unwrap();
-    for (url, why) in [
+    for (url, expected) in [
         (url("none"), "No such file"),
         (url(""), "it is no file"),
         (url("text"), "no JSON Web Key Set"),
@@ -190,20 +190,20 @@ fn keys_that_cannot_be_there_are_refused_at_the_start() {
         ("https://127.0.0.1/keys".to_owned(), "does not read that"),
         ("http://issuer.test/keys".to_owned(), "not this machine"),
     ] {
-        let said = start(&url).unwrap_err().to_string();
-        assert!(said.contains(why), "{url}: {said}");
+        let message = start(&url).unwrap_err().to_string();
+        assert!(message.contains(expected), "{url}: {message}");
     }
 }
 
 #[test]
-fn a_token_that_is_too_large_ends_the_connection() {
+fn oversized_token_closes_connection() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("keys.json");
-    std::fs::write(&file, Key::new("one").set()).unwrap();
+    std::fs::write(&file, Key::new("one").jwks()).unwrap();
     let cluster = start(&format!("file://{}", file.display())).unwrap();
     let mut client = Client::connect(&cluster.bootstrap_servers());
     let handshake = SaslHandshakeRequest::default().with_mechanism("OAUTHBEARER".into());
-    client.ask(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
+    client.call(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
     let request = SaslAuthenticateRequest::default().with_auth_bytes(vec![b'a'; 600_000].into());
     let frame = client.frame(ApiKey::SaslAuthenticate, 2, &Request::SaslAuthenticate(request));
     // The broker may close the connection before all bytes are written.
@@ -212,20 +212,20 @@ fn a_token_that_is_too_large_ends_the_connection() {
 }
 
 #[test]
-fn a_recording_needs_neither_file_nor_authority() {
+fn replay_does_not_need_jwks_source() {
     let dir = tempfile::tempdir().unwrap();
     let (file, run) = (dir.path().join("keys.json"), dir.path().join("run"));
     let key = Key::new("one");
-    std::fs::write(&file, key.set()).unwrap();
-    let builder = described(&format!("file://{}", file.display()));
+    std::fs::write(&file, key.jwks()).unwrap();
+    let builder = oauth_builder(&format!("file://{}", file.display()));
     let cluster = builder.record(&run).trace(10_000).start_blocking().unwrap();
-    assert!(log_in(&cluster, &key.sign()));
+    assert!(authenticate(&cluster, &key.sign()));
     cluster.clock().pause();
     cluster.end_recording();
     let live = cluster.look(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
     std::fs::remove_file(&file).unwrap();
     let replayed = klamm_server::replay_world(&run).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
-    let is_known = |event: &klamm_node::TraceEvent| event.to_string().contains("logged in as User:alice");
-    assert!(replayed.trace().events().any(is_known));
+    let is_authentication = |event: &klamm_node::TraceEvent| event.to_string().contains("logged in as User:alice");
+    assert!(replayed.trace().events().any(is_authentication));
 }

@@ -4,16 +4,16 @@ use klamm::Cluster;
 use klamm_server::replay_world;
 
 use crate::client::Client;
-use crate::cluster::{fast, leader};
+use crate::cluster::{speed_up_clock, leader};
 
 #[test]
-fn a_recorded_run_replays_to_the_state_it_ended_in() {
+fn replay_reaches_same_final_state() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("run");
     let builder = Cluster::builder().topic("t", 3, 3).record(&file).trace(10_000);
     // Automatic leader rebalancing could move a leader between the lookup and the request.
     let cluster = builder.config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
-    fast(&cluster);
+    speed_up_clock(&cluster);
     for round in 0..5 {
         for partition in 0..3 {
             let values: Vec<_> = (0..=round).map(|i| format!("{round}/{i}")).collect();
@@ -45,7 +45,7 @@ fn a_recorded_run_replays_to_the_state_it_ended_in() {
 }
 
 #[test]
-fn time_that_was_passed_over_is_passed_over_in_the_replay() {
+fn replay_skips_same_idle_time() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("run");
     let cluster = Cluster::builder().topic("t", 1, 3).record(&file).trace(10_000).start_blocking().unwrap();
@@ -62,7 +62,7 @@ fn time_that_was_passed_over_is_passed_over_in_the_replay() {
 }
 
 #[test]
-fn a_recorded_run_with_faults_replays_exactly() {
+fn replay_with_faults_is_exact() {
     use std::time::Duration;
 
     use klamm::{ApiKey, DiskFault, DiskOperation, DiskScope, ErrorCode, Peer};
@@ -114,7 +114,7 @@ fn a_recorded_run_with_faults_replays_exactly() {
 }
 
 #[test]
-fn a_run_on_files_with_three_controllers_replays_too() {
+fn replay_with_data_dir_and_three_controllers_is_exact() {
     let dir = tempfile::tempdir().unwrap();
     let (data, file) = (dir.path().join("data"), dir.path().join("run"));
     let cluster = Cluster::builder()

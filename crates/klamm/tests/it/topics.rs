@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::cluster::leader;
 
 #[test]
-fn a_new_topic_takes_records_at_once() {
+fn new_topic_accepts_records_immediately() {
     let cluster = Cluster::builder().start_blocking().unwrap();
     cluster.create_topic("orders", 3, 3).unwrap();
     for partition in 0..3 {
@@ -20,7 +20,7 @@ fn a_new_topic_takes_records_at_once() {
 }
 
 #[test]
-fn a_new_topic_has_the_configs_that_it_was_given() {
+fn new_topic_uses_given_configs() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let small = TopicSpec::new("small", 1, 1).config("max.message.bytes", "100");
     cluster.create_topic_spec(small).unwrap();
@@ -31,14 +31,14 @@ fn a_new_topic_has_the_configs_that_it_was_given() {
 }
 
 #[tokio::test(flavor = "current_thread")]
-async fn a_topic_is_created_without_blocking_the_callers_runtime() {
+async fn create_topic_does_not_block_callers_runtime() {
     let cluster = Cluster::builder().brokers(1).start().await.unwrap();
     cluster.create_topic("t", 1, 1).await.unwrap();
     assert!(cluster.partition("t", 0).unwrap().leader.is_some());
 }
 
 #[test]
-fn a_topic_is_created_while_time_stands_still_and_a_broker_is_down() {
+fn create_topic_works_with_paused_clock_and_stopped_broker() {
     let cluster = Cluster::builder().start_blocking().unwrap();
     cluster.broker(1).unwrap().stop().unwrap();
     cluster.clock().pause();
@@ -50,7 +50,7 @@ fn a_topic_is_created_while_time_stands_still_and_a_broker_is_down() {
 }
 
 #[test]
-fn a_topic_that_cannot_be_says_what_would_be_right() {
+fn invalid_topic_errors_include_hints() {
     let cluster = Cluster::builder().brokers(2).topic("taken", 1, 1).start_blocking().unwrap();
     let error = |topic| cluster.create_topic_spec(topic).unwrap_err().to_string();
     assert_eq!(
@@ -71,13 +71,13 @@ fn a_topic_that_cannot_be_says_what_would_be_right() {
          ASCII alphanumerics, '.', '_' and '-' (INVALID_TOPIC_EXCEPTION)"
     );
     assert!(error(TopicSpec::new("none", 0, 1)).ends_with("; ask for at least one partition"));
-    for (wrong, right) in [
+    for (invalid, suggestion) in [
         ("retention.msx", "retention.ms"),
         ("log.retention.ms", "retention.ms"),
         ("min.insync.replica", "min.insync.replicas"),
     ] {
-        let message = error(TopicSpec::new("t", 1, 1).config(wrong, "1"));
-        assert!(message.ends_with(&format!("; did you mean {right}?")), "{message}");
+        let message = error(TopicSpec::new("t", 1, 1).config(invalid, "1"));
+        assert!(message.ends_with(&format!("; did you mean {suggestion}?")), "{message}");
     }
     let message = error(TopicSpec::new("t", 1, 1).config("retention.ms", "a week"));
     assert!(message.contains("a week") && !message.contains("did you mean"), "{message}");
@@ -85,7 +85,7 @@ fn a_topic_that_cannot_be_says_what_would_be_right() {
 }
 
 #[test]
-fn a_topic_that_is_not_ready_in_time_shows_the_cluster() {
+fn create_topic_timeout_includes_cluster_state() {
     let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
     block_on(server.crash_node(1)).unwrap();
     let result = block_on(server.create_topic(&TopicSpec::new("t", 1, 1), Duration::from_millis(20)));

@@ -10,14 +10,14 @@ use klamm::{Acl, AclOperation, ClientId, ClientSpec, Command, ErrorCode, Peer, R
 const ALICE: ClientId = ClientId(0);
 
 /// Adds a scripted producer that authenticates as alice.
-fn alice(cluster: &Cluster, password: &str) {
-    let login = Credentials {
+fn add_alice_producer(cluster: &Cluster, password: &str) {
+    let credentials = Credentials {
         mechanism: Mechanism::of("SCRAM-SHA-512").unwrap(),
         user: "alice".into(),
         password: password.to_owned().into(),
         renews: true,
     };
-    let client = ClientSettings { login: Some(login), ..ClientSettings::named("alice") };
+    let client = ClientSettings { login: Some(credentials), ..ClientSettings::named("alice") };
     cluster.command(Command::AddClient(ClientSpec::ScriptedProducer(ScriptedProducerSpec {
         client,
         ..ScriptedProducerSpec::default()
@@ -25,25 +25,25 @@ fn alice(cluster: &Cluster, password: &str) {
 }
 
 fn send(cluster: &Cluster) -> OpResult {
-    let ended = |world: &World, op: OpId| Some(world.client_op(ALICE, op)?.ended.as_ref()?.1.clone());
+    let op_result = |world: &World, op: OpId| Some(world.client_op(ALICE, op)?.ended.as_ref()?.1.clone());
     let op = cluster.look(|world| world.next_client_op(ALICE)).unwrap();
     let send = ClientOp::Send(SendOp::new("t", 0, ["a"]));
     cluster.command(Command::Client { client: ALICE, op: Box::new(send) });
-    cluster.wait_until(|world| ended(world, op).is_some()).unwrap();
-    cluster.look(|world| ended(world, op)).unwrap()
+    cluster.wait_until(|world| op_result(world, op).is_some()).unwrap();
+    cluster.look(|world| op_result(world, op)).unwrap()
 }
 
 #[test]
-fn a_new_password_is_asked_for_with_the_next_connection() {
+fn changed_password_applies_to_next_connection() {
     let cluster =
         Cluster::builder().brokers(1).topic("t", 1, 1).user("alice", "first").start_blocking().unwrap();
-    alice(&cluster, "first");
+    add_alice_producer(&cluster, "first");
     send(&cluster).unwrap();
     cluster.alter_user("alice", "second").unwrap();
     send(&cluster).unwrap();
     let _ = cluster.network().reset(1, Peer::Client(ALICE)).unwrap();
-    let refused = Err(ClientError::Broker(ErrorCode::SaslAuthenticationFailed));
-    assert_eq!(send(&cluster), refused);
+    let error = Err(ClientError::Broker(ErrorCode::SaslAuthenticationFailed));
+    assert_eq!(send(&cluster), error);
     cluster.alter_user("alice", "first").unwrap();
     // The producer has kept retrying, and one more failed authentication may still be in flight.
     cluster.clock().advance(Duration::from_secs(3));
@@ -55,7 +55,7 @@ fn a_new_password_is_asked_for_with_the_next_connection() {
 }
 
 #[test]
-fn an_acl_counts_from_the_next_request_on() {
+fn acl_change_applies_to_next_request() {
     let cluster = Cluster::builder()
         .brokers(1)
         .topic("t", 1, 1)
@@ -65,16 +65,16 @@ fn an_acl_counts_from_the_next_request_on() {
         .unwrap();
     let may_write = Acl::allow("alice", AclOperation::Write, ResourceType::Topic, "t");
     cluster.create_acl(&may_write).unwrap();
-    alice(&cluster, "secret");
+    add_alice_producer(&cluster, "secret");
     send(&cluster).unwrap();
     cluster.delete_acl(&may_write).unwrap();
-    let refused = Err(ClientError::Broker(ErrorCode::TopicAuthorizationFailed));
-    assert_eq!(send(&cluster), refused);
+    let error = Err(ClientError::Broker(ErrorCode::TopicAuthorizationFailed));
+    assert_eq!(send(&cluster), error);
     assert_eq!(
         cluster.delete_acl(&may_write).unwrap_err().to_string(),
         "the ACL cannot be deleted: there is none such"
     );
     let open = Cluster::builder().brokers(1).start_blocking().unwrap();
-    let refused = open.create_acl(&may_write).unwrap_err().to_string();
-    assert!(refused.contains("SECURITY_DISABLED"), "{refused}");
+    let error = open.create_acl(&may_write).unwrap_err().to_string();
+    assert!(error.contains("SECURITY_DISABLED"), "{error}");
 }

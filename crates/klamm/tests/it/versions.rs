@@ -21,7 +21,7 @@ use crate::client::Client;
 const UNSUPPORTED_VERSION: i16 = 35;
 const INVALID_REQUEST: i16 = 42;
 
-fn started(release: &str) -> (Cluster, Client) {
+fn start_release(release: &str) -> (Cluster, Client) {
     let builder = klamm::Cluster::builder().brokers(1).topic("t", 1, 1).kafka_version(release);
     let cluster = builder.config("offsets.topic.num.partitions", "1").start_blocking().unwrap();
     let mut client = Client::connect(&cluster.bootstrap_servers());
@@ -29,9 +29,9 @@ fn started(release: &str) -> (Cluster, Client) {
     (cluster, client)
 }
 
-macro_rules! ask {
+macro_rules! call {
     ($client:expr, $api:ident $version:literal, $request:expr) => {
-        match $client.ask(ApiKey::$api, $version, &Request::$api($request)) {
+        match $client.call(ApiKey::$api, $version, &Request::$api($request)) {
             ResponseKind::$api(response) => response,
             other => panic!("{other:?}"),
         }
@@ -44,22 +44,22 @@ fn t() -> TopicName {
 
 /// Waits until group `g` has a coordinator. The first FindCoordinator request creates the offsets
 /// topic.
-fn coordinated(client: &mut Client) {
+fn wait_for_coordinator(client: &mut Client) {
     let request = || FindCoordinatorRequest::default().with_key("g".into());
-    let found = (0..1_000).any(|_| ask!(client, FindCoordinator 0, request()).error_code == 0);
+    let found = (0..1_000).any(|_| call!(client, FindCoordinator 0, request()).error_code == 0);
     assert!(found, "the offsets topic has no leader");
 }
 
 #[test]
-fn kafka_3_6_tells_offsets_in_version_0() {
-    let (_cluster, mut client) = started("3.6");
-    let mut offsets = |topic: &'static str, timestamp: i64, most: i32| {
-        let partition = ListOffsetsPartition::default().with_timestamp(timestamp).with_max_num_offsets(most);
+fn kafka_3_6_serves_list_offsets_v0() {
+    let (_cluster, mut client) = start_release("3.6");
+    let mut offsets = |topic: &'static str, timestamp: i64, max_num_offsets: i32| {
+        let partition = ListOffsetsPartition::default().with_timestamp(timestamp).with_max_num_offsets(max_num_offsets);
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(topic.into())).with_partitions(vec![partition]);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let answer = ask!(client, ListOffsets 0, request);
-        let partition = &answer.topics[0].partitions[0];
+        let response = call!(client, ListOffsets 0, request);
+        let partition = &response.topics[0].partitions[0];
         (partition.error_code, partition.old_style_offsets.clone())
     };
     assert_eq!(offsets("t", -1, 1), (0, vec![2]));
@@ -72,8 +72,8 @@ fn kafka_3_6_tells_offsets_in_version_0() {
 }
 
 #[test]
-fn kafka_3_6_serves_the_oldest_versions() {
-    let (_cluster, mut client) = started("3.6");
+fn kafka_3_6_serves_oldest_api_versions() {
+    let (_cluster, mut client) = start_release("3.6");
     let commit = || {
         let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
         let topic = OffsetCommitRequestTopic::default().with_name(t()).with_partitions(vec![partition]);
@@ -84,40 +84,40 @@ fn kafka_3_6_serves_the_oldest_versions() {
         OffsetFetchRequest::default().with_group_id(GroupId("g".into())).with_topics(Some(vec![topic]))
     };
     // Version 0 is for offsets stored in ZooKeeper.
-    let refused = ask!(client, OffsetCommit 0, commit());
-    assert_eq!(refused.topics[0].partitions[0].error_code, UNSUPPORTED_VERSION);
-    let refused = ask!(client, OffsetFetch 0, fetch());
-    let partition = &refused.topics[0].partitions[0];
+    let rejected = call!(client, OffsetCommit 0, commit());
+    assert_eq!(rejected.topics[0].partitions[0].error_code, UNSUPPORTED_VERSION);
+    let rejected = call!(client, OffsetFetch 0, fetch());
+    let partition = &rejected.topics[0].partitions[0];
     assert_eq!((partition.error_code, partition.committed_offset), (UNSUPPORTED_VERSION, -1));
-    coordinated(&mut client);
-    let committed = ask!(client, OffsetCommit 1, commit());
+    wait_for_coordinator(&mut client);
+    let committed = call!(client, OffsetCommit 1, commit());
     assert_eq!(committed.topics[0].partitions[0].error_code, 0);
-    let fetched = ask!(client, OffsetFetch 1, fetch());
+    let fetched = call!(client, OffsetFetch 1, fetch());
     assert_eq!(fetched.topics[0].partitions[0].committed_offset, 1);
 
     let new = CreatableTopic::default()
         .with_name(TopicName("new".into()))
         .with_num_partitions(1)
         .with_replication_factor(1);
-    let created = ask!(client, CreateTopics 0, CreateTopicsRequest::default().with_topics(vec![new]).with_timeout_ms(9_000));
+    let created = call!(client, CreateTopics 0, CreateTopicsRequest::default().with_topics(vec![new]).with_timeout_ms(9_000));
     assert_eq!(created.topics[0].error_code, 0);
     let request =
         DeleteTopicsRequest::default().with_topic_names(vec![TopicName("new".into())]).with_timeout_ms(9_000);
-    assert_eq!(ask!(client, DeleteTopics 0, request).responses[0].error_code, 0);
+    assert_eq!(call!(client, DeleteTopics 0, request).responses[0].error_code, 0);
 
     let topic = OffsetForLeaderTopic::default()
         .with_topic(t())
         .with_partitions(vec![OffsetForLeaderPartition::default()]);
     let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
-    let ends = ask!(client, OffsetForLeaderEpoch 0, request);
+    let ends = call!(client, OffsetForLeaderEpoch 0, request);
     assert_eq!((ends.topics[0].partitions[0].error_code, ends.topics[0].partitions[0].end_offset), (0, 2));
-    let dirs = ask!(client, DescribeLogDirs 0, DescribeLogDirsRequest::default().with_topics(None));
+    let dirs = call!(client, DescribeLogDirs 0, DescribeLogDirsRequest::default().with_topics(None));
     assert!(dirs.results[0].topics.iter().any(|topic| topic.name == t()));
-    let configs = ask!(client, DescribeConfigs 0, describe(2, "t"));
+    let configs = call!(client, DescribeConfigs 0, describe(2, "t"));
     assert!(configs.results[0].configs.iter().any(|config| &*config.name == "retention.ms"));
 
     // Kafka 4 removed these versions.
-    let (_cluster, mut client) = started("4.0");
+    let (_cluster, mut client) = start_release("4.0");
     client.send(ApiKey::OffsetCommit, 1, &Request::OffsetCommit(commit()));
     assert!(client.is_closed());
 }
@@ -131,11 +131,11 @@ fn describe(kind: i8, name: &'static str) -> DescribeConfigsRequest {
 }
 
 #[test]
-fn groups_have_a_configuration_since_kafka_4() {
+fn group_configs_require_kafka_4() {
     const GROUP: i8 = 32;
     for (release, expected) in [("3.9", INVALID_REQUEST), ("4.0", 0)] {
-        let (_cluster, mut client) = started(release);
-        let described = ask!(client, DescribeConfigs 1, describe(GROUP, "g"));
+        let (_cluster, mut client) = start_release(release);
+        let described = call!(client, DescribeConfigs 1, describe(GROUP, "g"));
         assert_eq!(described.results[0].error_code, expected, "{release}");
         let config = AlterableConfig::default()
             .with_name("consumer.session.timeout.ms".into())
@@ -145,7 +145,7 @@ fn groups_have_a_configuration_since_kafka_4() {
             .with_resource_name("g".into())
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        let altered = ask!(client, IncrementalAlterConfigs 0, request);
+        let altered = call!(client, IncrementalAlterConfigs 0, request);
         assert_eq!(altered.responses[0].error_code, expected, "{release}: {altered:?}");
     }
 }
@@ -153,15 +153,15 @@ fn groups_have_a_configuration_since_kafka_4() {
 /// Tools that read `__consumer_offsets` directly, such as Burrow, only know the record versions of
 /// their time.
 #[test]
-fn committed_offsets_are_written_as_the_release_writes_them() {
+fn offset_commit_record_version_matches_release() {
     for (release, version) in [("3.3", 3), ("3.9", 3), ("4.0", 4), ("4.4", 4)] {
-        let (cluster, mut client) = started(release);
+        let (cluster, mut client) = start_release(release);
         let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
         let topic = OffsetCommitRequestTopic::default().with_name(t()).with_partitions(vec![partition]);
         let request =
             OffsetCommitRequest::default().with_group_id(GroupId("g".into())).with_topics(vec![topic]);
-        coordinated(&mut client);
-        let committed = ask!(client, OffsetCommit 2, request);
+        wait_for_coordinator(&mut client);
+        let committed = call!(client, OffsetCommit 2, request);
         assert_eq!(committed.topics[0].partitions[0].error_code, 0);
         let log = cluster.look(|world| world.stored_log(klamm::NodeId(1), "__consumer_offsets", 0)).unwrap();
         let value = log.records.last().unwrap().value.clone().unwrap();

@@ -7,7 +7,7 @@ use crate::cluster::Cluster;
 use crate::error::Error;
 
 /// The number of recent events to include in an error message.
-const SHOWN: usize = 12;
+const EVENTS_IN_ERROR: usize = 12;
 
 /// Assertions on the trace, which records the cluster's decisions and their causes.
 ///
@@ -73,15 +73,15 @@ impl Cluster {
     pub fn never(&self, pattern: &TracePattern) -> Result<(), Error> {
         self.look(|world| {
             let trace = world.trace();
-            is_kept(trace)?;
+            check_events_retained(trace)?;
             if let Some(event) = trace.events().find(|event| pattern.matches(event)) {
-                let why = lines(trace.why(event.id).into_iter().rev());
-                return Err(Error::Trace(format!("{pattern} happened; caused by:\n{why}")));
+                let causes = lines(trace.why(event.id).into_iter().rev());
+                return Err(Error::Trace(format!("{pattern} happened; caused by:\n{causes}")));
             }
-            let lost = trace.recorded() - trace.events().len() as u64;
-            if lost > 0 {
+            let discarded = trace.recorded() - trace.events().len() as u64;
+            if discarded > 0 {
                 return Err(Error::Trace(format!(
-                    "cannot determine whether {pattern} happened: the oldest {lost} events were \
+                    "cannot determine whether {pattern} happened: the oldest {discarded} events were \
                      discarded; retain more with Cluster::builder().trace(…)"
                 )));
             }
@@ -91,16 +91,16 @@ impl Cluster {
 }
 
 fn happened(trace: &Trace, pattern: &TracePattern) -> Result<TraceEvent, Error> {
-    is_kept(trace)?;
+    check_events_retained(trace)?;
     if let Some(event) = trace.events().find(|event| pattern.matches(event)) {
         return Ok(event.clone());
     }
-    let newest: Vec<_> = trace.events().rev().take(SHOWN).collect();
-    let newest = lines(newest.into_iter().rev());
-    Err(Error::Trace(format!("{pattern} did not happen; the latest events are:\n{newest}")))
+    let latest: Vec<_> = trace.events().rev().take(EVENTS_IN_ERROR).collect();
+    let latest = lines(latest.into_iter().rev());
+    Err(Error::Trace(format!("{pattern} did not happen; the latest events are:\n{latest}")))
 }
 
-fn is_kept(trace: &Trace) -> Result<(), Error> {
+fn check_events_retained(trace: &Trace) -> Result<(), Error> {
     if trace.events().len() == 0 {
         return Err(Error::Trace(
             "the cluster retains no trace events; enable them with Cluster::builder().trace(100_000)"

@@ -7,15 +7,15 @@ use klamm::Cluster;
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
-use crate::bad_input::{beside, closes};
+use crate::bad_input::{check_good_client_unaffected, assert_closes_connection};
 use crate::client::Client;
 use crate::cluster::leader;
 
 /// `sasl.server.max.receive.size`
-const MOST: u32 = 524_288;
+const MAX_RECEIVE_SIZE: u32 = 524_288;
 
 /// Encodes a SaslHandshake request for PLAIN followed by a SaslAuthenticate request with `token`.
-fn log_in(client: &mut Client, token: &str) -> Vec<u8> {
+fn plain_auth_frames(client: &mut Client, token: &str) -> Vec<u8> {
     let handshake = SaslHandshakeRequest::default().with_mechanism("PLAIN".into());
     let token = SaslAuthenticateRequest::default().with_auth_bytes(token.as_bytes().to_vec().into());
     let handshake = client.frame(ApiKey::SaslHandshake, 1, &Request::SaslHandshake(handshake));
@@ -24,29 +24,29 @@ fn log_in(client: &mut Client, token: &str) -> Vec<u8> {
 }
 
 /// Reads both authentication responses and returns the SaslAuthenticate error code.
-fn outcome(client: &mut Client) -> i16 {
-    let ResponseKind::SaslHandshake(chosen) = client.receive() else { panic!() };
-    assert_eq!(chosen.error_code, 0);
-    let ResponseKind::SaslAuthenticate(answer) = client.receive() else { panic!() };
-    answer.error_code
+fn auth_result(client: &mut Client) -> i16 {
+    let ResponseKind::SaslHandshake(handshake) = client.receive() else { panic!() };
+    assert_eq!(handshake.error_code, 0);
+    let ResponseKind::SaslAuthenticate(response) = client.receive() else { panic!() };
+    response.error_code
 }
 
 /// Runs `bad`, and checks that an authenticated client works before and after.
-fn beside_alice(bad: impl FnOnce(&str)) {
+fn with_authenticated_client(bad: impl FnOnce(&str)) {
     let cluster =
         Cluster::builder().brokers(1).topic("t", 1, 1).user("alice", "secret").start_blocking().unwrap();
     let address = leader(&cluster, "t", 0);
     let mut alice = Client::connect(&address);
-    let login = log_in(&mut alice, "\0alice\0secret");
-    alice.stream.write_all(&login).unwrap();
-    assert_eq!(outcome(&mut alice), 0);
-    beside(&cluster, alice, || bad(&address));
+    let frames = plain_auth_frames(&mut alice, "\0alice\0secret");
+    alice.stream.write_all(&frames).unwrap();
+    assert_eq!(auth_result(&mut alice), 0);
+    check_good_client_unaffected(&cluster, alice, || bad(&address));
 }
 
 #[test]
-fn half_a_login_ends_with_its_connection() {
-    beside_alice(|address| {
-        let whole = log_in(&mut Client::connect(address), "\0alice\0secret");
+fn connection_with_truncated_authentication_closes_on_eof() {
+    with_authenticated_client(|address| {
+        let whole = plain_auth_frames(&mut Client::connect(address), "\0alice\0secret");
         for len in 0..whole.len() {
             let mut client = Client::connect(address);
             client.stream.write_all(&whole[..len]).unwrap();
@@ -58,41 +58,41 @@ fn half_a_login_ends_with_its_connection() {
 }
 
 #[test]
-fn nobody_sends_much_before_it_is_known() {
-    beside_alice(|address| {
-        let too_much = (MOST + 1).to_be_bytes();
-        closes(address, &too_much);
+fn frame_size_is_limited_before_authentication() {
+    with_authenticated_client(|address| {
+        let oversized = (MAX_RECEIVE_SIZE + 1).to_be_bytes();
+        assert_closes_connection(address, &oversized);
         for version in [0, 1] {
             let mut client = Client::connect(address);
             let request = SaslHandshakeRequest::default().with_mechanism("PLAIN".into());
-            client.ask(ApiKey::SaslHandshake, version, &Request::SaslHandshake(request));
-            client.stream.write_all(&too_much).unwrap();
+            client.call(ApiKey::SaslHandshake, version, &Request::SaslHandshake(request));
+            client.stream.write_all(&oversized).unwrap();
             assert!(client.is_closed(), "oversized token after SaslHandshake v{version}");
         }
         let mut client = Client::connect(address);
-        let long = "x".repeat(MOST as usize - 100);
-        let login = log_in(&mut client, &format!("\0alice\0{long}"));
-        client.stream.write_all(&login).unwrap();
-        assert_eq!(outcome(&mut client), ErrorCode::SaslAuthenticationFailed.code());
+        let long = "x".repeat(MAX_RECEIVE_SIZE as usize - 100);
+        let frames = plain_auth_frames(&mut client, &format!("\0alice\0{long}"));
+        client.stream.write_all(&frames).unwrap();
+        assert_eq!(auth_result(&mut client), ErrorCode::SaslAuthenticationFailed.code());
         assert!(client.is_closed());
     });
 }
 
 #[test]
-fn a_thousand_wrong_passwords_at_once_hold_up_nobody() {
-    beside_alice(|address| {
+fn concurrent_failed_authentications_do_not_block_other_clients() {
+    with_authenticated_client(|address| {
         let mut guessing: Vec<_> = (0..1_000).map(|_| Client::connect(address)).collect();
         for (guess, client) in guessing.iter_mut().enumerate() {
-            let login = log_in(client, &format!("\0alice\0{guess}"));
-            client.stream.write_all(&login).unwrap();
+            let frames = plain_auth_frames(client, &format!("\0alice\0{guess}"));
+            client.stream.write_all(&frames).unwrap();
         }
         let mut bob = Client::connect(address);
-        let login = log_in(&mut bob, "\0alice\0secret");
-        bob.stream.write_all(&login).unwrap();
-        assert_eq!(outcome(&mut bob), 0);
+        let frames = plain_auth_frames(&mut bob, "\0alice\0secret");
+        bob.stream.write_all(&frames).unwrap();
+        assert_eq!(auth_result(&mut bob), 0);
         bob.api_versions();
         for client in &mut guessing {
-            assert_eq!(outcome(client), ErrorCode::SaslAuthenticationFailed.code());
+            assert_eq!(auth_result(client), ErrorCode::SaslAuthenticationFailed.code());
             assert!(client.is_closed());
         }
     });

@@ -13,7 +13,7 @@ fn elected(leader: NodeId) -> TracePattern {
 }
 
 #[test]
-fn a_listener_hears_a_failover_as_it_happens() {
+fn trace_stream_delivers_failover_events_live() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let mut trace = cluster.trace();
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
@@ -35,7 +35,7 @@ fn a_listener_hears_a_failover_as_it_happens() {
 }
 
 #[test]
-fn metrics_are_asked_for_by_kafkas_names() {
+fn metrics_are_queried_by_kafka_names() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let leader = cluster.partition("t", 0).unwrap().leader.unwrap();
     assert_eq!(cluster.metric("UnderReplicatedPartitions").unwrap(), 0.0);
@@ -54,7 +54,7 @@ fn metrics_are_asked_for_by_kafkas_names() {
 }
 
 #[test]
-fn a_test_asserts_on_what_was_decided_and_in_which_order() {
+fn trace_assertions_check_occurrence_and_order() {
     let cluster = Cluster::builder().topic("t", 1, 3).trace(100_000).start_blocking().unwrap();
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
     cluster.broker(down).unwrap().crash().unwrap();
@@ -64,17 +64,17 @@ fn a_test_asserts_on_what_was_decided_and_in_which_order() {
     cluster.happened_before(&elected(down), &fenced).unwrap();
     cluster.never(&TracePattern::kind(EventKind::LogTruncated)).unwrap();
 
-    let said = |result: Result<(), Error>| result.unwrap_err().to_string();
-    let text = said(cluster.happened_before(&fenced, &elected(down)));
+    let error_message = |result: Result<(), Error>| result.unwrap_err().to_string();
+    let text = error_message(cluster.happened_before(&fenced, &elected(down)));
     assert!(text.starts_with("BrokerFenced that says"), "{text}");
-    let text = said(cluster.happened(&TracePattern::kind(EventKind::LogTruncated)).map(drop));
+    let text = error_message(cluster.happened(&TracePattern::kind(EventKind::LogTruncated)).map(drop));
     assert!(text.starts_with("LogTruncated did not happen; the latest events are:\n"), "{text}");
-    let text = said(cluster.never(&fenced));
+    let text = error_message(cluster.never(&fenced));
     assert!(text.contains("happened; caused by:\n"), "{text}");
 }
 
 #[test]
-fn an_assertion_on_a_trace_that_is_not_there_says_so() {
+fn trace_assertions_fail_if_events_are_not_retained() {
     let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
     let text = cluster.never(&TracePattern::any()).unwrap_err().to_string();
     assert!(text.contains("retains no trace events"), "{text}");
@@ -84,7 +84,7 @@ fn an_assertion_on_a_trace_that_is_not_there_says_so() {
 }
 
 #[test]
-fn a_live_cluster_is_forked_and_the_fork_lives_through_what_the_cluster_does_not() {
+fn fork_diverges_without_affecting_live_cluster() {
     let cluster = Cluster::builder().topic("t", 1, 3).trace(1_000).start_blocking().unwrap();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["a", "b"], -1).unwrap();
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
@@ -93,9 +93,9 @@ fn a_live_cluster_is_forked_and_the_fork_lives_through_what_the_cluster_does_not
     let now = fork.now();
     fork.handle(now, Input::Command(Command::PowerLoss(down)), &mut Vec::new());
     fork.run_until(now + Duration::from_secs(60), |_, _| {});
-    let there = fork.partition("t", 0).unwrap();
-    assert_ne!(there.leader, Some(down));
-    assert_eq!(there.log_end(), Some(2));
+    let forked_partition = fork.partition("t", 0).unwrap();
+    assert_ne!(forked_partition.leader, Some(down));
+    assert_eq!(forked_partition.log_end(), Some(2));
     assert!(before.diff(&fork.snapshot()).to_string().contains(&format!("broker {down}: state up -> down")));
     // The live cluster is unaffected.
     assert_eq!(cluster.partition("t", 0).unwrap().leader, Some(down));
@@ -104,7 +104,7 @@ fn a_live_cluster_is_forked_and_the_fork_lives_through_what_the_cluster_does_not
 }
 
 #[test]
-fn a_cluster_on_files_is_not_forked() {
+fn cluster_with_data_dir_cannot_be_forked() {
     let dir = tempfile::tempdir().unwrap();
     let cluster = Cluster::builder().brokers(1).data_dir(dir.path()).start_blocking().unwrap();
     let text = cluster.fork().unwrap_err().to_string();

@@ -7,7 +7,7 @@ use klamm_node::config::LoginModule;
 use klamm_node::sasl::Mechanism;
 use klamm_sorted::SortedMap;
 
-use crate::access::AccessError;
+use crate::security_config::SecurityConfigError;
 
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
@@ -36,36 +36,36 @@ impl fmt::Debug for Credentials {
 
 impl Credentials {
     /// Reads the credentials from a client's properties.
-    pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
+    pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, SecurityConfigError> {
         let get = |name: &str| properties.get(name).map(String::as_str).filter(|value| !value.is_empty());
-        let (key, named) = match (get(MECHANISM), get("sasl.mechanisms")) {
+        let (key, mechanism_name) = match (get(MECHANISM), get("sasl.mechanisms")) {
             (Some(name), _) => (MECHANISM, name),
             (None, Some(name)) => ("sasl.mechanisms", name),
             (None, None) => {
-                return Err(AccessError::key(
+                return Err(SecurityConfigError::key(
                     MECHANISM,
                     "not set: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
                 ));
             }
         };
-        let Some(mechanism) = Mechanism::of(named) else {
-            let why = format!(
-                "unsupported mechanism {named}: klamm supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"
+        let Some(mechanism) = Mechanism::of(mechanism_name) else {
+            let reason = format!(
+                "unsupported mechanism {mechanism_name}: klamm supports PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"
             );
-            return Err(AccessError::key(key, why));
+            return Err(SecurityConfigError::key(key, reason));
         };
         if let Some(config) = get(JAAS) {
-            return Self::of_module(mechanism, config).map_err(|why| AccessError::key(JAAS, why));
+            return Self::from_jaas_config(mechanism, config).map_err(|reason| SecurityConfigError::key(JAAS, reason));
         }
         let missing = |key| {
-            AccessError::key(key, format!("not set: set it, or put the username and password in {JAAS}"))
+            SecurityConfigError::key(key, format!("not set: set it, or put the username and password in {JAAS}"))
         };
         let user = get("sasl.username").ok_or_else(|| missing("sasl.username"))?.to_owned();
         let password = get("sasl.password").ok_or_else(|| missing("sasl.password"))?.to_owned();
         Ok(Self { mechanism, user, password, is_token: false })
     }
 
-    fn of_module(mechanism: Mechanism, config: &str) -> Result<Self, String> {
+    fn from_jaas_config(mechanism: Mechanism, config: &str) -> Result<Self, String> {
         let expected = if mechanism == Mechanism::Plain { PLAIN } else { SCRAM };
         let form = format!("{expected} required username=\"NAME\" password=\"PASSWORD\";");
         let module = LoginModule::read(config).ok_or_else(|| {
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_java_and_librdkafka_read() {
+    fn reads_java_and_librdkafka_credentials() {
         let jaas = format!("{PLAIN} required username=\"alice\" password=\"a \\\"b\\\" ;=\\\\\";");
         let alice = read(&[(MECHANISM, "PLAIN"), (JAAS, &jaas)]).unwrap();
         assert_eq!((&*alice.user, &*alice.password), ("alice", "a \"b\" ;=\\"));
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn says_which_key_is_wrong_and_never_a_password() {
+    fn errors_name_the_key_and_omit_the_password() {
         let error = |properties: &[(&str, &str)]| {
             let error = read(properties).unwrap_err();
             assert!(!error.contains("secret"), "{error}");
@@ -122,11 +122,11 @@ mod tests {
         );
         assert!(error(&[(MECHANISM, "PLAIN")]).starts_with("sasl.username: not set"));
         let plain = format!("{PLAIN} required username=alice password=secret");
-        let no_end = error(&[(MECHANISM, "PLAIN"), (JAAS, &plain)]);
-        assert!(no_end.starts_with("sasl.jaas.config: ") && no_end.contains("semicolon"), "{no_end}");
+        let no_semicolon = error(&[(MECHANISM, "PLAIN"), (JAAS, &plain)]);
+        assert!(no_semicolon.starts_with("sasl.jaas.config: ") && no_semicolon.contains("semicolon"), "{no_semicolon}");
         let other = error(&[(MECHANISM, "SCRAM-SHA-256"), (JAAS, &format!("{plain};"))]);
         assert!(other.contains("PlainLoginModule does not support SCRAM-SHA-256"), "{other}");
-        let nobody = error(&[(MECHANISM, "PLAIN"), (JAAS, &format!("{PLAIN} required password=secret;"))]);
-        assert!(nobody.contains("option username is missing"), "{nobody}");
+        let no_username = error(&[(MECHANISM, "PLAIN"), (JAAS, &format!("{PLAIN} required password=secret;"))]);
+        assert!(no_username.contains("option username is missing"), "{no_username}");
     }
 }

@@ -5,22 +5,22 @@
 //! - [`SaslClientAuthenticator`] is a sans-I/O SASL exchange: it consumes and produces frames.
 //! - [`Channel`] is a blocking connection that authenticates, and re-authenticates when needed.
 
-mod access;
+mod security_config;
 mod channel;
 mod credentials;
-mod login;
+mod sasl_client;
 mod socket;
 #[cfg(feature = "tls")]
 mod tls;
 #[cfg(not(feature = "tls"))]
 #[path = "no_tls.rs"]
 mod tls;
-mod wire;
+mod async_stream;
 
-pub use access::{Access, AccessError};
-pub use channel::{Channel, Failure};
+pub use security_config::{ClientSecurityConfig, SecurityConfigError};
+pub use channel::{Channel, ConnectionError};
 pub use credentials::Credentials;
-pub use login::{Login, Turn};
-pub use socket::{Patience, Stream};
-pub use tls::{Tls, TlsStream, TlsWire};
-pub use wire::Wire;
+pub use sasl_client::{SaslClientAuthenticator, SaslStep};
+pub use socket::{Timeouts, Stream};
+pub use tls::{Tls, TlsStream, AsyncTlsStream};
+pub use async_stream::AsyncStream;

@@ -9,7 +9,7 @@ use std::time::Instant;
 use klamm_sorted::SortedMap;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::access::AccessError;
+use crate::access::SecurityConfigError;
 
 /// A client's TLS configuration.
 #[derive(Debug, Clone, Copy)]
@@ -20,8 +20,8 @@ pub enum Tls {}
 pub enum TlsStream {}
 
 impl Tls {
-    pub(crate) fn read(_: &SortedMap<String, String>) -> Result<Self, AccessError> {
-        Err(AccessError::key(
+    pub(crate) fn read(_: &SortedMap<String, String>) -> Result<Self, SecurityConfigError> {
+        Err(SecurityConfigError::key(
             "security.protocol",
             "TLS is not available: klamm was built without the `tls` feature",
         ))
@@ -61,27 +61,27 @@ pub(crate) fn explain_io(error: &io::Error, _: &str) -> String {
 
 /// An async TLS connection.
 #[derive(Debug)]
-pub enum TlsWire {}
+pub enum AsyncTlsStream {}
 
 impl Tls {
-    pub(crate) async fn begin_wire(&self, _: &str, _: tokio::net::TcpStream) -> Result<TlsWire, String> {
+    pub(crate) async fn connect_async(&self, _: &str, _: tokio::net::TcpStream) -> Result<AsyncTlsStream, String> {
         match *self {}
     }
 }
 
-impl TlsWire {
+impl AsyncTlsStream {
     pub(crate) const fn socket(&self) -> &tokio::net::TcpStream {
         match *self {}
     }
 }
 
-impl AsyncRead for TlsWire {
+impl AsyncRead for AsyncTlsStream {
     fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, _: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match *self {}
     }
 }
 
-impl AsyncWrite for TlsWire {
+impl AsyncWrite for AsyncTlsStream {
     fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, _: &[u8]) -> Poll<io::Result<usize>> {
         match *self {}
     }

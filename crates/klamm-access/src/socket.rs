@@ -9,18 +9,18 @@ use crate::tls::TlsStream;
 
 /// Timeouts for a broker connection.
 #[derive(Debug, Clone, Copy)]
-pub struct Patience {
+pub struct Timeouts {
     /// Timeout for resolving the host name and connecting.
     pub connect: Duration,
     /// Timeout for receiving a response.
-    pub answer: Duration,
+    pub request: Duration,
 }
 
-impl Default for Patience {
+impl Default for Timeouts {
     /// Returns timeouts that suit long-polling requests: longer than any wait that klamm's own
     /// clients request.
     fn default() -> Self {
-        Self { connect: Duration::from_secs(10), answer: Duration::from_secs(60) }
+        Self { connect: Duration::from_secs(10), request: Duration::from_secs(60) }
     }
 }
 
@@ -66,15 +66,15 @@ impl Write for Stream {
 }
 
 /// Connects to `host:port`. The error is human-readable.
-pub(crate) fn connect(address: &str, patience: Duration) -> Result<TcpStream, String> {
-    let deadline = Instant::now() + patience;
+pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, String> {
+    let deadline = Instant::now() + timeout;
     let mut failure = None;
-    for address in resolve(address, patience)? {
-        let left = deadline.saturating_duration_since(Instant::now());
-        if left.is_zero() {
+    for address in resolve(address, timeout)? {
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        if remaining.is_zero() {
             break;
         }
-        match TcpStream::connect_timeout(&address, left) {
+        match TcpStream::connect_timeout(&address, remaining) {
             Ok(socket) => {
                 socket.set_nodelay(true).map_err(|error| error.to_string())?;
                 return Ok(socket);
@@ -83,16 +83,16 @@ pub(crate) fn connect(address: &str, patience: Duration) -> Result<TcpStream, St
             Err(error) => failure = Some(error),
         }
     }
-    Err(failure.map_or_else(|| format!("connection timed out after {patience:?}"), |error| error.to_string()))
+    Err(failure.map_or_else(|| format!("connection timed out after {timeout:?}"), |error| error.to_string()))
 }
 
 /// Resolves a host name. The system resolver has no timeout, so it runs on a separate thread.
-fn resolve(address: &str, patience: Duration) -> Result<Vec<SocketAddr>, String> {
+fn resolve(address: &str, timeout: Duration) -> Result<Vec<SocketAddr>, String> {
     let (send, found) = channel();
     let name = address.to_owned();
     std::thread::spawn(move || send.send(name.to_socket_addrs().map(Iterator::collect::<Vec<_>>)));
-    match found.recv_timeout(patience) {
-        Err(_) => Err(format!("name resolution timed out after {patience:?}")),
+    match found.recv_timeout(timeout) {
+        Err(_) => Err(format!("name resolution timed out after {timeout:?}")),
         Ok(Err(error)) => Err(error.to_string()),
         Ok(Ok(found)) if found.is_empty() => Err("the host name resolves to no addresses".to_owned()),
         Ok(Ok(found)) => Ok(found),

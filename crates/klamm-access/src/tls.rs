@@ -15,7 +15,7 @@ use klamm_tls::rustls::{
 use klamm_tls::{Stores, client_config};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::access::AccessError;
+use crate::security_config::SecurityConfigError;
 
 /// A client's TLS configuration.
 #[derive(Debug, Clone)]
@@ -23,7 +23,7 @@ pub struct Tls(Arc<ClientConfig>);
 
 /// An async TLS connection.
 #[derive(Debug)]
-pub struct TlsWire(Box<tokio_rustls::client::TlsStream<tokio::net::TcpStream>>);
+pub struct AsyncTlsStream(Box<tokio_rustls::client::TlsStream<tokio::net::TcpStream>>);
 
 /// A blocking TLS connection.
 #[derive(Debug)]
@@ -37,24 +37,24 @@ const ALIASES: [(&str, &str); 4] = [
     ("ssl.key.pem", "ssl.keystore.key"),
 ];
 /// Like `ALIASES`, but the librdkafka key names a file and the Kafka key holds its contents.
-const FILES: [(&str, &str); 2] = [
+const FILE_ALIASES: [(&str, &str); 2] = [
     ("ssl.certificate.location", "ssl.keystore.certificate.chain"),
     ("ssl.key.location", "ssl.keystore.key"),
 ];
 
 impl Tls {
     /// Reads the `ssl.*` keys.
-    pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
+    pub(crate) fn read(properties: &SortedMap<String, String>) -> Result<Self, SecurityConfigError> {
         let (translated, names) = translate(properties)?;
         let config = Stores::read(&translated).and_then(|stores| client_config(&translated, &stores));
         // Report errors under the librdkafka key if the user wrote that one.
         let name = |key: String| names.get(&key).cloned().unwrap_or(key);
-        let config = config.map_err(|error| AccessError::key(name(error.key), error.reason))?;
+        let config = config.map_err(|error| SecurityConfigError::key(name(error.key), error.reason))?;
         Ok(Self(Arc::new(config)))
     }
 
     /// Performs the TLS handshake on a connection to `host:port`. The error is human-readable.
-    pub(crate) fn begin(
+    pub(crate) fn connect(
         &self,
         address: &str,
         mut socket: TcpStream,
@@ -64,7 +64,7 @@ impl Tls {
         let tls = ClientConnection::new(self.0.clone(), name);
         let mut tls = tls.map_err(|error| explain(&error, host(address)))?;
         while tls.is_handshaking() {
-            if let Err(error) = turn(&mut tls, &mut socket, deadline) {
+            if let Err(error) = handshake_step(&mut tls, &mut socket, deadline) {
                 // Send the alert, in case the broker is still reading.
                 let _ = tls.write_tls(&mut socket);
                 return Err(explain_io(&error, address));
@@ -74,14 +74,14 @@ impl Tls {
     }
 
     /// The async counterpart of `connect`. The caller applies the timeout.
-    pub(crate) async fn begin_wire(
+    pub(crate) async fn connect_async(
         &self,
         address: &str,
         socket: tokio::net::TcpStream,
-    ) -> Result<TlsWire, String> {
+    ) -> Result<AsyncTlsStream, String> {
         let connector = tokio_rustls::TlsConnector::from(self.0.clone());
         match connector.connect(server_name(address)?, socket).await {
-            Ok(stream) => Ok(TlsWire(Box::new(stream))),
+            Ok(stream) => Ok(AsyncTlsStream(Box::new(stream))),
             Err(error) => Err(explain_io(&error, address)),
         }
     }
@@ -94,16 +94,16 @@ fn server_name(address: &str) -> Result<ServerName<'static>, String> {
 }
 
 /// Writes pending handshake data if there is any, and otherwise reads.
-fn turn(tls: &mut ClientConnection, socket: &mut TcpStream, deadline: Instant) -> io::Result<()> {
-    let left = deadline.saturating_duration_since(Instant::now());
-    if left.is_zero() {
+fn handshake_step(tls: &mut ClientConnection, socket: &mut TcpStream, deadline: Instant) -> io::Result<()> {
+    let remaining = deadline.saturating_duration_since(Instant::now());
+    if remaining.is_zero() {
         return Err(ErrorKind::TimedOut.into());
     }
     if tls.wants_write() {
-        socket.set_write_timeout(Some(left))?;
+        socket.set_write_timeout(Some(remaining))?;
         return tls.write_tls(socket).map(drop);
     }
-    socket.set_read_timeout(Some(left))?;
+    socket.set_read_timeout(Some(remaining))?;
     if tls.read_tls(socket)? == 0 {
         return Err(ErrorKind::UnexpectedEof.into());
     }
@@ -136,13 +136,13 @@ impl Write for TlsStream {
     }
 }
 
-impl TlsWire {
+impl AsyncTlsStream {
     pub(crate) fn socket(&self) -> &tokio::net::TcpStream {
         self.0.get_ref().0
     }
 }
 
-impl AsyncRead for TlsWire {
+impl AsyncRead for AsyncTlsStream {
     fn poll_read(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -152,7 +152,7 @@ impl AsyncRead for TlsWire {
     }
 }
 
-impl AsyncWrite for TlsWire {
+impl AsyncWrite for AsyncTlsStream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.get_mut().0).poll_write(context, buffer)
     }
@@ -176,14 +176,14 @@ pub(crate) fn explain_io(error: &io::Error, address: &str) -> String {
     match (error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()), error.kind()) {
         (Some(error), _) => explain(error, host(address)),
         (None, ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => {
-            format!("the broker closed the connection; {NO_TLS}")
+            format!("the broker closed the connection; {PLAINTEXT_HINT}")
         }
-        (None, ErrorKind::TimedOut | ErrorKind::WouldBlock) => format!("timed out; {NO_TLS}"),
+        (None, ErrorKind::TimedOut | ErrorKind::WouldBlock) => format!("timed out; {PLAINTEXT_HINT}"),
         (None, _) => error.to_string(),
     }
 }
 
-const NO_TLS: &str = "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
+const PLAINTEXT_HINT: &str = "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
 
 fn explain(error: &Error, host: &str) -> String {
     match error {
@@ -214,7 +214,7 @@ fn explain(error: &Error, host: &str) -> String {
         Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_) => {
             format!("no TLS version or cipher suite in common: {error}; check ssl.enabled.protocols")
         }
-        Error::InvalidMessage(_) => format!("the broker sent data that is not TLS; {NO_TLS}"),
+        Error::InvalidMessage(_) => format!("the broker sent data that is not TLS; {PLAINTEXT_HINT}"),
         other => other.to_string(),
     }
 }
@@ -222,29 +222,29 @@ fn explain(error: &Error, host: &str) -> String {
 type Properties = SortedMap<String, String>;
 
 /// Translates librdkafka keys to Kafka keys. Also returns the original name of each translated key.
-fn translate(properties: &Properties) -> Result<(Properties, Properties), AccessError> {
+fn translate(properties: &Properties) -> Result<(Properties, Properties), SecurityConfigError> {
     let (mut all, mut names) = (properties.clone(), SortedMap::new());
-    let mut set = |theirs: &str, ours: &str, value: String| {
-        let store = if ours.contains("truststore") { "ssl.truststore.type" } else { "ssl.keystore.type" };
+    let mut set = |librdkafka_key: &str, kafka_key: &str, value: String| {
+        let store = if kafka_key.contains("truststore") { "ssl.truststore.type" } else { "ssl.keystore.type" };
         all.insert(store.to_owned(), "PEM".to_owned());
-        all.insert(ours.to_owned(), value);
-        names.insert(ours.to_owned(), theirs.to_owned());
+        all.insert(kafka_key.to_owned(), value);
+        names.insert(kafka_key.to_owned(), librdkafka_key.to_owned());
     };
-    for (theirs, ours) in ALIASES {
-        if let Some(value) = properties.get(theirs).filter(|_| !properties.contains_key(ours)) {
-            set(theirs, ours, value.clone());
+    for (librdkafka_key, kafka_key) in ALIASES {
+        if let Some(value) = properties.get(librdkafka_key).filter(|_| !properties.contains_key(kafka_key)) {
+            set(librdkafka_key, kafka_key, value.clone());
         }
     }
-    for (theirs, ours) in FILES {
-        if let Some(file) = properties.get(theirs).filter(|_| !properties.contains_key(ours)) {
+    for (librdkafka_key, kafka_key) in FILE_ALIASES {
+        if let Some(file) = properties.get(librdkafka_key).filter(|_| !properties.contains_key(kafka_key)) {
             let text = std::fs::read_to_string(file)
-                .map_err(|error| AccessError::key(theirs, format!("cannot read {file}: {error}")))?;
-            set(theirs, ours, text);
+                .map_err(|error| SecurityConfigError::key(librdkafka_key, format!("cannot read {file}: {error}")))?;
+            set(librdkafka_key, kafka_key, text);
         }
     }
-    const NAMES: &str = "ssl.endpoint.identification.algorithm";
-    if all.get(NAMES).is_some_and(|value| value.eq_ignore_ascii_case("none")) {
-        all.insert(NAMES.to_owned(), String::new());
+    const ENDPOINT_IDENTIFICATION: &str = "ssl.endpoint.identification.algorithm";
+    if all.get(ENDPOINT_IDENTIFICATION).is_some_and(|value| value.eq_ignore_ascii_case("none")) {
+        all.insert(ENDPOINT_IDENTIFICATION.to_owned(), String::new());
     }
     Ok((all, names))
 }

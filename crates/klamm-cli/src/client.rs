@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-pub(crate) use klamm_doctor::client::{Access, Cluster, Connection, Position, Topic, check};
+pub(crate) use klamm_doctor::client::{ClientSecurityConfig, Cluster, Connection, Position, Topic, check};
 
 use crate::errors::Mistake;
 
@@ -26,7 +26,7 @@ impl Bootstrap {
     }
 
     /// Returns the bootstrap servers and the security settings.
-    pub(crate) fn place(&self) -> Result<(String, Access), Mistake> {
+    pub(crate) fn place(&self) -> Result<(String, ClientSecurityConfig), Mistake> {
         let access = access(self.command_config.as_deref())?;
         let named = self.bootstrap.as_deref().or_else(|| access.bootstrap());
         Ok((named.unwrap_or("127.0.0.1:9092").to_owned(), access))
@@ -34,7 +34,7 @@ impl Bootstrap {
 }
 
 /// Reads the `--command-config` file.
-pub(crate) fn access(file: Option<&Path>) -> Result<Access, Mistake> {
-    let read = file.map_or_else(|| Ok(Access::default()), Access::read);
+pub(crate) fn access(file: Option<&Path>) -> Result<ClientSecurityConfig, Mistake> {
+    let read = file.map_or_else(|| Ok(ClientSecurityConfig::default()), ClientSecurityConfig::read);
     read.map_err(|error| Mistake(format!("--command-config: {error}")))
 }

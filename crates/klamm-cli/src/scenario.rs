@@ -15,7 +15,7 @@ use klamm_server::Visit;
 
 use klamm_theatre::{Remote, Served};
 
-use crate::client::{Access, access};
+use crate::client::{ClientSecurityConfig, access};
 use crate::errors::Mistake;
 use crate::output;
 
@@ -318,7 +318,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
 }
 
 /// Checks that the cluster given by `--bootstrap-server` and `--scenario-server` is reachable.
-fn reach(run: &Run, access: &Access) -> Result<(), String> {
+fn reach(run: &Run, access: &ClientSecurityConfig) -> Result<(), String> {
     let Some(bootstrap) = &run.bootstrap else { return Ok(()) };
     let Some(door) = &run.control else {
         if run.seed.is_some() {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_access::Wire;
+use klamm_access::AsyncStream;
 use klamm_node::{ConnectionId, NodeId};
 use klamm_wire::api::{decode_request, decode_response, encode_response};
 use klamm_wire::error_response::error_response;
@@ -98,7 +98,7 @@ struct Connection {
     target: String,
     client: Reader,
     to_client: OwnedWriteHalf,
-    broker: Reader<Wire>,
+    broker: Reader<AsyncStream>,
     /// The number of upcoming frames that are raw SASL tokens instead of requests.
     tokens: u8,
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use klamm_access::{Access, Channel, Patience};
+use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_node::NodeId;
 use klamm_server::BrokerEndpoint;
 use klamm_world::fault::{Fault, FaultError, FaultId, FaultStatus, NetworkFault};
@@ -18,7 +18,7 @@ use crate::topics::Topics;
 use crate::upstream;
 
 /// Timeouts for diagnosing why a broker rejected the proxy's connection.
-const A_MOMENT: Patience = Patience { connect: Duration::from_secs(2), answer: Duration::from_secs(2) };
+const A_MOMENT: Timeouts = Timeouts { connect: Duration::from_secs(2), request: Duration::from_secs(2) };
 
 /// A proxy in front of a cluster. Dropping it closes its listeners and all connections.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub struct Proxy {
 #[derive(Debug)]
 pub(crate) struct Shared {
     /// The security settings for the upstream cluster.
-    pub(crate) access: Access,
+    pub(crate) access: ClientSecurityConfig,
     pub(crate) doors: Doors,
     pub(crate) faults: Faults,
     pub(crate) sessions: Sessions,
@@ -71,7 +71,7 @@ impl Proxy {
         let brokers = brokers.map_err(|why| {
             // A broker closes unauthenticated connections without an error, so probe it for the
             // reason.
-            let told = Channel::why_silent(addresses[0], &settings.access, A_MOMENT);
+            let told = Channel::diagnose_no_response(addresses[0], &settings.access, A_MOMENT);
             let why = told.map_or(why, |failure| failure.to_string());
             ProxyError::Upstream { at: settings.upstream.clone(), why }
         })?;
@@ -100,7 +100,7 @@ impl Proxy {
     }
 
     /// Returns the security settings for the upstream cluster.
-    pub fn access(&self) -> &Access {
+    pub fn access(&self) -> &ClientSecurityConfig {
         &self.shared.access
     }
 

@@ -1,6 +1,6 @@
 //! Proxy settings and startup errors.
 
-use klamm_access::Access;
+use klamm_access::ClientSecurityConfig;
 use klamm_server::StartError;
 
 /// The configuration of a proxy.
@@ -10,7 +10,7 @@ pub struct ProxySettings {
     pub upstream: String,
     /// The security settings for the upstream cluster. TLS applies to every connection, and the
     /// SASL credentials only to the proxy's own requests.
-    pub access: Access,
+    pub access: ClientSecurityConfig,
     /// The address to listen on.
     pub host: String,
     /// The host advertised to clients. Defaults to the listen address.
@@ -27,7 +27,7 @@ impl ProxySettings {
     pub fn before(upstream: impl Into<String>) -> Self {
         Self {
             upstream: upstream.into(),
-            access: Access::default(),
+            access: ClientSecurityConfig::default(),
             host: "127.0.0.1".to_owned(),
             advertise: None,
             port: 0,

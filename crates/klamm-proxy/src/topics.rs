@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_access::Access;
+use klamm_access::ClientSecurityConfig;
 use klamm_wire::subject::{TopicRef, is_about};
 use klamm_wire::{Request, StrBytes, Uuid};
 use parking_lot::Mutex;
@@ -20,7 +20,7 @@ impl Topics {
         &self,
         request: &Request,
         broker: &str,
-        access: &Access,
+        access: &ClientSecurityConfig,
     ) -> BTreeMap<StrBytes, Uuid> {
         let mut ids = Vec::new();
         is_about(request, &mut |topic, _| {

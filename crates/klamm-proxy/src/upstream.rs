@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_access::{Access, Login, Turn, Wire};
+use klamm_access::{ClientSecurityConfig, SaslClientAuthenticator, SaslStep, AsyncStream};
 use klamm_wire::addresses::{self, Address};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -27,11 +27,11 @@ const FIRST_LOOK: i16 = 1;
 const BY_ID: i16 = 12;
 
 /// Connects to `host:port`, with TLS if it is configured.
-pub(crate) async fn connect(address: &str, access: &Access) -> Result<Wire, String> {
+pub(crate) async fn connect(address: &str, access: &ClientSecurityConfig) -> Result<AsyncStream, String> {
     let connected = async {
         let socket = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
         socket.set_nodelay(true).map_err(|error| error.to_string())?;
-        Wire::begin(address, socket, access).await
+        AsyncStream::connect(address, socket, access).await
     };
     match timeout(PATIENCE, connected).await {
         Ok(connected) => connected,
@@ -40,15 +40,15 @@ pub(crate) async fn connect(address: &str, access: &Access) -> Result<Wire, Stri
 }
 
 /// A connection for the proxy's own requests.
-struct Line(Reader<Wire>);
+struct Line(Reader<AsyncStream>);
 
 impl Line {
     /// Connects, and authenticates if SASL is configured.
-    async fn open(address: &str, access: &Access) -> Result<Self, String> {
+    async fn open(address: &str, access: &ClientSecurityConfig) -> Result<Self, String> {
         let mut line = Self(Reader::new(connect(address, access).await?));
         if let Some(credentials) = access.credentials() {
-            let (mut login, mut next) = Login::begin(credentials.clone());
-            while let Turn::Send(frame) = login.take(line.ask(&next).await?)? {
+            let (mut login, mut next) = SaslClientAuthenticator::start(credentials.clone());
+            while let SaslStep::Send(frame) = login.handle_response(line.ask(&next).await?)? {
                 next = frame;
             }
         }
@@ -72,7 +72,7 @@ impl Line {
 /// Sends a Metadata request and returns the response frame without its size prefix.
 async fn metadata(
     address: &str,
-    access: &Access,
+    access: &ClientSecurityConfig,
     version: i16,
     request: MetadataRequest,
 ) -> Result<Bytes, String> {
@@ -91,7 +91,7 @@ async fn metadata(
 }
 
 /// Fetches the cluster's brokers from `address`.
-pub(crate) async fn brokers(address: &str, access: &Access) -> Result<Vec<Address>, String> {
+pub(crate) async fn brokers(address: &str, access: &ClientSecurityConfig) -> Result<Vec<Address>, String> {
     let request = MetadataRequest::default().with_topics(Some(Vec::new()));
     let answer = metadata(address, access, FIRST_LOOK, request).await?;
     let mut brokers = Vec::new();
@@ -107,7 +107,7 @@ pub(crate) async fn brokers(address: &str, access: &Access) -> Result<Vec<Addres
 /// Resolves topic ids to names. Unknown ids are omitted.
 pub(crate) async fn names(
     address: &str,
-    access: &Access,
+    access: &ClientSecurityConfig,
     ids: &[Uuid],
 ) -> Result<Vec<(Uuid, StrBytes)>, String> {
     let topic = |id: &Uuid| MetadataRequestTopic::default().with_topic_id(*id).with_name(None);

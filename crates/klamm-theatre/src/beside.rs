@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use klamm_access::Access;
+use klamm_access::ClientSecurityConfig;
 use klamm_node::{NodeId, Timestamp};
 use klamm_scenario::theatre::{Answer, Theatre, Ticket, Wire};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
@@ -65,7 +65,7 @@ fn sockets(server: &Server) -> Sockets {
     let tls = tls.map(|(key, value)| (key.to_owned(), value.to_owned()));
     // This fails only in a build without TLS support: the cluster generated these certificates
     // itself.
-    let access = Access::of(&tls.into_iter().collect()).unwrap_or_default();
+    let access = ClientSecurityConfig::from_properties(&tls.into_iter().collect()).unwrap_or_default();
     let further = server.listeners().iter().filter(|listener| !listener.protocol.ends_with("SSL"));
     let open = further.flat_map(|listener| &listener.brokers).map(address_of);
     Sockets::entering(access).but_open(open.collect())

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
-use klamm_access::{Access, Channel, Patience};
+use klamm_access::{ClientSecurityConfig, Channel, Timeouts};
 use klamm_metadata::LeaderRecoveryState;
 use klamm_node::{NodeId, Timestamp};
 use klamm_scenario::theatre::{Answer, Theatre, Ticket, Wire};
@@ -22,8 +22,8 @@ const METADATA_VERSION: i16 = 12;
 /// The timeout for an observation request.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// The timeouts for diagnosing why a broker does not respond.
-const PATIENCE_TO_ASK: Patience =
-    Patience { connect: Duration::from_secs(5), answer: Duration::from_secs(5) };
+const PATIENCE_TO_ASK: Timeouts =
+    Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(5) };
 const PAUSE: Duration = Duration::from_millis(2);
 
 /// A backend for an external cluster.
@@ -41,7 +41,7 @@ impl Remote {
     ///
     /// Returns an error if no broker responds at any of the addresses (`HOST:PORT`, separated by
     /// commas).
-    pub fn open(bootstrap: &str, access: &Access) -> Result<Self, String> {
+    pub fn open(bootstrap: &str, access: &ClientSecurityConfig) -> Result<Self, String> {
         let remote = Self {
             began: Instant::now(),
             bootstrap: bootstrap.to_owned(),
@@ -49,7 +49,7 @@ impl Remote {
             addresses: RefCell::default(),
         };
         remote.metadata(Some(Vec::new())).map(|_| remote).ok_or_else(|| {
-            let why = Channel::why_silent(bootstrap, access, PATIENCE_TO_ASK);
+            let why = Channel::diagnose_no_response(bootstrap, access, PATIENCE_TO_ASK);
             format!(
                 "no Kafka broker responded at {bootstrap}{}",
                 why.map_or_else(String::new, |why| format!(": {why}"))

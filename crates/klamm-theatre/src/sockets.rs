@@ -7,7 +7,7 @@ use std::io::{ErrorKind, Read as _, Write as _};
 use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
-use klamm_access::{Access, Channel, Failure, Patience};
+use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_node::NodeId;
 use klamm_scenario::theatre::{Answer, Ticket};
 use klamm_server::BrokerEndpoint;
@@ -20,14 +20,14 @@ use klamm_wire::{
 };
 
 /// The timeouts for connecting and authenticating to a broker.
-const PATIENCE: Patience = Patience { connect: Duration::from_secs(5), answer: Duration::from_secs(10) };
+const PATIENCE: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };
 /// Larger than any response that a scenario can request.
 const MAX_FRAME: usize = 256 << 20;
 
 /// The connections of all scenario clients, and their in-flight requests.
 #[derive(Debug, Default)]
 pub struct Sockets {
-    access: Access,
+    access: ClientSecurityConfig,
     /// The addresses that use plaintext even if the security settings enable TLS.
     open: BTreeSet<String>,
     names: BTreeMap<u32, String>,
@@ -50,7 +50,7 @@ struct Connection {
 
 impl Sockets {
     /// Creates sockets that use the given security settings.
-    pub fn entering(access: Access) -> Self {
+    pub fn entering(access: ClientSecurityConfig) -> Self {
         Self { access, ..Self::default() }
     }
 
@@ -229,7 +229,7 @@ pub(crate) fn address_of(endpoint: &BrokerEndpoint) -> String {
 }
 
 impl Connection {
-    fn open(address: &str, access: &Access, number: u64) -> Result<Self, Failure> {
+    fn open(address: &str, access: &ClientSecurityConfig, number: u64) -> Result<Self, ConnectionError> {
         let channel = Channel::open(address, access, PATIENCE)?;
         channel.socket().set_nonblocking(true)?;
         let (open, unanswered) = (BTreeMap::new(), Vec::new());
@@ -237,12 +237,12 @@ impl Connection {
     }
 
     /// Re-authenticates if that is due and no request is in flight.
-    fn stay(&mut self) -> Result<(), Failure> {
-        if !self.channel.is_due() || !self.open.is_empty() || !self.received.is_empty() {
+    fn stay(&mut self) -> Result<(), ConnectionError> {
+        if !self.channel.needs_reauthentication() || !self.open.is_empty() || !self.received.is_empty() {
             return Ok(());
         }
         self.channel.socket().set_nonblocking(false)?;
-        self.channel.stay()?;
+        self.channel.maybe_reauthenticate()?;
         Ok(self.channel.socket().set_nonblocking(true)?)
     }
 

@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use klamm_doctor::client::{Access, Cluster};
+use klamm_doctor::client::{ClientSecurityConfig, Cluster};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::{MetadataRequest, ResponseKind, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, Request, RequestHeader};
@@ -159,7 +159,7 @@ fn who_stays_logs_in_again() {
         "connections.max.reauth.ms=1500",
     ]);
     let files = Files::new();
-    let access = Access::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
+    let access = ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
     let mut cluster = Cluster::enter(served.bootstrap(), access).unwrap();
     let began = Instant::now();
     while began.elapsed() < Duration::from_secs(4) {

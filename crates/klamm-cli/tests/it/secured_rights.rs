@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use klamm_doctor::client::{Access, Cluster};
+use klamm_doctor::client::{ClientSecurityConfig, Cluster};
 use klamm_wire::messages::CreateAclsRequest;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use serde_json::{Value, json};
@@ -24,7 +24,7 @@ produce p one
 
 /// Grants alice `Read` on all topics, which implies `Describe`.
 fn show_topics(at: &str, admin: &str) {
-    let access = Access::read(Path::new(admin)).unwrap();
+    let access = ClientSecurityConfig::read(Path::new(admin)).unwrap();
     // Topic, literal, Read, Allow.
     let acl = AclCreation::default()
         .with_resource_type(2)

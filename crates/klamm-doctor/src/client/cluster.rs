@@ -10,7 +10,7 @@ use klamm_wire::messages::{
     BrokerId, FindCoordinatorRequest, ListOffsetsRequest, MetadataRequest, MetadataResponse, TopicName,
 };
 
-use super::{Access, Connection, Patience, check};
+use super::{ClientSecurityConfig, Connection, Timeouts, check};
 
 /// A topic's partitions from a Metadata response, sorted by index.
 #[derive(Debug, Clone)]
@@ -51,7 +51,7 @@ pub enum Position {
 /// A client for a cluster, bootstrapped from any of its brokers.
 #[derive(Debug)]
 pub struct Cluster {
-    access: Access,
+    access: ClientSecurityConfig,
     seed: Connection,
     brokers: BTreeMap<i32, String>,
     connections: BTreeMap<i32, Connection>,
@@ -64,7 +64,7 @@ impl Cluster {
     ///
     /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
     pub fn connect(bootstrap: &str) -> anyhow::Result<Self> {
-        Self::enter(bootstrap, Access::default())
+        Self::enter(bootstrap, ClientSecurityConfig::default())
     }
 
     /// Connects to the first reachable broker of a comma-separated list. `security` applies to this
@@ -73,8 +73,8 @@ impl Cluster {
     /// # Errors
     ///
     /// If no broker is reachable, returns the error of [`Connection::open`] for the first one.
-    pub fn enter(bootstrap: &str, access: Access) -> anyhow::Result<Self> {
-        let seed = Connection::open_any(bootstrap, &access, Patience::default())?;
+    pub fn enter(bootstrap: &str, access: ClientSecurityConfig) -> anyhow::Result<Self> {
+        let seed = Connection::open_any(bootstrap, &access, Timeouts::default())?;
         Ok(Self { access, seed, brokers: BTreeMap::new(), connections: BTreeMap::new() })
     }
 
@@ -101,7 +101,7 @@ impl Cluster {
         match self.connections.entry(id) {
             std::collections::btree_map::Entry::Occupied(entry) => Ok(entry.into_mut()),
             std::collections::btree_map::Entry::Vacant(entry) => {
-                Ok(entry.insert(Connection::open(address, &self.access, Patience::default())?))
+                Ok(entry.insert(Connection::open(address, &self.access, Timeouts::default())?))
             }
         }
     }

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use bytes::BytesMut;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Request, StrBytes};
-use klamm_access::{Access, Channel, Failure, Patience};
+use klamm_access::{ClientSecurityConfig, Channel, ConnectionError, Timeouts};
 use klamm_wire::messages::{ApiKey, ApiVersionsRequest, RequestHeader, ResponseHeader};
 
 /// A broker connection, with the API versions that the broker supports.
 #[derive(Debug)]
 pub struct Connection {
     address: String,
-    access: Access,
+    access: ClientSecurityConfig,
     channel: Channel,
-    patience: Patience,
+    patience: Timeouts,
     versions: BTreeMap<i16, (i16, i16)>,
     correlation_id: i32,
     /// Whether the connection is unusable, because the next frame may be the response to an earlier
@@ -29,7 +29,7 @@ impl Connection {
     ///
     /// Returns an error if the connection or authentication fails or times out, or if the peer is
     /// not a Kafka broker.
-    pub fn open(address: &str, access: &Access, patience: Patience) -> anyhow::Result<Self> {
+    pub fn open(address: &str, access: &ClientSecurityConfig, patience: Timeouts) -> anyhow::Result<Self> {
         let mut connection = Self {
             address: address.to_owned(),
             access: access.clone(),
@@ -53,7 +53,7 @@ impl Connection {
     /// # Errors
     ///
     /// If no broker is reachable, returns the error of [`open`](Self::open) for the first one.
-    pub fn open_any(addresses: &str, access: &Access, patience: Patience) -> anyhow::Result<Self> {
+    pub fn open_any(addresses: &str, access: &ClientSecurityConfig, patience: Timeouts) -> anyhow::Result<Self> {
         let mut failure = None;
         for address in addresses.split(',').map(str::trim).filter(|address| !address.is_empty()) {
             match Self::open(address, access, patience) {
@@ -134,14 +134,14 @@ impl Connection {
     }
 
     /// Adds the likely cause if the broker closed the connection instead of responding.
-    fn explain(&self, failure: Failure) -> anyhow::Error {
+    fn explain(&self, failure: ConnectionError) -> anyhow::Error {
         match (failure, self.correlation_id) {
-            (Failure::Closed, 1) if self.access.credentials().is_none() => {
+            (ConnectionError::Closed, 1) if self.access.credentials().is_none() => {
                 anyhow!("the broker closed the connection: it requires TLS, or is older than Kafka 0.10")
             }
-            (Failure::Closed, 2) if self.access.credentials().is_none() => {
-                match Channel::why_closed(&self.address, &self.access, self.patience) {
-                    Failure::Closed => anyhow!(
+            (ConnectionError::Closed, 2) if self.access.credentials().is_none() => {
+                match Channel::diagnose_close(&self.address, &self.access, self.patience) {
+                    ConnectionError::Closed => anyhow!(
                         "the broker closed the connection on the first request: it may require SASL \
                          authentication"
                     ),

@@ -6,7 +6,7 @@ mod connection;
 
 pub use cluster::{Cluster, Partition, Position, Topic};
 pub use connection::Connection;
-pub use klamm_access::{Access, AccessError, Patience};
+pub use klamm_access::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 
 use klamm_wire::ErrorCode;
 

@@ -9,7 +9,7 @@ use klamm_wire::messages::{
 };
 
 use super::{Desk, Node, addresses, at_once};
-use crate::client::{Access, Connection, Patience, check};
+use crate::client::{ClientSecurityConfig, Connection, Timeouts, check};
 use crate::observed::{Broker, Directory, Gap};
 
 /// The `ConfigResource.Type` id of a broker.
@@ -17,7 +17,7 @@ const BROKER: i8 = 4;
 
 impl Desk {
     /// Connects to each broker at its advertised address.
-    pub(super) fn connect(&mut self, metadata: &MetadataResponse, access: &Access, patience: Patience) {
+    pub(super) fn connect(&mut self, metadata: &MetadataResponse, access: &ClientSecurityConfig, patience: Timeouts) {
         let reached = at_once(&mut addresses(metadata), |(id, address)| {
             let connection = Connection::open(address, access, patience)
                 .map_err(|error| format!("{error:#}"))

@@ -16,13 +16,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use klamm_wire::messages::{MetadataRequest, MetadataResponse};
 
-use crate::client::{Access, Connection, Patience, check};
+use crate::client::{ClientSecurityConfig, Connection, Timeouts, check};
 use crate::observed::{Gap, Group, Observed};
 
 /// Options for collecting a cluster's state.
 #[derive(Debug, Clone)]
 pub struct Wishes {
-    pub access: Access,
+    pub access: ClientSecurityConfig,
     /// Timeout for connecting to a broker and for each request.
     pub patience: Duration,
     /// Duration for which groups are sampled, to see whether they make progress.
@@ -36,7 +36,7 @@ pub struct Wishes {
 impl Default for Wishes {
     fn default() -> Self {
         Self {
-            access: Access::default(),
+            access: ClientSecurityConfig::default(),
             patience: Duration::from_secs(5),
             watch: Duration::from_secs(6),
             transaction: Duration::from_secs(15 * 60),
@@ -98,7 +98,7 @@ impl Node {
 impl Desk {
     /// Fetches the cluster metadata and connects to every broker.
     fn open(bootstrap: &str, wishes: &Wishes) -> anyhow::Result<Self> {
-        let patience = Patience { connect: wishes.patience, answer: wishes.patience };
+        let patience = Timeouts { connect: wishes.patience, request: wishes.patience };
         let mut seed = Connection::open_any(bootstrap, &wishes.access, patience)?;
         let version = seed.version::<MetadataRequest>(13)?;
         ensure!(version >= 1, "{bootstrap} is older than Kafka 0.10, which is not supported");

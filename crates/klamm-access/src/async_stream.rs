@@ -7,25 +7,25 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-use crate::access::Access;
-use crate::tls::TlsWire;
+use crate::security_config::ClientSecurityConfig;
+use crate::tls::AsyncTlsStream;
 
 /// An async TCP stream, with or without TLS.
 #[derive(Debug)]
-pub enum Wire {
+pub enum AsyncStream {
     Plain(TcpStream),
-    Tls(TlsWire),
+    Tls(AsyncTlsStream),
 }
 
-impl Wire {
+impl AsyncStream {
     /// Wraps a connection to `host:port`, and performs the TLS handshake if `security` enables TLS.
     ///
     /// # Errors
     ///
     /// Returns a human-readable message that names the problem and the setting to change.
-    pub async fn begin(address: &str, socket: TcpStream, access: &Access) -> Result<Self, String> {
-        match &access.tls {
-            Some(tls) => tls.begin_wire(address, socket).await.map(Self::Tls),
+    pub async fn connect(address: &str, socket: TcpStream, security: &ClientSecurityConfig) -> Result<Self, String> {
+        match &security.tls {
+            Some(tls) => tls.connect_async(address, socket).await.map(Self::Tls),
             None => Ok(Self::Plain(socket)),
         }
     }
@@ -38,7 +38,7 @@ impl Wire {
     }
 }
 
-impl AsyncRead for Wire {
+impl AsyncRead for AsyncStream {
     fn poll_read(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -51,7 +51,7 @@ impl AsyncRead for Wire {
     }
 }
 
-impl AsyncWrite for Wire {
+impl AsyncWrite for AsyncStream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Self::Plain(socket) => Pin::new(socket).poll_write(context, buffer),

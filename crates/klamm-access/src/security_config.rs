@@ -12,11 +12,11 @@ use crate::credentials::Credentials;
 use crate::tls::Tls;
 
 /// Maximum size of a properties file, in bytes.
-const LARGEST_FILE: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// A client's SASL and TLS settings. The default is `PLAINTEXT`.
 #[derive(Debug, Clone, Default)]
-pub struct Access {
+pub struct ClientSecurityConfig {
     pub(crate) credentials: Option<Arc<Credentials>>,
     pub(crate) tls: Option<Tls>,
     bootstrap: Option<String>,
@@ -24,47 +24,47 @@ pub struct Access {
 
 /// An error in a client's properties.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum AccessError {
+pub enum SecurityConfigError {
     /// The file is unreadable or invalid.
-    #[error("{}: {why}", file.display())]
+    #[error("{}: {reason}", file.display())]
     File {
         file: PathBuf,
         /// The problem, including the key if there is one.
-        why: String,
+        reason: String,
     },
     /// A key has an invalid value.
-    #[error("{key}: {why}")]
+    #[error("{key}: {reason}")]
     Key {
         key: String,
         /// The problem, and how to fix it.
-        why: String,
+        reason: String,
     },
 }
 
-impl AccessError {
-    pub(crate) fn key(key: impl Into<String>, why: impl Into<String>) -> Self {
-        Self::Key { key: key.into(), why: why.into() }
+impl SecurityConfigError {
+    pub(crate) fn key(key: impl Into<String>, reason: impl Into<String>) -> Self {
+        Self::Key { key: key.into(), reason: reason.into() }
     }
 }
 
-impl Access {
+impl ClientSecurityConfig {
     /// Reads a `client.properties` file with Kafka's or librdkafka's key names. Unrelated keys are
     /// ignored.
     ///
     /// # Errors
     ///
     /// Returns an error if the file cannot be read or contains an invalid value.
-    pub fn read(file: &Path) -> Result<Self, AccessError> {
-        let wrong = |why: String| AccessError::File { file: file.to_owned(), why };
+    pub fn read(file: &Path) -> Result<Self, SecurityConfigError> {
+        let file_error = |reason: String| SecurityConfigError::File { file: file.to_owned(), reason };
         let mut bytes = Vec::new();
-        let read = File::open(file).and_then(|file| file.take(LARGEST_FILE + 1).read_to_end(&mut bytes));
-        read.map_err(|error| wrong(format!("cannot read the client properties: {error}")))?;
-        if bytes.len() as u64 > LARGEST_FILE {
-            return Err(wrong("not a properties file: larger than 1 MiB".to_owned()));
+        let read = File::open(file).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
+        read.map_err(|error| file_error(format!("cannot read the client properties: {error}")))?;
+        if bytes.len() as u64 > MAX_FILE_BYTES {
+            return Err(file_error("not a properties file: larger than 1 MiB".to_owned()));
         }
-        let entries = read_properties(&bytes).map_err(|error| wrong(error.to_string()))?.into_iter();
+        let entries = read_properties(&bytes).map_err(|error| file_error(error.to_string()))?.into_iter();
         let properties = entries.map(|entry| (entry.name, entry.value.trim().to_owned())).collect();
-        Self::of(&properties).map_err(|error| wrong(error.to_string()))
+        Self::from_properties(&properties).map_err(|error| file_error(error.to_string()))
     }
 
     /// Builds the settings from a client's properties.
@@ -72,22 +72,22 @@ impl Access {
     /// # Errors
     ///
     /// Returns an error if a value is invalid.
-    pub fn of(properties: &SortedMap<String, String>) -> Result<Self, AccessError> {
+    pub fn from_properties(properties: &SortedMap<String, String>) -> Result<Self, SecurityConfigError> {
         const PROTOCOL: &str = "security.protocol";
         let protocol = properties.get(PROTOCOL).map_or("PLAINTEXT", String::as_str);
-        let (logs_in, has_tls) = match &*protocol.to_ascii_uppercase() {
+        let (has_sasl, has_tls) = match &*protocol.to_ascii_uppercase() {
             "PLAINTEXT" => (false, false),
             "SASL_PLAINTEXT" => (true, false),
             "SSL" => (false, true),
             "SASL_SSL" => (true, true),
             _ => {
-                let why = format!(
+                let reason = format!(
                     "invalid value {protocol:?}: expected PLAINTEXT, SASL_PLAINTEXT, SSL or SASL_SSL"
                 );
-                return Err(AccessError::key(PROTOCOL, why));
+                return Err(SecurityConfigError::key(PROTOCOL, reason));
             }
         };
-        let credentials = if logs_in { Some(Arc::new(Credentials::read(properties)?)) } else { None };
+        let credentials = if has_sasl { Some(Arc::new(Credentials::read(properties)?)) } else { None };
         let tls = if has_tls { Some(Tls::read(properties)?) } else { None };
         let bootstrap =
             properties.get("bootstrap.servers").or_else(|| properties.get("metadata.broker.list"));
@@ -120,21 +120,21 @@ impl Access {
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<Access, String> {
-        let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join("client.properties");
+    fn read(text: &str) -> Result<ClientSecurityConfig, String> {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("client.properties");
         std::fs::write(&file, text).unwrap();
         let shown = file.display().to_string();
-        Access::read(&file).map_err(|error| error.to_string().replace(&shown, "FILE"))
+        ClientSecurityConfig::read(&file).map_err(|error| error.to_string().replace(&shown, "FILE"))
     }
 
     #[test]
-    fn takes_a_file_as_people_have_it() {
+    fn reads_java_and_librdkafka_properties_files() {
         let java = "# mine\r\nbootstrap.servers=kafka:9092\r\nbatch.size=5\r\nsecurity.protocol=SASL_PLAINTEXT\r\n\
                     sasl.mechanism = PLAIN \r\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \\\r\n  \
                     required username=\"alice\" password=\"secret\";\r\n";
-        let access = read(java).unwrap();
-        assert_eq!((&*access.credentials().unwrap().user, access.bootstrap()), ("alice", Some("kafka:9092")));
+        let security = read(java).unwrap();
+        assert_eq!((&*security.credentials().unwrap().user, security.bootstrap()), ("alice", Some("kafka:9092")));
         let librdkafka =
             "security.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=bob\nsasl.password=x\n";
         assert_eq!(read(librdkafka).unwrap().credentials().unwrap().user, "bob");
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn names_the_file_and_the_key() {
+    fn errors_name_the_file_and_the_key() {
         let protocol = read("security.protocol=TLS\n").unwrap_err();
         assert_eq!(
             protocol,
@@ -152,7 +152,7 @@ mod tests {
         assert!(read("security.protocol=SASL_PLAINTEXT").unwrap_err().starts_with("FILE: sasl.mechanism: "));
         assert!(read("a=\\u12").unwrap_err().starts_with("FILE: line 1: "));
         assert!(read(&"#".repeat(2 << 20)).unwrap_err().contains("larger than 1 MiB"));
-        let nowhere = Access::read(Path::new("/nowhere")).unwrap_err().to_string();
-        assert!(nowhere.starts_with("/nowhere: cannot read the client properties"), "{nowhere}");
+        let missing_file = ClientSecurityConfig::read(Path::new("/nowhere")).unwrap_err().to_string();
+        assert!(missing_file.starts_with("/nowhere: cannot read the client properties"), "{missing_file}");
     }
 }

@@ -1,7 +1,7 @@
 //! The top-level broker: the entry points that the world calls, and the routing of events between
 //! the broker's components.
 
-mod at_once;
+mod fast_path;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,26 +20,26 @@ use klamm_node::{
 };
 use klamm_wire::{Response, StrBytes};
 
-use crate::base::Base;
+use crate::services::BrokerServices;
 use crate::config::{BrokerConfig, BrokerSettings};
-use crate::control::Control;
-use crate::control::lifecycle::LifecycleState;
-use crate::control::metadata::Metadata;
-use crate::control::news::News;
-use crate::coordinators::{Coordinators, Errands};
-use crate::deadlines::{DEAD_LETTERS, PARTITION_ENDS, SHARE_STATE, first_due};
+use crate::controller_link::ControllerLink;
+use crate::controller_link::lifecycle::LifecycleState;
+use crate::controller_link::metadata::Metadata;
+use crate::controller_link::event::ControllerEvent;
+use crate::coordinators::{Coordinators, PendingCoordinatorWork};
+use crate::timer_priority::{DLQ, PARTITION_METADATA, SHARE_STATE, first_due};
 use crate::handlers;
-use crate::handlers::verification::Waiter;
-use crate::handlers::waiting::{self, WaitingRequests};
-use crate::login::{LoginStage, Logins};
-use crate::parts::Parts;
+use crate::handlers::add_partitions_to_txn_manager::Waiter;
+use crate::handlers::pending_requests::{self, PendingRequests};
+use crate::sasl::{SaslState, Authentication};
+use crate::components::BrokerComponents;
 use crate::quota::Quotas;
-use crate::replication::Replication;
+use crate::replication::ReplicaManager;
 use crate::share::manager::SharePartitionManager;
 use crate::storage::Storage;
-use crate::storage::log_dirs::{Dir, Found, LogDirs};
-use crate::telemetry::Telemetry;
-use crate::upkeep::Upkeep;
+use crate::storage::log_dirs::{Dir, LoadedLogs, LogDirs};
+use crate::telemetry::ClientMetricsManager;
+use crate::log_maintenance::LogMaintenance;
 
 /// The error of a broker that failed to start.
 #[derive(Debug, Clone)]
@@ -58,27 +58,27 @@ pub struct BootFailure {
 #[derive(Debug, Clone)]
 pub struct Broker {
     /// The state that request handlers use.
-    pub(crate) parts: Parts,
+    pub(crate) components: BrokerComponents,
     /// Periodic log tasks.
-    pub(crate) upkeep: Upkeep,
+    pub(crate) log_maintenance: LogMaintenance,
     /// Requests that are waiting for a response from another node.
-    pub(crate) requests: WaitingRequests,
+    pub(crate) requests: PendingRequests,
     /// The authentication state of client connections.
-    logins: Logins,
+    authentication: Authentication,
 }
 
 /// The components that have a timer table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Owner {
-    Control,
+enum TimerOwner {
+    ControllerLink,
     Replication,
-    Upkeep,
+    LogMaintenance,
     Requests,
-    PartitionEnds,
+    PartitionMetadata,
     Coordinators,
     ShareLocks,
     ShareState,
-    DeadLetters,
+    Dlq,
 }
 
 impl Broker {
@@ -92,7 +92,7 @@ impl Broker {
         mut disk: Box<dyn Disk>,
         ctx: &mut Ctx<'_>,
     ) -> Result<Self, BootFailure> {
-        let logins = Logins::of(std::mem::take(&mut settings.keys));
+        let authentication = Authentication::new(std::mem::take(&mut settings.keys));
         let opened = BrokerConfig::new(settings)
             .map_err(|error| LogError::Invalid(error.to_string()))
             .and_then(|config| Ok((open_logs(&config, &mut *disk, ctx)?, config)));
@@ -100,9 +100,9 @@ impl Broker {
             Ok(opened) => opened,
             Err(error) => return Err(BootFailure { error, disk }),
         };
-        let control = Control::new(&config, metadata, ctx.rng.uuid(), dirs.previous_broker_epoch());
-        let mut replication = Replication::new(&config);
-        replication.replicas.set_verify_crcs(disk.is_real());
+        let controller_link = ControllerLink::new(&config, metadata, ctx.rng.uuid(), dirs.previous_broker_epoch());
+        let mut replica_manager = ReplicaManager::new(&config);
+        replica_manager.replicas.set_verify_crcs(disk.is_real());
         let coordinators = Coordinators {
             groups: GroupCoordinator::new(config.layers()),
             share_coordinator: ShareCoordinator::new(config.layers()),
@@ -110,161 +110,161 @@ impl Broker {
         };
         let share = SharePartitionManager::new(&config);
         let quotas = Quotas::new(&config);
-        let base = Base { config, storage: Storage::new(disk, dirs, found, futures), control, quotas };
-        let (telemetry, errands) = (Telemetry::default(), Errands::default());
-        let parts = Parts { base, replication, share, telemetry, coordinators, errands };
+        let services = BrokerServices { config, storage: Storage::new(disk, dirs, found, futures), controller_link, quotas };
+        let (telemetry, coordinator_work) = (ClientMetricsManager::default(), PendingCoordinatorWork::default());
+        let components = BrokerComponents { services, replica_manager, share, telemetry, coordinators, coordinator_work };
         let mut broker =
-            Self { parts, upkeep: Upkeep::default(), requests: WaitingRequests::default(), logins };
-        broker.begin(ctx);
-        broker.settle(ctx);
+            Self { components, log_maintenance: LogMaintenance::default(), requests: PendingRequests::default(), authentication };
+        broker.start(ctx);
+        broker.drain_actions(ctx);
         Ok(broker)
     }
 
     /// Schedules the initial timers and contacts the controller.
-    fn begin(&mut self, ctx: &mut Ctx<'_>) {
-        let Parts { base, replication, .. } = &mut self.parts;
-        self.upkeep.begin(&base.config, ctx);
-        replication.schedule_isr_check(&base.config, ctx);
-        base.control.begin(&base.config, &base.storage.dirs, ctx);
+    fn start(&mut self, ctx: &mut Ctx<'_>) {
+        let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+        self.log_maintenance.start(&services.config, ctx);
+        replica_manager.schedule_isr_check(&services.config, ctx);
+        services.controller_link.start(&services.config, &services.storage.dirs, ctx);
     }
 
     /// Handles an incoming request.
     pub fn on_request(&mut self, ctx: &mut Ctx<'_>, incoming: Incoming) {
-        if self.is_waiting() {
+        if self.is_starting() {
             // Kafka starts its acceptors only once the broker is unfenced (`BrokerServer.startup`).
             // Until then its replicas may be older than other nodes assume: a leader that lost its
             // log in a power failure would make its followers truncate.
             ctx.close(incoming.reply_to);
             return;
         }
-        let Some(incoming) = self.logins.pass(&self.parts.base, ctx, incoming) else { return };
-        handlers::dispatch(&mut self.parts, &mut self.requests, ctx, incoming);
-        self.settle(ctx);
+        let Some(incoming) = self.authentication.intercept(&self.components.services, ctx, incoming) else { return };
+        handlers::dispatch(&mut self.components, &mut self.requests, ctx, incoming);
+        self.drain_actions(ctx);
     }
 
     /// Routes the response (or failure) of an outgoing request to the component that sent it.
     pub fn on_response(&mut self, ctx: &mut Ctx<'_>, call: CallId, result: Result<Response, SendError>) {
-        let Self { parts, requests, .. } = self;
-        let Parts { base, replication, share, errands, .. } = parts;
-        if let Some(call) = replication.calls.remove(&call) {
-            replication.on_answer(base, ctx, call, result);
-        } else if let Some(call) = base.control.channel.calls.remove(&call) {
-            let news = base.control.on_answer(&base.config, &mut base.storage, ctx, call, result);
-            self.heed(ctx, news);
+        let Self { components, requests, .. } = self;
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = components;
+        if let Some(call) = replica_manager.calls.remove(&call) {
+            replica_manager.on_response(services, ctx, call, result);
+        } else if let Some(call) = services.controller_link.channel.calls.remove(&call) {
+            let event = services.controller_link.on_response(&services.config, &mut services.storage, ctx, call, result);
+            self.on_controller_event(ctx, event);
         } else if let Some(id) = requests.forward_calls.remove(&call) {
-            requests.on_forwarded(&base.control.channel, ctx, id, result);
+            requests.on_forwarded(&services.controller_link.channel, ctx, id, result);
         } else if let Some(coordinator) = requests.verification.calls.remove(&call) {
-            requests.verification.on_answer(ctx, coordinator, &result);
+            requests.verification.on_response(ctx, coordinator, &result);
         } else if let Some(id) = share.persister.calls.remove(&call) {
-            share.persister.on_answer(base, ctx, id, result);
-        } else if let Some(id) = share.ends.calls.remove(&call) {
-            share.ends.on_answer(ctx, id, result);
-        } else if let Some(id) = share.dead_letters.calls.remove(&call) {
-            share.dead_letters.on_answer(replication, base, ctx, id, result);
-        } else if let Some(to) = errands.markers.remove(&call) {
-            let (transactions, host) = &mut parts.transactions();
+            share.persister.on_response(services, ctx, id, result);
+        } else if let Some(id) = share.end_offsets.calls.remove(&call) {
+            share.end_offsets.on_response(ctx, id, result);
+        } else if let Some(id) = share.dlq.calls.remove(&call) {
+            share.dlq.on_response(replica_manager, services, ctx, id, result);
+        } else if let Some(to) = coordinator_work.markers.remove(&call) {
+            let (transactions, host) = &mut components.transactions();
             transactions.on_markers_answered(host, ctx, to, &result);
         }
-        self.settle(ctx);
+        self.drain_actions(ctx);
     }
 
     /// Fires all timers that are due at `ctx.now`.
     pub fn on_timer(&mut self, ctx: &mut Ctx<'_>) {
         while let Some(owner) = self.next_due(ctx.now) {
-            self.go_off(ctx, owner);
+            self.fire_timer(ctx, owner);
             self.stamp_timers(ctx.trace.effect());
         }
-        let Parts { base, replication, share, .. } = &mut self.parts;
-        replication.expire_operations(base, ctx);
-        share.expire(replication, base, ctx);
-        self.settle(ctx);
+        let BrokerComponents { services, replica_manager, share, .. } = &mut self.components;
+        replica_manager.expire_operations(services, ctx);
+        share.expire(replica_manager, services, ctx);
+        self.drain_actions(ctx);
     }
 
     /// Returns the owner of the next timer that is due, if any.
-    fn next_due(&self, now: Timestamp) -> Option<Owner> {
-        let Parts { base, replication, share, errands, .. } = &self.parts;
-        let numbered = |next: Option<Timestamp>, turn| next.filter(|at| *at <= now).map(|at| (at, turn));
+    fn next_due(&self, now: Timestamp) -> Option<TimerOwner> {
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &self.components;
+        let with_priority = |next: Option<Timestamp>, priority| next.filter(|at| *at <= now).map(|at| (at, priority));
         let due = [
-            (first_due(&base.control.channel.timers, now), Owner::Control),
-            (first_due(&replication.timers, now), Owner::Replication),
-            (first_due(&self.upkeep.timers, now), Owner::Upkeep),
-            (first_due(&self.requests.timers, now), Owner::Requests),
-            (numbered(share.ends.timers.next(), PARTITION_ENDS), Owner::PartitionEnds),
-            (first_due(&errands.timers, now), Owner::Coordinators),
-            (first_due(&share.locks, now), Owner::ShareLocks),
-            (numbered(share.persister.timers.next(), SHARE_STATE), Owner::ShareState),
-            (numbered(share.dead_letters.timers.next(), DEAD_LETTERS), Owner::DeadLetters),
+            (first_due(&services.controller_link.channel.timers, now), TimerOwner::ControllerLink),
+            (first_due(&replica_manager.timers, now), TimerOwner::Replication),
+            (first_due(&self.log_maintenance.timers, now), TimerOwner::LogMaintenance),
+            (first_due(&self.requests.timers, now), TimerOwner::Requests),
+            (with_priority(share.end_offsets.timers.next(), PARTITION_METADATA), TimerOwner::PartitionMetadata),
+            (first_due(&coordinator_work.timers, now), TimerOwner::Coordinators),
+            (first_due(&share.locks, now), TimerOwner::ShareLocks),
+            (with_priority(share.persister.timers.next(), SHARE_STATE), TimerOwner::ShareState),
+            (with_priority(share.dlq.timers.next(), DLQ), TimerOwner::Dlq),
         ];
         due.into_iter().filter_map(|(due, owner)| Some((due?, owner))).min().map(|(_, owner)| owner)
     }
 
     /// Fires the earliest due timer of `owner`.
-    fn go_off(&mut self, ctx: &mut Ctx<'_>, owner: Owner) {
+    fn fire_timer(&mut self, ctx: &mut Ctx<'_>, owner: TimerOwner) {
         let now = ctx.now;
-        let Parts { base, replication, share, errands, .. } = &mut self.parts;
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &mut self.components;
         match owner {
-            Owner::Control => {
-                let Some((timer, cause)) = base.control.channel.timers.pop_due(now) else { return };
+            TimerOwner::ControllerLink => {
+                let Some((timer, cause)) = services.controller_link.channel.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                let news = base.control.on_timer(&base.config, &base.storage.dirs, ctx, timer);
-                self.heed(ctx, news);
+                let event = services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, timer);
+                self.on_controller_event(ctx, event);
             }
-            Owner::Replication => {
-                let Some((timer, cause)) = replication.timers.pop_due(now) else { return };
+            TimerOwner::Replication => {
+                let Some((timer, cause)) = replica_manager.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                replication.on_timer(base, ctx, timer);
+                replica_manager.on_timer(services, ctx, timer);
             }
-            Owner::Upkeep => {
-                let Some((timer, cause)) = self.upkeep.timers.pop_due(now) else { return };
+            TimerOwner::LogMaintenance => {
+                let Some((timer, cause)) = self.log_maintenance.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                self.upkeep.on_timer(replication, base, ctx, &timer);
+                self.log_maintenance.on_timer(replica_manager, services, ctx, &timer);
             }
-            Owner::Requests => {
+            TimerOwner::Requests => {
                 let Some((timer, cause)) = self.requests.timers.pop_due(now) else { return };
                 ctx.follow(cause);
                 self.on_request_timer(ctx, timer);
             }
-            Owner::PartitionEnds => {
-                let Some((id, cause)) = share.ends.timers.pop_due(now) else { return };
+            TimerOwner::PartitionMetadata => {
+                let Some((id, cause)) = share.end_offsets.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                share.ends.send(base, ctx, id);
+                share.end_offsets.send(services, ctx, id);
             }
-            Owner::Coordinators => {
-                let Some((timer, cause)) = errands.timers.pop_due(now) else { return };
+            TimerOwner::Coordinators => {
+                let Some((timer, cause)) = coordinator_work.timers.pop_due(now) else { return };
                 ctx.follow(cause);
                 self.on_coordinator_timer(ctx, timer);
             }
-            Owner::ShareLocks => {
+            TimerOwner::ShareLocks => {
                 let Some((key, cause)) = share.locks.pop_due(now) else { return };
                 ctx.follow(cause);
-                share.expire_locks(base, ctx, &key);
+                share.expire_locks(services, ctx, &key);
             }
-            Owner::ShareState => {
+            TimerOwner::ShareState => {
                 let Some((id, cause)) = share.persister.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                share.persister.retry(base, ctx, id);
+                share.persister.retry(services, ctx, id);
             }
-            Owner::DeadLetters => {
-                let Some((id, cause)) = share.dead_letters.timers.pop_due(now) else { return };
+            TimerOwner::Dlq => {
+                let Some((id, cause)) = share.dlq.timers.pop_due(now) else { return };
                 ctx.follow(cause);
-                share.dead_letters.go_on(replication, base, ctx, id);
+                share.dlq.advance(replica_manager, services, ctx, id);
             }
         }
     }
 
-    fn on_request_timer(&mut self, ctx: &mut Ctx<'_>, timer: waiting::Timer) {
-        let Self { parts, requests, .. } = self;
+    fn on_request_timer(&mut self, ctx: &mut Ctx<'_>, timer: pending_requests::Timer) {
+        let Self { components, requests, .. } = self;
         match timer {
-            waiting::Timer::Forward(id) => requests.forward_again(&parts.base.control.channel, ctx, id),
-            waiting::Timer::AddPartitionsAgain(id) => {
-                handlers::produce::verify::ask_again(parts, requests, ctx, id);
+            pending_requests::Timer::Forward(id) => requests.send_forwarded(&components.services.controller_link.channel, ctx, id),
+            pending_requests::Timer::AddPartitionsRetry(id) => {
+                handlers::produce::verify::retry_verification(components, requests, ctx, id);
             }
-            waiting::Timer::FindCoordinator => requests.expire_finds(&parts.base, ctx),
+            pending_requests::Timer::FindCoordinator => requests.expire_find_coordinators(&components.services, ctx),
         }
     }
 
     fn on_coordinator_timer(&mut self, ctx: &mut Ctx<'_>, timer: CoordinatorTimer) {
-        let (coordinators, host) = &mut self.parts.with_host();
+        let (coordinators, host) = &mut self.components.with_host();
         match timer {
             CoordinatorTimer::Group(timer) => coordinators.groups.on_timer(host, ctx, timer),
             CoordinatorTimer::Share(timer) => coordinators.share_coordinator.on_timer(host, ctx, timer),
@@ -274,32 +274,32 @@ impl Broker {
 
     /// Records `cause` as the trace cause of all timers set during the current step.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
-        let Parts { base, replication, share, errands, .. } = &mut self.parts;
-        base.control.channel.timers.stamp(cause);
-        replication.timers.stamp(cause);
-        self.upkeep.timers.stamp(cause);
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &mut self.components;
+        services.controller_link.channel.timers.stamp(cause);
+        replica_manager.timers.stamp(cause);
+        self.log_maintenance.timers.stamp(cause);
         self.requests.timers.stamp(cause);
-        share.ends.timers.stamp(cause);
-        errands.timers.stamp(cause);
+        share.end_offsets.timers.stamp(cause);
+        coordinator_work.timers.stamp(cause);
         share.locks.stamp(cause);
         share.persister.timers.stamp(cause);
-        share.dead_letters.timers.stamp(cause);
+        share.dlq.timers.stamp(cause);
     }
 
     /// Returns the time at which [`Broker::on_timer`] must next be called.
     pub fn next_deadline(&self) -> Option<Timestamp> {
-        let Parts { base, replication, share, errands, .. } = &self.parts;
+        let BrokerComponents { services, replica_manager, share, coordinator_work, .. } = &self.components;
         let next = [
-            base.control.channel.timers.next(),
-            replication.timers.next(),
-            self.upkeep.timers.next(),
+            services.controller_link.channel.timers.next(),
+            replica_manager.timers.next(),
+            self.log_maintenance.timers.next(),
             self.requests.timers.next(),
-            share.ends.timers.next(),
-            errands.timers.next(),
+            share.end_offsets.timers.next(),
+            coordinator_work.timers.next(),
             share.locks.next(),
             share.persister.timers.next(),
-            share.dead_letters.timers.next(),
-            replication.next_deadline(),
+            share.dlq.timers.next(),
+            replica_manager.next_deadline(),
             share.next_deadline(),
         ];
         // Hot path: this is called after every step.
@@ -308,13 +308,13 @@ impl Broker {
     }
 
     /// Registers a new client connection on a listener that requires SASL authentication.
-    pub fn expect_login(&mut self, connection: ConnectionId, listener: StrBytes) {
-        self.logins.expect(connection, listener);
+    pub fn require_sasl(&mut self, connection: ConnectionId, listener: StrBytes) {
+        self.authentication.require_sasl(connection, listener);
     }
 
     /// Sets the JSON Web Key Set (JWKS) for `url`, which is used to verify OAuth tokens.
-    pub fn set_keys(&mut self, url: StrBytes, keys: StrBytes) {
-        self.logins.set_keys(url, keys);
+    pub fn set_jwks(&mut self, url: StrBytes, keys: StrBytes) {
+        self.authentication.set_jwks(url, keys);
     }
 
     /// Authenticates a client by the distinguished name of its TLS certificate and returns its
@@ -323,126 +323,126 @@ impl Broker {
     /// # Errors
     ///
     /// Returns an error if no rule in `ssl.principal.mapping.rules` matches the name.
-    pub fn take_certificate(
+    pub fn authenticate_certificate(
         &mut self,
         connection: ConnectionId,
         listener: &str,
         name: &str,
     ) -> Result<Principal, String> {
-        self.logins.take_certificate(&self.parts.base, connection, listener, name)
+        self.authentication.authenticate_certificate(&self.components.services, connection, listener, name)
     }
 
     /// Returns whether the broker's metadata has a SCRAM credential for `user`.
-    pub fn knows_user(&self, user: &str) -> bool {
-        self.parts.base.image().scram.of(user).next().is_some()
+    pub fn has_scram_credential(&self, user: &str) -> bool {
+        self.components.services.image().scram.of(user).next().is_some()
     }
 
     /// Returns the connection's SASL state, which determines what the client sends next.
-    pub fn login_stage(&self, connection: ConnectionId) -> LoginStage {
-        self.logins.stage(connection)
+    pub fn sasl_state(&self, connection: ConnectionId) -> SaslState {
+        self.authentication.sasl_state(connection)
     }
 
     /// Applies the connection quotas to a new connection from `address`, and returns whether and
     /// when it is accepted.
     pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
-        let Base { config, control, quotas, .. } = &mut self.parts.base;
-        quotas.connections.admit(&control.metadata.image().client_quotas, config.layers(), address, now)
+        let BrokerServices { config, controller_link, quotas, .. } = &mut self.components.services;
+        quotas.connections.admit(&controller_link.metadata.image().client_quotas, config.layers(), address, now)
     }
 
     /// Records the time spent on a client's request against its quota, and returns the throttle
     /// time.
-    pub fn charge_time(
+    pub fn record_request_time(
         &mut self,
         wall: WallTime,
         to: ReplyTo,
         client_id: &StrBytes,
-        took: Duration,
+        elapsed: Duration,
     ) -> Duration {
-        let user = self.logins.principal(to).name;
-        let Base { control, quotas, .. } = &mut self.parts.base;
-        let image = &control.metadata.image().client_quotas;
-        quotas.clients.charge_time(image, &user, client_id, took, wall.millis())
+        let user = self.authentication.principal(to).name;
+        let BrokerServices { controller_link, quotas, .. } = &mut self.components.services;
+        let image = &controller_link.metadata.image().client_quotas;
+        quotas.clients.record_request_time(image, &user, client_id, elapsed, wall.millis())
     }
 
     /// Releases the state of a client connection that has closed.
     pub fn on_disconnect(&mut self, ctx: &mut Ctx<'_>, connection: ConnectionId) {
-        self.logins.drop_connection(connection);
-        let Parts { base, replication, share, telemetry, coordinators, .. } = &mut self.parts;
-        replication.drop_connection(connection);
+        self.authentication.drop_connection(connection);
+        let BrokerComponents { services, replica_manager, share, telemetry, coordinators, .. } = &mut self.components;
+        replica_manager.drop_connection(connection);
         telemetry.drop_connection(connection);
         self.requests.drop_connection(connection);
-        base.control.drop_connection(connection);
+        services.controller_link.drop_connection(connection);
         coordinators.transactions.drop_connection(connection);
-        share.on_disconnect(replication, base, ctx, connection);
-        self.settle(ctx);
+        share.on_disconnect(replica_manager, services, ctx, connection);
+        self.drain_actions(ctx);
     }
 
     /// Starts a controlled shutdown: requests that the controller move leadership away, then stops
     /// with [`klamm_node::Effect::Halt`].
-    pub fn begin_controlled_shutdown(&mut self, ctx: &mut Ctx<'_>) {
-        let Base { config, storage, control, .. } = &mut self.parts.base;
-        let news = control.begin_shutdown(config, &storage.dirs, ctx);
-        self.heed(ctx, news);
-        self.settle(ctx);
+    pub fn start_controlled_shutdown(&mut self, ctx: &mut Ctx<'_>) {
+        let BrokerServices { config, storage, controller_link, .. } = &mut self.components.services;
+        let event = controller_link.start_controlled_shutdown(config, &storage.dirs, ctx);
+        self.on_controller_event(ctx, event);
+        self.drain_actions(ctx);
     }
 
     /// Records the outcome of an fsync job obtained from [`Disk::take_flush_jobs`].
     pub fn on_flushed(&mut self, ctx: &mut Ctx<'_>, outcome: &FlushOutcome) {
-        let Parts { base, replication, .. } = &mut self.parts;
-        self.upkeep.note_flush(replication, base, ctx, outcome);
-        self.settle(ctx);
+        let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+        self.log_maintenance.on_flush_complete(replica_manager, services, ctx, outcome);
+        self.drain_actions(ctx);
     }
 
     /// Ends this incarnation and returns its disk.
     pub fn into_disk(self) -> Box<dyn Disk> {
-        self.parts.base.storage.disk
+        self.components.services.storage.disk
     }
 
     /// Whether the broker is registered, unfenced and caught up with the metadata log.
     pub const fn is_ready(&self) -> bool {
-        matches!(self.parts.base.control.lifecycle.state, LifecycleState::Running)
+        matches!(self.components.services.controller_link.lifecycle.state, LifecycleState::Running)
     }
 
     /// Whether the broker has not been unfenced since it started.
-    pub const fn is_waiting(&self) -> bool {
-        self.parts.base.control.lifecycle.was_never_unfenced()
+    pub const fn is_starting(&self) -> bool {
+        self.components.services.controller_link.lifecycle.was_never_unfenced()
     }
 
     /// Handles an event from the controller link.
-    fn heed(&mut self, ctx: &mut Ctx<'_>, news: News) {
-        let Parts { base, replication, .. } = &mut self.parts;
-        match news {
-            News::None => {}
-            News::Metadata => self.parts.publish_metadata(ctx),
-            News::MetadataNotTaken(from, refusal) => {
-                if let Some(error) = &refusal.failure {
-                    replication.on_log_failure(base, ctx, Dir::METADATA, error);
+    fn on_controller_event(&mut self, ctx: &mut Ctx<'_>, event: ControllerEvent) {
+        let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+        match event {
+            ControllerEvent::None => {}
+            ControllerEvent::Metadata => self.components.publish_metadata(ctx),
+            ControllerEvent::MetadataApplyFailed(from, apply_error) => {
+                if let Some(error) = &apply_error.failure {
+                    replica_manager.on_log_failure(services, ctx, Dir::METADATA, error);
                 }
-                base.control.metadata_not_taken(ctx, from, "log", refusal);
-                base.control.fetch_metadata(&base.config, &base.storage.dirs, ctx);
+                services.controller_link.on_metadata_apply_error(ctx, from, "log", apply_error);
+                services.controller_link.fetch_metadata(&services.config, &services.storage.dirs, ctx);
             }
-            News::Snapshot(from, id, contents) => {
-                self.parts.publish_metadata(ctx);
-                let Parts { base, replication, .. } = &mut self.parts;
-                if let Err(refusal) = base.control.install_snapshot(&mut base.storage, ctx, id, &contents) {
-                    if let Some(error) = &refusal.failure {
-                        replication.on_log_failure(base, ctx, Dir::METADATA, error);
+            ControllerEvent::Snapshot(from, id, contents) => {
+                self.components.publish_metadata(ctx);
+                let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+                if let Err(apply_error) = services.controller_link.install_snapshot(&mut services.storage, ctx, id, &contents) {
+                    if let Some(error) = &apply_error.failure {
+                        replica_manager.on_log_failure(services, ctx, Dir::METADATA, error);
                     }
-                    base.control.metadata_not_taken(ctx, from, "snapshot", refusal);
+                    services.controller_link.on_metadata_apply_error(ctx, from, "snapshot", apply_error);
                 }
-                base.control.fetch_metadata(&base.config, &base.storage.dirs, ctx);
-                self.parts.publish_metadata(ctx);
+                services.controller_link.fetch_metadata(&services.config, &services.storage.dirs, ctx);
+                self.components.publish_metadata(ctx);
             }
-            News::CaughtUp { is_fenced } => {
-                replication.set_strays_aside(base, ctx);
-                base.control.recovered(&base.config, &base.storage.dirs, ctx, is_fenced);
+            ControllerEvent::CaughtUp { is_fenced } => {
+                replica_manager.rename_stray_logs(services, ctx);
+                services.controller_link.on_recovery_complete(&services.config, &services.storage.dirs, ctx, is_fenced);
             }
-            News::ProducerIds { arrived } => {
-                replication.coordinator_events.push_back(CoordinatorEvent::ProducerIds { arrived });
+            ControllerEvent::ProducerIds { arrived } => {
+                replica_manager.coordinator_events.push_back(CoordinatorEvent::ProducerIds { arrived });
             }
-            News::MayStop => {
-                if base.control.lifecycle.shut_down() {
-                    self.upkeep.close_logs(replication, base, ctx);
+            ControllerEvent::MayStop => {
+                if services.controller_link.lifecycle.shut_down() {
+                    self.log_maintenance.close_logs(replica_manager, services, ctx);
                     ctx.effects.push(Effect::Halt);
                 }
             }
@@ -460,39 +460,39 @@ impl Broker {
     ///
     /// An action runs only when no higher-priority one is pending. Transaction markers and
     /// FindCoordinator responses are sent last, because they batch the results of the whole step.
-    pub(crate) fn settle(&mut self, ctx: &mut Ctx<'_>) {
-        while self.tell_coordinators(ctx) || self.settle_one(ctx) {}
-        let (transactions, host) = &mut self.parts.transactions();
+    pub(crate) fn drain_actions(&mut self, ctx: &mut Ctx<'_>) {
+        while self.deliver_coordinator_event(ctx) || self.run_next_action(ctx) {}
+        let (transactions, host) = &mut self.components.transactions();
         transactions.flush_markers(host, ctx);
-        self.requests.answer_finds(&self.parts.base, ctx);
-        self.requests.rests.join(ctx.effects);
+        self.requests.complete_find_coordinators(&self.components.services, ctx);
+        self.requests.authorization_filter.apply(ctx.effects);
     }
 
     /// Delivers one pending event to the coordinators, or to a request that is waiting for one.
     /// Returns `false` if there is none.
-    fn tell_coordinators(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let Self { parts, requests, .. } = self;
-        if let Some(event) = parts.replication.coordinator_events.pop_front() {
-            parts.replication.give_up_loading(&event);
-            let (coordinators, host) = &mut parts.with_host();
+    fn deliver_coordinator_event(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let Self { components, requests, .. } = self;
+        if let Some(event) = components.replica_manager.coordinator_events.pop_front() {
+            components.replica_manager.cancel_paused_load(&event);
+            let (coordinators, host) = &mut components.with_host();
             coordinators.share_coordinator.on_event(host, ctx, &event);
             coordinators.transactions.on_event(host, ctx, &event);
             coordinators.groups.on_event(host, ctx, event);
-        } else if let Some((waiter, errors)) = requests.verification.answered.pop_front() {
+        } else if let Some((waiter, errors)) = requests.verification.completed.pop_front() {
             match waiter {
                 Waiter::Produce(waiter) => {
-                    handlers::produce::verify::verified(parts, requests, ctx, waiter, errors);
+                    handlers::produce::verify::on_verified(components, requests, ctx, waiter, errors);
                 }
                 Waiter::TxnOffsetCommit(waiter) => {
-                    handlers::txn_offset_commit::verified(parts, ctx, *waiter, &errors);
+                    handlers::txn_offset_commit::on_verified(components, ctx, *waiter, &errors);
                 }
             }
-        } else if let Some((asked, answers)) = parts.share.persister.group_answered.pop_front() {
-            let (groups, host) = &mut parts.groups();
-            groups.on_share_answers(host, ctx, asked, answers);
-        } else if let Some((asked, answers, ends)) = parts.share.ends.answered.pop_front() {
-            let (groups, host) = &mut parts.groups();
-            groups.share_offsets_known(host, ctx, asked, &answers, &ends);
+        } else if let Some((pending, responses)) = components.share.persister.completed_batches.pop_front() {
+            let (groups, host) = &mut components.groups();
+            groups.on_share_answers(host, ctx, pending, responses);
+        } else if let Some((pending, responses, end_offsets)) = components.share.end_offsets.completed.pop_front() {
+            let (groups, host) = &mut components.groups();
+            groups.share_offsets_known(host, ctx, pending, &responses, &end_offsets);
         } else {
             return false;
         }
@@ -500,12 +500,12 @@ impl Broker {
     }
 
     /// Runs one pending action of the current step. Returns `false` if there is none.
-    fn settle_one(&mut self, ctx: &mut Ctx<'_>) -> bool {
-        let Parts { base, replication, share, .. } = &mut self.parts;
-        replication.settle_one(base, ctx)
-            || base.control.send_assignments(&base.config, ctx)
-            || self.requests.verification.send(&base.config, ctx)
-            || share.settle_one(replication, base, ctx)
+    fn run_next_action(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let BrokerComponents { services, replica_manager, share, .. } = &mut self.components;
+        replica_manager.run_next_action(services, ctx)
+            || services.controller_link.send_assignments(&services.config, ctx)
+            || self.requests.verification.send(&services.config, ctx)
+            || share.run_next_action(replica_manager, services, ctx)
     }
 }
 
@@ -515,7 +515,7 @@ fn open_logs(
     config: &BrokerConfig,
     disk: &mut dyn Disk,
     ctx: &mut Ctx<'_>,
-) -> Result<(LogDirs, Found, Found, Metadata), LogError> {
+) -> Result<(LogDirs, LoadedLogs, LoadedLogs, Metadata), LogError> {
     let paths = log_dir_paths(&config.get(broker::LOG_DIRS).unwrap_or_default())
         .map_err(|error| LogError::Invalid(error.to_string()))?;
     let defaults = config.log_config(&klamm_metadata::ConfigsImage::default(), "");

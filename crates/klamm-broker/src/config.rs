@@ -46,7 +46,7 @@ pub(crate) struct BrokerConfig {
     pub(crate) settings: BrokerSettings,
     layers: Layers,
     /// The number of dynamic configuration updates applied so far.
-    changes: u64,
+    update_count: u64,
     /// The authorizer's settings, or `None` if no authorizer is configured.
     pub(crate) authorizer: Option<Arc<AuthorizerSettings>>,
     /// Frequently read values of [`Layers`], already parsed.
@@ -190,7 +190,7 @@ impl BrokerConfig {
         let layers = Layers::of_release(settings.kafka_version, properties(&settings))?;
         let hot = HotConfig::read(&layers);
         let authorizer = AuthorizerSettings::read(&layers);
-        Ok(Self { settings, layers, changes: 0, authorizer, hot })
+        Ok(Self { settings, layers, update_count: 0, authorizer, hot })
     }
 
     pub(crate) fn get<T: ConfigType>(&self, key: Key<T>) -> T {
@@ -220,13 +220,13 @@ impl BrokerConfig {
 
     /// Returns the number of dynamic configuration updates applied so far. Files that the
     /// configuration refers to are reloaded after each update, even if their paths are unchanged.
-    pub(crate) const fn changes(&self) -> u64 {
-        self.changes
+    pub(crate) const fn update_count(&self) -> u64 {
+        self.update_count
     }
 
     /// Applies the per-broker and cluster-wide dynamic configuration from the metadata.
     pub(crate) fn apply(&mut self, configs: &ConfigsImage) {
-        self.changes += 1;
+        self.update_count += 1;
         self.layers.set_dynamic(strings(configs, &ConfigResource::broker(self.settings.node)));
         self.layers.set_dynamic_default(strings(configs, &ConfigResource::broker_default()));
         self.hot = HotConfig::read(&self.layers);

@@ -25,24 +25,24 @@
 //! | `timer_priority`, `broker` | the entry points that the world calls, and event routing between modules |
 //! | `introspection` | inspection and fault hooks for tests and invariant checkers |
 
-mod base;
+mod services;
 pub mod broker;
 mod config;
-mod control;
+mod controller_link;
 mod coordinators;
-mod deadlines;
+mod timer_priority;
 mod handlers;
-mod login;
-mod outside;
-mod parts;
+mod sasl;
+mod introspection;
+mod components;
 mod publisher;
 mod quota;
 mod replication;
-mod rights;
+mod auth_helper;
 mod share;
 mod storage;
 mod telemetry;
-mod upkeep;
+mod log_maintenance;
 
 pub use broker::{BootFailure, Broker};
 pub use config::BrokerSettings;
@@ -50,18 +50,18 @@ pub use klamm_coordinator::group::{
     AssignedPartitions, GroupInspection, GroupMemberInspection, GroupView, assigned_partitions,
 };
 pub use klamm_coordinator::transaction::{TransactionCounts, TransactionView, TransactionViews};
-pub use login::LoginStage;
+pub use sasl::SaslState;
 #[cfg(feature = "oauth")]
-pub use login::signing_keys;
-pub use outside::faults::partition_for_group;
-pub use outside::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
-pub use outside::metrics::{Delayed, MetadataPosition, ReplicaState};
-pub use outside::status::PartitionView;
-pub use outside::stored_log::{StoredLog, StoredRecord};
-pub use outside::why::{FollowerReasons, GroupReasons, LeaderReasons};
-pub use quota::ClientUse;
-pub use replication::counts::TopicCounts;
-pub use replication::news::News;
-pub use replication::next_fetch::{FETCH_VERSION, NextFetch};
-pub use share::counts::DeadLetterCounts;
+pub use sasl::signing_keys;
+pub use introspection::faults::partition_for_group;
+pub use introspection::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
+pub use introspection::metrics::{PurgatoryMetrics, MetadataPosition, ReplicaState};
+pub use introspection::status::PartitionView;
+pub use introspection::stored_log::{StoredLog, StoredRecord};
+pub use introspection::explain::{FollowerReasons, GroupReasons, LeaderReasons};
+pub use quota::ClientQuotaUsage;
+pub use replication::metrics::TopicMetrics;
+pub use replication::fast_fetch_response::FastFetchResponse;
+pub use replication::follower_fetch_request::{FETCH_VERSION, FollowerFetchRequest};
+pub use share::metrics::DlqMetrics;
 pub use telemetry::{ClientMetrics, SeriesName};

@@ -6,24 +6,24 @@ use klamm_metadata::{ConfigResourceKind, MetadataDelta};
 use klamm_node::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
-impl Parts {
+impl BrokerComponents {
     /// Applies the metadata changes loaded since the last call.
     pub(crate) fn publish_metadata(&mut self, ctx: &mut Ctx<'_>) {
-        if let Some(delta) = self.base.control.metadata.publish() {
+        if let Some(delta) = self.services.controller_link.metadata.publish() {
             self.apply_configs(ctx, &delta);
-            self.replication.apply_topics(&mut self.base, ctx, &delta);
-            self.base.control.forget_created_topics(&delta);
+            self.replica_manager.apply_delta(&mut self.services, ctx, &delta);
+            self.services.controller_link.forget_created_topics(&delta);
         }
-        self.base.control.on_metadata_progress(&self.base.config, &self.base.storage.dirs, ctx);
+        self.services.controller_link.on_metadata_progress(&self.services.config, &self.services.storage.dirs, ctx);
     }
 
     /// Applies dynamic configuration changes (`DynamicConfigPublisher`).
     fn apply_configs(&mut self, ctx: &mut Ctx<'_>, delta: &MetadataDelta) {
         let mut broker_changed = false;
         let mut topics: Vec<StrBytes> = Vec::new();
-        let me = self.base.config.settings.node.to_string();
+        let me = self.services.config.settings.node.to_string();
         for resource in delta.configs.keys() {
             match resource.kind {
                 ConfigResourceKind::Broker if resource.name.is_empty() || *resource.name == *me => {
@@ -34,19 +34,19 @@ impl Parts {
             }
         }
         if delta.configs.keys().any(|resource| resource.kind == ConfigResourceKind::ClientMetrics) {
-            self.telemetry.follow(&self.base.image().configs);
+            self.telemetry.update_subscriptions(&self.services.image().configs);
         }
         if broker_changed {
             return self.apply_broker_config(ctx);
         }
-        let Self { base, replication, .. } = self;
+        let Self { services, replica_manager, .. } = self;
         for topic in topics {
-            replication.replicas.forget_config(Some(&topic));
-            let partitions = base.metadata().partition_count(&topic).unwrap_or(0);
+            replica_manager.replicas.invalidate_config(Some(&topic));
+            let partitions = services.metadata().partition_count(&topic).unwrap_or(0);
             for partition in 0..partitions {
                 let name = TopicPartition { topic: topic.clone(), partition };
-                if let Some(slot) = replication.replicas.slot_by_name(&name) {
-                    replication.refresh_log_config(base, slot);
+                if let Some(slot) = replica_manager.replicas.slot_by_name(&name) {
+                    replica_manager.refresh_log_config(services, slot);
                 }
             }
         }
@@ -55,18 +55,18 @@ impl Parts {
     /// Propagates a change in the broker's own configuration to every component that caches part of
     /// it.
     fn apply_broker_config(&mut self, ctx: &mut Ctx<'_>) {
-        let Self { base, replication, .. } = self;
-        base.config.apply(&base.control.metadata.image().configs);
-        base.quotas.replication.follow(&base.config);
-        replication.coordinator_events.push_back(CoordinatorEvent::Configured);
-        if base.storage.dirs.cordon(&base.config.cordoned_log_dirs()) {
-            base.control.tell_of_cordons(&base.config, &base.storage.dirs, ctx);
+        let Self { services, replica_manager, .. } = self;
+        services.config.apply(&services.controller_link.metadata.image().configs);
+        services.quotas.replication.update_limits(&services.config);
+        replica_manager.coordinator_events.push_back(CoordinatorEvent::Configured);
+        if services.storage.dirs.cordon(&services.config.cordoned_log_dirs()) {
+            services.controller_link.propagate_cordoned_dirs(&services.config, &services.storage.dirs, ctx);
         }
-        replication.replicas.set_log_limits(base.config.log_limits());
+        replica_manager.replicas.set_log_limits(services.config.log_limits());
         // Topic configurations inherit their defaults from the broker's.
-        replication.replicas.forget_config(None);
-        for slot in replication.replicas.slots() {
-            replication.refresh_log_config(base, slot);
+        replica_manager.replicas.invalidate_config(None);
+        for slot in replica_manager.replicas.slots() {
+            replica_manager.refresh_log_config(services, slot);
         }
     }
 }

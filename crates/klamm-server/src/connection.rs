@@ -14,7 +14,7 @@ use klamm_node::{ConnectionId, NodeId, Source};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recode::Codecs;
 use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};
-use klamm_world::{ClientRequest, LoginStage};
+use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;
 use tokio::sync::Semaphore;
 use tokio::time::{Sleep, sleep_until};
@@ -416,9 +416,9 @@ impl Connection {
         let Limits { mut max_request, max_login, release, is_controller, .. } = self.limits;
         if self.may_log_in {
             match self.driver.look("login", |state| state.world.login_stage(self.id)) {
-                LoginStage::Over => self.may_log_in = false,
-                LoginStage::Requests => max_request = max_request.min(max_login),
-                LoginStage::Token => {
+                SaslState::Over => self.may_log_in = false,
+                SaslState::Requests => max_request = max_request.min(max_login),
+                SaslState::Token => {
                     max_request = max_request.min(max_login);
                     self.is_bare = true;
                 }

@@ -51,7 +51,7 @@ pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
 pub use klamm_broker::signing_keys;
 pub use klamm_broker::{
-    FollowerView, GroupView, LeaderView, LoginStage, ReplicaView, StoredLog, StoredRecord,
+    FollowerView, GroupView, LeaderView, SaslState, ReplicaView, StoredLog, StoredRecord,
 };
 #[doc(inline)]
 pub use klamm_client::login;

@@ -99,7 +99,7 @@ impl Node {
     pub(crate) fn begin_shutdown(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self {
             Self::Broker(node) => {
-                node.begin_controlled_shutdown(ctx);
+                node.start_controlled_shutdown(ctx);
                 true
             }
             Self::Controller(node) => {

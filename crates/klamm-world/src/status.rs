@@ -180,7 +180,7 @@ impl Slot {
         match &self.node {
             None => NodeState::Down,
             Some(_) if self.door.paused.is_some() => NodeState::Paused,
-            Some(Node::Broker(broker)) if broker.is_waiting() => NodeState::Waiting,
+            Some(Node::Broker(broker)) if broker.is_starting() => NodeState::Waiting,
             Some(_) if !self.is_ready() => NodeState::NotReady,
             Some(_) => NodeState::Up,
         }
@@ -229,7 +229,7 @@ impl World {
     /// Returns `true` if every running broker has a SCRAM credential for `user`.
     pub fn is_user_known(&self, user: &str) -> bool {
         let brokers = self.settings.brokers.iter().filter_map(|spec| self.broker(spec.node));
-        brokers.into_iter().all(|broker| broker.knows_user(user))
+        brokers.into_iter().all(|broker| broker.has_scram_credential(user))
     }
 
     /// Returns the number of times a broker's configuration has changed, and the dynamic

@@ -13,29 +13,29 @@ use klamm_wire::Request;
 use klamm_wire::error_response::error_response;
 
 use crate::handlers::forward;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
 
 /// Describes ACLs, or forwards a change to the controller.
 pub(crate) fn handle(
-    broker: &Parts,
-    waiting: &mut WaitingRequests,
+    broker: &BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: Request,
 ) {
-    let base = &broker.base;
+    let services = &broker.services;
     match &request {
         request if names_the_unknown(request) => ctx.close(rc.reply_to),
-        Request::DescribeAcls(_) if base.config.authorizer.is_none() => ctx.reply(rc.reply_to, disabled()),
-        Request::DescribeAcls(_) if !base.authorizer(&rc).allows_cluster(AclOperation::Describe) => {
-            if let Some(refusal) =
+        Request::DescribeAcls(_) if services.config.authorizer.is_none() => ctx.reply(rc.reply_to, disabled()),
+        Request::DescribeAcls(_) if !services.authorizer(&rc).allows_cluster(AclOperation::Describe) => {
+            if let Some(response) =
                 error_response(&request, rc.api_version, lacks(&request, AclOperation::Describe))
             {
-                ctx.reply(rc.reply_to, refusal);
+                ctx.reply(rc.reply_to, response);
             }
         }
-        Request::DescribeAcls(request) => ctx.reply(rc.reply_to, describe(&base.image().acls, request)),
-        _ => forward::handle(waiting, &base.config, &base.control.channel, ctx, rc, request),
+        Request::DescribeAcls(request) => ctx.reply(rc.reply_to, describe(&services.image().acls, request)),
+        _ => forward::handle(pending_requests, &services.config, &services.controller_link.channel, ctx, rc, request),
     }
 }

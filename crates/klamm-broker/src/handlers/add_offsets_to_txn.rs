@@ -8,14 +8,14 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::AddOffsetsToTxnRequest;
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddReply};
 
 /// Adds the group's `__consumer_offsets` partition to a transaction.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: AddOffsetsToTxnRequest,

@@ -15,8 +15,8 @@ use klamm_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
 
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 use klamm_coordinator::host::is_internal;
 use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddReply, BatchId};
@@ -26,7 +26,7 @@ const LAST_CLIENT_VERSION: i16 = 3;
 
 /// Adds partitions to transactions, or verifies that they have been added.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: AddPartitionsToTxnRequest,
@@ -44,26 +44,26 @@ pub(crate) fn handle(
     };
     let client_version =
         if rc.api_version > LAST_CLIENT_VERSION { TransactionVersion::V2 } else { TransactionVersion::V0 };
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     let batch =
         broker.coordinators.transactions.begin_batch(ctx, rc.reply_to, rc.api_version, transactions.len());
     for transaction in transactions {
         let verify_only = transaction.verify_only;
         let add = partitions_of(transaction, client_version, batch);
         // Only coordinators write to the internal topics, never clients.
-        let refused = |partition: &TopicPartition| match client_version {
+        let error_for = |partition: &TopicPartition| match client_version {
             TransactionVersion::V0
                 if is_internal(&partition.topic)
-                    || !allows_topic(&rights, AclOperation::Write, &partition.topic) =>
+                    || !allows_topic(&authorizer, AclOperation::Write, &partition.topic) =>
             {
                 Some(ErrorCode::TopicAuthorizationFailed)
             }
-            _ if !broker.base.metadata().has_partition(partition) => Some(ErrorCode::UnknownTopicOrPartition),
+            _ if !broker.services.metadata().has_partition(partition) => Some(ErrorCode::UnknownTopicOrPartition),
             _ => None,
         };
-        if add.partitions().any(|partition| refused(&partition).is_some()) {
+        if add.partitions().any(|partition| error_for(&partition).is_some()) {
             let result =
-                add.result(|partition| refused(partition).unwrap_or(ErrorCode::OperationNotAttempted));
+                add.result(|partition| error_for(partition).unwrap_or(ErrorCode::OperationNotAttempted));
             broker.coordinators.transactions.add_result(ctx, batch, result);
         } else if verify_only {
             broker.coordinators.transactions.verify_partitions(ctx, &add);

@@ -12,17 +12,17 @@ use klamm_wire::messages::{
     AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, ResponseKind, TopicName,
 };
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// The maximum length of a directory name.
-const LONGEST_NAME: usize = 255;
+const MAX_DIR_NAME_LEN: usize = 255;
 /// The length of the suffix of a future log's directory: a dot, a UUID without dashes, and
 /// `-future`.
-const FUTURE_SUFFIX: usize = 1 + 32 + 7;
+const FUTURE_SUFFIX_LEN: usize = 1 + 32 + 7;
 
 /// Starts moving replicas to other log directories.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: AlterReplicaLogDirsRequest,
@@ -51,26 +51,26 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::AlterReplicaLogDirs(response));
 }
 
-fn alter(broker: &mut Parts, ctx: &mut Ctx<'_>, name: &TopicPartition, path: &str) -> Result<(), ErrorCode> {
-    if name.to_string().len() + FUTURE_SUFFIX > LONGEST_NAME {
+fn alter(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, name: &TopicPartition, path: &str) -> Result<(), ErrorCode> {
+    if name.to_string().len() + FUTURE_SUFFIX_LEN > MAX_DIR_NAME_LEN {
         return Err(ErrorCode::InvalidTopicException);
     }
-    let mut dirs = broker.base.storage.dirs.iter();
+    let mut dirs = broker.services.storage.dirs.iter();
     let Some((dir, _, online)) = dirs.find(|(_, known, _)| known.trim_matches('/') == path.trim_matches('/'))
     else {
         return Err(ErrorCode::LogDirNotFound);
     };
     drop(dirs);
-    if online && broker.base.storage.dirs.is_cordoned(dir) {
+    if online && broker.services.storage.dirs.is_cordoned(dir) {
         return Err(ErrorCode::InvalidReplicaAssignment);
     }
-    if !online || broker.replication.replicas.offline.contains_key(name) {
+    if !online || broker.replica_manager.replicas.offline.contains_key(name) {
         return Err(ErrorCode::KafkaStorageError);
     }
-    match broker.replication.replicas.slot_by_name(name) {
-        Some(slot) => broker.replication.alter_log_dir(&mut broker.base, ctx, slot, dir),
+    match broker.replica_manager.replicas.slot_by_name(name) {
+        Some(slot) => broker.replica_manager.alter_log_dir(&mut broker.services, ctx, slot, dir),
         None => {
-            broker.base.storage.preferred_dirs.insert(name.clone(), dir);
+            broker.services.storage.preferred_dirs.insert(name.clone(), dir);
             Err(ErrorCode::ReplicaNotAvailable)
         }
     }

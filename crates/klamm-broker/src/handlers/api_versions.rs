@@ -12,23 +12,23 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ErrorCode, StrBytes};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Responds with the API versions that this broker supports.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: &ApiVersionsRequest,
 ) {
-    let release = broker.base.config.settings.kafka_version;
+    let release = broker.services.config.settings.kafka_version;
     let response = match check(broker, rc.api_version, request) {
         Ok(()) => {
             if rc.api_version >= 3 {
                 let (name, version) = (&request.client_software_name, &request.client_software_version);
-                broker.telemetry.meet(&rc.origin, name, version);
+                broker.telemetry.record_client_software(&rc.origin, name, version);
             }
-            answer(broker.base.image(), release, rc.api_version, Api::is_advertised_by_broker)
+            answer(broker.services.image(), release, rc.api_version, Api::is_advertised_by_broker)
         }
         Err(error) => ApiVersionsResponse::default().with_error_code(error.code()),
     };
@@ -36,11 +36,11 @@ pub(crate) fn handle(
 }
 
 /// Validates the request, and checks that the client has reached the broker that it expects.
-fn check(broker: &Parts, version: i16, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
+fn check(broker: &BrokerComponents, version: i16, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
     if !is_valid(version, request) {
         return Err(ErrorCode::InvalidRequest);
     }
-    let settings = &broker.base.config.settings;
+    let settings = &broker.services.config.settings;
     let is_this = |cluster: &StrBytes| *cluster == settings.cluster_id && request.node_id == settings.node.0;
     if version >= 5 && !request.cluster_id.as_ref().is_none_or(is_this) {
         return Err(ErrorCode::RebootstrapRequired);

@@ -17,64 +17,64 @@ use klamm_wire::messages::describe_delegation_token_response::{
 use klamm_wire::messages::{DescribeDelegationTokenRequest, DescribeDelegationTokenResponse, ResponseKind};
 use klamm_wire::{ErrorCode, Request};
 
-use crate::base::Base;
+use crate::services::BrokerServices;
 use crate::handlers::forward;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
 
 /// Describes delegation tokens, or forwards a change to the controller.
 pub(crate) fn handle(
-    broker: &Parts,
-    waiting: &mut WaitingRequests,
+    broker: &BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: Request,
 ) {
-    let base = &broker.base;
-    let (asker, rights) = (rc.principal(), base.authorizer(&rc));
-    if let Some(refusal) = refusal(rc.api_version, &request, &asker, &rights) {
-        return ctx.reply(rc.reply_to, refusal);
+    let services = &broker.services;
+    let (requester, authorizer) = (rc.principal(), services.authorizer(&rc));
+    if let Some(rejection) = refusal(rc.api_version, &request, &requester, &authorizer) {
+        return ctx.reply(rc.reply_to, rejection);
     }
     match &request {
-        Request::CreateDelegationToken(asked)
-            if asked.renewers.iter().any(|renewer| *renewer.principal_type != *Principal::USER) =>
+        Request::CreateDelegationToken(requested)
+            if requested.renewers.iter().any(|renewer| *renewer.principal_type != *Principal::USER) =>
         {
-            let owner = owner(asked, &asker).unwrap_or_else(|| asker.clone());
-            let refusal = not_created(rc.api_version, ErrorCode::InvalidPrincipalType, &owner, &asker);
-            ctx.reply(rc.reply_to, refusal);
+            let owner = owner(requested, &requester).unwrap_or_else(|| requester.clone());
+            let rejection = not_created(rc.api_version, ErrorCode::InvalidPrincipalType, &owner, &requester);
+            ctx.reply(rc.reply_to, rejection);
         }
-        Request::DescribeDelegationToken(asked) => {
-            let response = describe(base, rc.api_version, &asker, &rights, asked);
+        Request::DescribeDelegationToken(requested) => {
+            let response = describe(services, rc.api_version, &requester, &authorizer, requested);
             ctx.reply(rc.reply_to, ResponseKind::DescribeDelegationToken(response));
         }
-        _ => forward::handle(waiting, &base.config, &base.control.channel, ctx, rc, request),
+        _ => forward::handle(pending_requests, &services.config, &services.controller_link.channel, ctx, rc, request),
     }
 }
 
 /// Returns the tokens that the requester may describe, optionally filtered by owner.
 fn describe(
-    base: &Base,
+    services: &BrokerServices,
     version: i16,
-    asker: &Principal,
-    rights: &Authorizer,
-    asked: &DescribeDelegationTokenRequest,
+    requester: &Principal,
+    authorizer: &Authorizer,
+    requested: &DescribeDelegationTokenRequest,
 ) -> DescribeDelegationTokenResponse {
     let response = DescribeDelegationTokenResponse::default();
-    let Some(key) = TokenKey::read(base.config.layers()) else {
+    let Some(key) = TokenKey::read(services.config.layers()) else {
         return response.with_error_code(ErrorCode::DelegationTokenAuthDisabled.code());
     };
-    let owners: Option<Vec<Principal>> = asked.owners.as_ref().map(|owners| {
+    let owners: Option<Vec<Principal>> = requested.owners.as_ref().map(|owners| {
         let principal = |kind, name| Principal { kind, ..Principal::user(name) };
         owners.iter().map(|o| principal(o.principal_type.clone(), o.principal_name.clone())).collect()
     });
-    let is_asked_for =
+    let matches_owner =
         |token: &&DelegationToken| owners.as_ref().is_none_or(|owners| owners.iter().any(|o| token.is_of(o)));
-    let may_see = |token: &&DelegationToken| {
-        token.is_of(asker)
-            || rights.allows(AclOperation::Describe, ResourceType::DelegationToken, &token.id)
-            || rights.allows(AclOperation::DescribeTokens, ResourceType::User, &token.owner.to_string())
+    let may_describe = |token: &&DelegationToken| {
+        token.is_of(requester)
+            || authorizer.allows(AclOperation::Describe, ResourceType::DelegationToken, &token.id)
+            || authorizer.allows(AclOperation::DescribeTokens, ResourceType::User, &token.owner.to_string())
     };
-    let tokens = base.image().tokens.iter().filter(is_asked_for).filter(may_see);
+    let tokens = services.image().tokens.iter().filter(matches_owner).filter(may_describe);
     response.with_tokens(tokens.map(|token| described(version, &key, token)).collect())
 }
 

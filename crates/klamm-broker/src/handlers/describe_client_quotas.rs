@@ -13,7 +13,7 @@ use klamm_wire::messages::describe_client_quotas_response::{EntityData, EntryDat
 use klamm_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// A filter on one component of a quota entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,12 +28,12 @@ enum Match {
 
 /// Responds with the quotas of the entities that match the filter.
 pub(crate) fn handle(
-    broker: &Parts,
+    broker: &BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &DescribeClientQuotasRequest,
 ) {
-    let image = &broker.base.image().client_quotas;
+    let image = &broker.services.image().client_quotas;
     let response = DescribeClientQuotasResponse::default();
     let response = match filter(request) {
         Ok(filter) => response.with_error_code(ErrorCode::None.code()).with_entries(Some(matching(

@@ -9,28 +9,28 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, ResponseKind};
 
-use crate::control::metadata::LISTENER;
-use crate::handlers::metadata::some_alive_broker;
-use crate::parts::Parts;
-use crate::rights::cluster_operations;
+use crate::controller_link::metadata::LISTENER;
+use crate::handlers::metadata::random_alive_broker;
+use crate::components::BrokerComponents;
+use crate::auth_helper::cluster_operations;
 
 /// Responds with the cluster's brokers.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: &DescribeClusterRequest,
 ) {
     let mut response = match begin(EndpointType::Broker, rc.api_version, request) {
         Ok(response) => response
-            .with_cluster_id(broker.base.config.settings.cluster_id.clone())
-            .with_controller_id(some_alive_broker(&broker.base, ctx)),
-        Err(refusal) => return ctx.reply(rc.reply_to, ResponseKind::DescribeCluster(*refusal)),
+            .with_cluster_id(broker.services.config.settings.cluster_id.clone())
+            .with_controller_id(random_alive_broker(&broker.services, ctx)),
+        Err(error_response) => return ctx.reply(rc.reply_to, ResponseKind::DescribeCluster(*error_response)),
     };
     if request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = cluster_operations(&broker.base.authorizer(&rc));
+        response.cluster_authorized_operations = cluster_operations(&broker.services.authorizer(&rc));
     }
-    for registration in broker.base.image().cluster.brokers() {
+    for registration in broker.services.image().cluster.brokers() {
         if registration.fenced && !request.include_fenced_brokers {
             continue;
         }

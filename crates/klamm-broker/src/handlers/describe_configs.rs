@@ -9,21 +9,21 @@ use klamm_metadata::answers::describe_configs::{Source, answer, take_refused};
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Responds with the configurations of the requested resources.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     mut request: DescribeConfigsRequest,
 ) {
-    let base = &broker.base;
-    let rights = base.authorizer(&rc);
-    let refused = if rights.is_on() { take_refused(&rights, &mut request) } else { Vec::new() };
+    let services = &broker.services;
+    let authorizer = services.authorizer(&rc);
+    let unauthorized = if authorizer.is_on() { take_refused(&authorizer, &mut request) } else { Vec::new() };
     let source =
-        Source { node: base.config.settings.node, image: base.image(), config: base.config.layers() };
+        Source { node: services.config.settings.node, image: services.image(), config: services.config.layers() };
     let mut response = answer(&source, &request);
-    response.results.extend(refused);
+    response.results.extend(unauthorized);
     ctx.reply(rc.reply_to, ResponseKind::DescribeConfigs(response));
 }

@@ -17,12 +17,12 @@ use klamm_wire::messages::describe_log_dirs_response::{
 };
 use klamm_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, ResponseKind, TopicName};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 use crate::storage::log_dirs::Dir;
 
 /// Responds with the replicas in each log directory.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: DescribeLogDirsRequest,
@@ -36,7 +36,7 @@ pub(crate) fn handle(
     let mut by_dir: SortedMap<Dir, SortedMap<StrBytes, Vec<DescribeLogDirsPartition>>> = SortedMap::new();
     // Counts all logs, not only the requested ones.
     let mut used: SortedMap<Dir, u64> = SortedMap::new();
-    for (_, partition) in broker.replication.replicas.iter() {
+    for (_, partition) in broker.replica_manager.replicas.iter() {
         *used.entry(partition.dir).or_default() += partition.log.size();
         if let Some(future) = &partition.future {
             *used.entry(future.dir).or_default() += future.log.size();
@@ -53,7 +53,7 @@ pub(crate) fn handle(
             by_dir.entry(future.dir).or_default().entry(key.0.clone()).or_default().push(
                 DescribeLogDirsPartition::default()
                     .with_partition_index(key.1)
-                    .with_partition_size(told(future.log.size()))
+                    .with_partition_size(saturating_i64(future.log.size()))
                     .with_offset_lag(lag)
                     .with_is_future_key(true),
             );
@@ -61,26 +61,26 @@ pub(crate) fn handle(
         by_dir.entry(partition.dir).or_default().entry(key.0).or_default().push(
             DescribeLogDirsPartition::default()
                 .with_partition_index(key.1)
-                .with_partition_size(told(partition.log.size()))
+                .with_partition_size(saturating_i64(partition.log.size()))
                 .with_offset_lag(lag),
         );
     }
-    let tells_cordons = broker.base.image().features.knows_cordoned_log_dirs();
-    let results = broker.base.storage.dirs.iter().map(|(dir, path, online)| {
+    let supports_cordons = broker.services.image().features.knows_cordoned_log_dirs();
+    let results = broker.services.storage.dirs.iter().map(|(dir, path, online)| {
         let topics = by_dir.remove(&dir).unwrap_or_default().into_iter().map(|(name, mut partitions)| {
             partitions.sort_by_key(|partition| partition.partition_index);
             DescribeLogDirsTopic::default().with_name(TopicName(name)).with_partitions(partitions)
         });
-        let free = broker.base.storage.free_bytes(dir).filter(|_| online);
+        let free = broker.services.storage.free_bytes(dir).filter(|_| online);
         let total = free.map(|free| free.saturating_add(used.get(&dir).copied().unwrap_or(0)));
         let error = if online { ErrorCode::None } else { ErrorCode::KafkaStorageError };
         DescribeLogDirsResult::default()
             .with_error_code(error.code())
             .with_log_dir(StrBytes::from_string(path))
             .with_topics(topics.collect())
-            .with_total_bytes(total.map_or(-1, told))
-            .with_usable_bytes(free.map_or(-1, told))
-            .with_is_cordoned(online && tells_cordons && broker.base.storage.dirs.is_cordoned(dir))
+            .with_total_bytes(total.map_or(-1, saturating_i64))
+            .with_usable_bytes(free.map_or(-1, saturating_i64))
+            .with_is_cordoned(online && supports_cordons && broker.services.storage.dirs.is_cordoned(dir))
     });
     let results = results.collect();
     let response = DescribeLogDirsResponse::default().with_results(results);
@@ -88,6 +88,6 @@ pub(crate) fn handle(
 }
 
 /// Converts a byte count to the response's type, saturating on overflow.
-fn told(bytes: u64) -> i64 {
+fn saturating_i64(bytes: u64) -> i64 {
     i64::try_from(bytes).unwrap_or(i64::MAX)
 }

@@ -9,38 +9,38 @@ use klamm_wire::messages::describe_producers_response::{PartitionResponse, Produ
 use klamm_wire::messages::{DescribeProducersRequest, DescribeProducersResponse, ProducerId, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 use klamm_coordinator::UNKNOWN_PARTITION;
 
 /// Responds with the active producers of this broker's replicas.
 pub(crate) fn handle(
-    broker: &Parts,
+    broker: &BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: DescribeProducersRequest,
 ) {
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     let topics = request.topics.into_iter().map(|topic| {
-        let refused = match topic_name::validate(&topic.name) {
+        let topic_error = match topic_name::validate(&topic.name) {
             Err(message) => Some((ErrorCode::InvalidTopicException, message.to_string())),
-            Ok(()) if !allows_topic(&rights, AclOperation::Read, &topic.name) => {
+            Ok(()) if !allows_topic(&authorizer, AclOperation::Read, &topic.name) => {
                 let error = ErrorCode::TopicAuthorizationFailed;
                 Some((error, error.message().unwrap_or_default().to_owned()))
             }
-            Ok(()) if broker.base.metadata().topic_id(&topic.name).is_none() => {
+            Ok(()) if broker.services.metadata().topic_id(&topic.name).is_none() => {
                 Some((ErrorCode::UnknownTopicOrPartition, UNKNOWN_PARTITION.to_owned()))
             }
             Ok(()) => None,
         };
         let partitions = topic.partition_indexes.iter().map(|index| {
-            let answer = match &refused {
+            let partition_response = match &topic_error {
                 Some((error, message)) => PartitionResponse::default()
                     .with_error_code(error.code())
                     .with_error_message(Some(StrBytes::from_string(message.clone()))),
                 None => describe(broker, &TopicPartition { topic: topic.name.0.clone(), partition: *index }),
             };
-            answer.with_partition_index(*index)
+            partition_response.with_partition_index(*index)
         });
         let partitions = partitions.collect();
         TopicResponse::default().with_name(topic.name).with_partitions(partitions)
@@ -49,9 +49,9 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::DescribeProducers(response));
 }
 
-fn describe(broker: &Parts, name: &TopicPartition) -> PartitionResponse {
+fn describe(broker: &BrokerComponents, name: &TopicPartition) -> PartitionResponse {
     // A follower also responds, but tools query the leader because its state is authoritative.
-    let partition = match broker.replication.replica(&broker.base, name) {
+    let partition = match broker.replica_manager.replica(&broker.services, name) {
         Ok(partition) => partition,
         Err(error) => return PartitionResponse::default().with_error_code(error.code()),
     };

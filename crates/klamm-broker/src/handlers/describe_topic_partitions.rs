@@ -15,18 +15,18 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::handlers::metadata::{offline_replicas, topics_from};
-use crate::parts::Parts;
-use crate::rights::sees_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::can_describe_topic;
 use klamm_coordinator::host::is_internal;
 
 /// Responds with one page of partitions and a cursor to the next page.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: DescribeTopicPartitionsRequest,
 ) {
-    let image = broker.base.image();
+    let image = broker.services.image();
     let cursor_topic = request.cursor.as_ref().map_or_else(StrBytes::default, |c| c.topic_name.0.clone());
     let cursor_partition = request.cursor.as_ref().map_or(0, |cursor| cursor.partition_index);
     let all = request.topics.is_empty();
@@ -35,8 +35,8 @@ pub(crate) fn handle(
     } else {
         request.topics.iter().map(|t| t.name.0.clone()).filter(|name| **name >= *cursor_topic).collect()
     };
-    let lost_cursor = !all && request.cursor.is_some() && !names.contains(&cursor_topic);
-    if lost_cursor || cursor_partition < 0 {
+    let invalid_cursor = !all && request.cursor.is_some() && !names.contains(&cursor_topic);
+    if invalid_cursor || cursor_partition < 0 {
         // Kafka's error response lists the requested topics
         // (`DescribeTopicPartitionsRequest.getErrorResponse`).
         let topics = request.topics.into_iter().map(|topic| {
@@ -48,49 +48,49 @@ pub(crate) fn handle(
         return ctx.reply(rc.reply_to, ResponseKind::DescribeTopicPartitions(response));
     }
 
-    let rights = broker.base.authorizer(&rc);
-    let mut refused = Vec::new();
-    if rights.is_on() {
+    let authorizer = broker.services.authorizer(&rc);
+    let mut unauthorized = Vec::new();
+    if authorizer.is_on() {
         names.retain(|name| {
-            let sees = sees_topic(&rights, name);
-            if !sees && !all {
-                let answer = DescribeTopicPartitionsResponseTopic::default()
+            let authorized = can_describe_topic(&authorizer, name);
+            if !authorized && !all {
+                let topic_response = DescribeTopicPartitionsResponseTopic::default()
                     .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
                     .with_name(Some(TopicName(name.clone())));
-                refused.push(answer);
+                unauthorized.push(topic_response);
             }
-            sees
+            authorized
         });
     }
 
     let limit =
-        broker.base.config.hot.max_request_partition_size_limit.min(request.response_partition_limit).max(1);
-    let mut left = limit.unsigned_abs() as usize;
+        broker.services.config.hot.max_request_partition_size_limit.min(request.response_partition_limit).max(1);
+    let mut remaining = limit.unsigned_abs() as usize;
     let mut response = DescribeTopicPartitionsResponse::default();
     for name in names {
-        if left == 0 {
+        if remaining == 0 {
             response.next_cursor =
                 Some(Cursor::default().with_topic_name(TopicName(name)).with_partition_index(0));
             break;
         }
-        let mut answer = DescribeTopicPartitionsResponseTopic::default()
+        let mut topic_response = DescribeTopicPartitionsResponseTopic::default()
             .with_name(Some(TopicName(name.clone())))
             .with_is_internal(is_internal(&name))
-            .with_topic_authorized_operations(rights.operations(ResourceType::Topic, &name));
+            .with_topic_authorized_operations(authorizer.operations(ResourceType::Topic, &name));
         let Some(topic) = image.topics.by_name(&name) else {
             let error = if topic_name::validate(&name).is_ok() {
                 ErrorCode::UnknownTopicOrPartition
             } else {
                 ErrorCode::InvalidTopicException
             };
-            response.topics.push(answer.with_error_code(error.code()));
+            response.topics.push(topic_response.with_error_code(error.code()));
             continue;
         };
         let start = if name == cursor_topic { cursor_partition.unsigned_abs() as usize } else { 0 };
         let ids = |list: &[klamm_node::NodeId]| list.iter().map(|id| BrokerId(id.0)).collect::<Vec<_>>();
-        for (index, partition) in topic.iter().skip(start).take(left) {
+        for (index, partition) in topic.iter().skip(start).take(remaining) {
             let leader = if image.cluster.is_unfenced(partition.leader) { partition.leader.0 } else { -1 };
-            answer.partitions.push(
+            topic_response.partitions.push(
                 DescribeTopicPartitionsResponsePartition::default()
                     .with_partition_index(index)
                     .with_leader_id(BrokerId(leader))
@@ -102,15 +102,15 @@ pub(crate) fn handle(
                     .with_offline_replicas(offline_replicas(image, partition)),
             );
         }
-        left -= answer.partitions.len();
-        let next = start + answer.partitions.len();
-        response.topics.push(answer.with_topic_id(topic.id));
+        remaining -= topic_response.partitions.len();
+        let next = start + topic_response.partitions.len();
+        response.topics.push(topic_response.with_topic_id(topic.id));
         if next < topic.partitions.len() {
             response.next_cursor =
                 Some(Cursor::default().with_topic_name(TopicName(name)).with_partition_index(next as i32));
             break;
         }
     }
-    response.topics.extend(refused);
+    response.topics.extend(unauthorized);
     ctx.reply(rc.reply_to, ResponseKind::DescribeTopicPartitions(response));
 }

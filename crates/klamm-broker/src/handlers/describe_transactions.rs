@@ -9,26 +9,26 @@ use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse, ResponseKind};
 
-use crate::parts::Parts;
-use crate::rights::sees_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::can_describe_topic;
 
 /// Responds with the state of the requested transactional IDs.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: &DescribeTransactionsRequest,
 ) {
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     let states = request.transactional_ids.iter().map(|id| {
-        if !rights.allows(AclOperation::Describe, ResourceType::TransactionalId, id) {
+        if !authorizer.allows(AclOperation::Describe, ResourceType::TransactionalId, id) {
             let error = ErrorCode::TransactionalIdAuthorizationFailed;
             return TransactionState::default()
                 .with_transactional_id(id.clone())
                 .with_error_code(error.code());
         }
         let mut state = broker.coordinators.transactions.describe(id);
-        state.topics.retain(|topic| sees_topic(&rights, &topic.topic));
+        state.topics.retain(|topic| can_describe_topic(&authorizer, &topic.topic));
         state
     });
     let response = DescribeTransactionsResponse::default().with_transaction_states(states.collect());

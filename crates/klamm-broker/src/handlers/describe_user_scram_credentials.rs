@@ -12,24 +12,24 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Responds with the SCRAM mechanisms of the requested users, or of all users.
 pub(crate) fn handle(
-    broker: &Parts,
+    broker: &BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: DescribeUserScramCredentialsRequest,
 ) {
-    let image = &broker.base.image().scram;
-    let mut asked: SortedMap<StrBytes, usize> = SortedMap::new();
+    let image = &broker.services.image().scram;
+    let mut requested: SortedMap<StrBytes, usize> = SortedMap::new();
     for user in request.users.into_iter().flatten() {
-        *asked.entry(user.name).or_default() += 1;
+        *requested.entry(user.name).or_default() += 1;
     }
-    if asked.is_empty() {
-        asked = image.users().map(|user| (user.clone(), 1)).collect();
+    if requested.is_empty() {
+        requested = image.users().map(|user| (user.clone(), 1)).collect();
     }
-    let results = asked.into_iter().map(|(user, times)| describe(image, user, times));
+    let results = requested.into_iter().map(|(user, times)| describe(image, user, times));
     let response = DescribeUserScramCredentialsResponse::default().with_results(results.collect());
     ctx.reply(rc.reply_to, ResponseKind::DescribeUserScramCredentials(response));
 }

@@ -8,12 +8,12 @@
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::EndTxnRequest;
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 use klamm_coordinator::transaction::state::TransactionVersion;
 use klamm_coordinator::transaction::{EndReply, EndTransaction};
 
 /// Commits or aborts a transaction.
-pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, request: EndTxnRequest) {
+pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: EndTxnRequest) {
     let version = if rc.api_version > 4 { TransactionVersion::V2 } else { TransactionVersion::V0 };
     let end = EndTransaction {
         transactional_id: request.transactional_id.0,

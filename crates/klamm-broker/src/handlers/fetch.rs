@@ -16,48 +16,48 @@ use klamm_node::{Ctx, NodeId, RequestContext};
 use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, Uuid};
 
-use crate::base::Base;
-use crate::parts::Parts;
-use crate::quota::counts_fetched;
+use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
+use crate::quota::has_fetch_quota;
 use crate::replication::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH, next_epoch};
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};
-use crate::replication::purgatory::fetch::{Asker, FetchItem, FetchOp, FetchScope, Reads};
+use crate::replication::purgatory::fetch::{FetchRequester, FetchItem, DelayedFetch, FetchScope, ReadAccess};
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
 
 /// Responds with records, or delays the fetch until enough are available.
-pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, request: FetchRequest) {
+pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: FetchRequest) {
     if !matches!(request.isolation_level, 0 | 1) {
-        return refuse(ctx, &rc, &request);
+        return reject_isolation_level(ctx, &rc, &request);
     }
-    let params = params(&broker.base, &rc, &request);
+    let params = params(&broker.services, &rc, &request);
     let scope = match scope(broker, ctx, rc.api_version, &request) {
         Ok(scope) => scope,
         Err(error_code) => {
             return ctx.reply(rc.reply_to, FetchResponse { error_code, ..FetchResponse::default() });
         }
     };
-    let selects = broker.base.config.hot.rack_aware && rc.api_version >= 11 && !params.is_from_follower();
-    let rack = selects.then(|| request.rack_id.clone()).filter(|rack| !rack.is_empty());
-    let reads = reads(&broker.base, &rc, &params);
+    let selects_replica = broker.services.config.hot.rack_aware && rc.api_version >= 11 && !params.is_from_follower();
+    let rack = selects_replica.then(|| request.rack_id.clone()).filter(|rack| !rack.is_empty());
+    let read_access = read_access(&broker.services, &rc, &params);
     let user = rc.principal().name;
     let RequestContext { reply_to, api_version, client_id, .. } = rc;
-    let op = FetchOp { asker: Asker { reply_to, api_version, params, user, client_id, rack, reads }, scope };
-    broker.replication.start_fetch(&mut broker.base, ctx, op, request.max_wait_ms);
+    let op = DelayedFetch { requester: FetchRequester { reply_to, api_version, params, user, client_id, rack, read_access }, scope };
+    broker.replica_manager.start_fetch(&mut broker.services, ctx, op, request.max_wait_ms);
 }
 
 /// Returns the restriction on the topics that the fetcher may read, or `None` if there is none.
 /// Followers need `ClusterAction` instead of topic permissions.
-fn reads(base: &Base, rc: &RequestContext, params: &FetchParams) -> Option<Reads> {
-    let rights = base.authorizer(rc);
+fn read_access(services: &BrokerServices, rc: &RequestContext, params: &FetchParams) -> Option<ReadAccess> {
+    let authorizer = services.authorizer(rc);
     match params.is_from_follower() {
-        true => (!rights.allows_cluster(AclOperation::ClusterAction)).then_some(Reads::Nothing),
-        false => rights.is_on().then(|| Reads::Allowed(Box::new(rights))),
+        true => (!authorizer.allows_cluster(AclOperation::ClusterAction)).then_some(ReadAccess::Denied),
+        false => authorizer.is_on().then(|| ReadAccess::Allowed(Box::new(authorizer))),
     }
 }
 
-fn params(base: &Base, rc: &RequestContext, request: &FetchRequest) -> FetchParams {
+fn params(services: &BrokerServices, rc: &RequestContext, request: &FetchRequest) -> FetchParams {
     let api_version = rc.api_version;
     let (replica, replica_epoch) = if api_version >= 15 {
         (request.replica_state.replica_id.0, request.replica_state.replica_epoch)
@@ -71,10 +71,10 @@ fn params(base: &Base, rc: &RequestContext, request: &FetchRequest) -> FetchPara
     } else {
         FetchIsolation::HighWatermark
     };
-    let mut max_bytes = request.max_bytes.min(base.config.hot.fetch_max_bytes);
-    if replica < 0 && counts_fetched(&base.image().client_quotas) {
-        let (image, user) = (&base.image().client_quotas, rc.principal().name);
-        max_bytes = max_bytes.min(base.quotas.clients.most_fetched_at_once(image, &user, &rc.client_id()));
+    let mut max_bytes = request.max_bytes.min(services.config.hot.fetch_max_bytes);
+    if replica < 0 && has_fetch_quota(&services.image().client_quotas) {
+        let (image, user) = (&services.image().client_quotas, rc.principal().name);
+        max_bytes = max_bytes.min(services.quotas.clients.max_fetch_bytes(image, &user, &rc.client_id()));
     }
     FetchParams {
         replica: NodeId(replica),
@@ -87,7 +87,7 @@ fn params(base: &Base, rc: &RequestContext, request: &FetchRequest) -> FetchPara
 }
 
 fn scope(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &Ctx<'_>,
     api_version: i16,
     request: &FetchRequest,
@@ -96,14 +96,14 @@ fn scope(
         if api_version >= 7 { (request.session_id, request.session_epoch) } else { (0, FINAL_EPOCH) };
     if epoch == INITIAL_EPOCH || epoch == FINAL_EPOCH {
         if id != 0
-            && let Some(session) = broker.replication.sessions.remove(id)
+            && let Some(session) = broker.replica_manager.sessions.remove(id)
         {
-            broker.replication.unsubscribe_all(&session);
+            broker.replica_manager.unsubscribe_all(&session);
         }
         let items = items(request, api_version);
         return Ok(FetchScope::Full { items, wants_session: epoch == INITIAL_EPOCH });
     }
-    broker.replication.sessions.check(id, epoch, api_version >= 13)?;
+    broker.replica_manager.sessions.check(id, epoch, api_version >= 13)?;
     let forgotten: Vec<_> = request
         .forgotten_topics_data
         .iter()
@@ -111,16 +111,16 @@ fn scope(
             topic.partitions.iter().map(|p| partition_ref(api_version, &topic.topic, topic.topic_id, *p))
         })
         .collect();
-    let Some(session) = broker.replication.sessions.get_mut(id) else {
+    let Some(session) = broker.replica_manager.sessions.get_mut(id) else {
         return Err(ErrorCode::FetchSessionIdNotFound);
     };
-    for (target, fetch) in asked(request, api_version) {
+    for (target, fetch) in requested_partitions(request, api_version) {
         session.upsert(target, fetch);
     }
-    let mut let_go = Vec::new();
+    let mut removed = Vec::new();
     for target in &forgotten {
-        let fetches = session.place(target).map_or(0, |index| session.count(index));
-        let_go.extend(session.forget(target).map(|(index, slot)| (index, slot, fetches)));
+        let fetches = session.index_of(target).map_or(0, |index| session.take_uncounted(index));
+        removed.extend(session.forget(target).map(|(index, slot)| (index, slot, fetches)));
     }
     session.fetches += 1;
     session.epoch = next_epoch(epoch);
@@ -130,17 +130,17 @@ fn scope(
     session.parked = None;
     let next = session.epoch;
     let empty = session.len() == 0;
-    for (index, slot, fetches) in let_go {
+    for (index, slot, fetches) in removed {
         if let Some(slot) = slot {
-            broker.replication.unsubscribe(slot, id, index, fetches);
+            broker.replica_manager.unsubscribe(slot, id, index, fetches);
         }
     }
     if empty {
-        broker.replication.sessions.remove(id);
+        broker.replica_manager.sessions.remove(id);
         // The requested partitions are still read, even though the request also forgets them.
         return Ok(FetchScope::Full { items: items(request, api_version), wants_session: false });
     }
-    broker.replication.sessions.note_use(id, ctx.now.as_millis());
+    broker.replica_manager.sessions.touch(id, ctx.now.as_millis());
     Ok(FetchScope::Session { id, epoch: next })
 }
 
@@ -152,12 +152,12 @@ fn partition_ref(api_version: i16, topic: &TopicName, topic_id: Uuid, partition:
 /// Returns the partitions to read. For a duplicate partition, the last entry is used at the
 /// position of the first.
 fn items(request: &FetchRequest, api_version: i16) -> Vec<FetchItem> {
-    let distinct: IndexMap<PartitionRef, PartitionFetch> = asked(request, api_version).collect();
+    let distinct: IndexMap<PartitionRef, PartitionFetch> = requested_partitions(request, api_version).collect();
     distinct.into_iter().map(|(target, fetch)| FetchItem::new(target, fetch)).collect()
 }
 
 /// Returns the requested partitions, in request order.
-fn asked(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (PartitionRef, PartitionFetch)> {
+fn requested_partitions(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (PartitionRef, PartitionFetch)> {
     request.topics.iter().flat_map(move |topic| {
         topic.partitions.iter().map(move |partition| {
             let fetch = PartitionFetch {
@@ -173,7 +173,7 @@ fn asked(request: &FetchRequest, api_version: i16) -> impl Iterator<Item = (Part
 }
 
 /// Sends Kafka's error response for an invalid isolation level (`FetchRequest.getErrorResponse`).
-fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, request: &FetchRequest) {
+fn reject_isolation_level(ctx: &mut Ctx<'_>, rc: &RequestContext, request: &FetchRequest) {
     let error_code = ErrorCode::UnknownServerError;
     let topics = request.topics.iter().filter(|_| rc.api_version < 13).map(|topic| FetchTopic {
         topic: topic.topic.0.clone(),

@@ -16,14 +16,14 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::throttle_time;
 use klamm_wire::{ErrorCode, Request, Response};
 
-use super::waiting::{Forwarded, Timer, WaitingRequests};
+use super::pending_requests::{Forwarded, Timer, PendingRequests};
 use crate::config::BrokerConfig;
-use crate::control::controller_channel::ControllerChannel;
+use crate::controller_link::controller_channel::ControllerChannel;
 use crate::quota;
 
 /// Forwards a request to the controller and relays the response to the client.
 pub(crate) fn handle(
-    waiting: &mut WaitingRequests,
+    pending_requests: &mut PendingRequests,
     config: &BrokerConfig,
     channel: &ControllerChannel,
     ctx: &mut Ctx<'_>,
@@ -32,37 +32,37 @@ pub(crate) fn handle(
 ) {
     // The controller's queue rejects a request whose deadline has passed on arrival
     // (`KafkaEventQueue`).
-    if has_no_time(&request)
+    if is_already_expired(&request)
         && let Some(response) = error_response(&request, rc.api_version, ErrorCode::RequestTimedOut)
     {
         return ctx.reply(rc.reply_to, response);
     }
-    let id = waiting.next_forwarded;
-    waiting.next_forwarded += 1;
+    let id = pending_requests.next_forwarded_id;
+    pending_requests.next_forwarded_id += 1;
     let timeout = Duration::from_millis(config.hot.request_timeout_ms.into());
     let forwarded = Forwarded {
         reply_to: rc.reply_to,
         api_version: rc.api_version,
-        asker: rc.asker(),
+        requester: rc.asker(),
         request,
         deadline: ctx.now + timeout,
     };
-    waiting.forwarded.insert(id, forwarded);
-    waiting.forward_again(channel, ctx, id);
+    pending_requests.forwarded.insert(id, forwarded);
+    pending_requests.send_forwarded(channel, ctx, id);
 }
 
-impl WaitingRequests {
+impl PendingRequests {
     /// Sends a pending request to the presumed active controller.
-    pub(crate) fn forward_again(&mut self, channel: &ControllerChannel, ctx: &mut Ctx<'_>, id: u64) {
+    pub(crate) fn send_forwarded(&mut self, channel: &ControllerChannel, ctx: &mut Ctx<'_>, id: u64) {
         let Some(forwarded) = self.forwarded.get(&id) else { return };
-        let left = forwarded.deadline.since(ctx.now).as_millis();
+        let remaining_ms = forwarded.deadline.since(ctx.now).as_millis();
         let (api_version, request) = (forwarded.api_version, forwarded.request.clone());
-        let asker = forwarded.asker.clone();
-        if left == 0 {
-            return self.give_up(ctx, id);
+        let requester = forwarded.requester.clone();
+        if remaining_ms == 0 {
+            return self.fail_with_timeout(ctx, id);
         }
-        let timeout = u32::try_from(left).unwrap_or(u32::MAX);
-        let call = channel.send(ctx, asker, api_version, request, timeout);
+        let timeout = u32::try_from(remaining_ms).unwrap_or(u32::MAX);
+        let call = channel.send(ctx, requester, api_version, request, timeout);
         self.forward_calls.insert(call, id);
     }
 
@@ -79,25 +79,25 @@ impl WaitingRequests {
                 if let Some(forwarded) = self.forwarded.remove(&id) {
                     // The controller determines the throttle time, but the client's connection is
                     // on this broker.
-                    let client_id = forwarded.asker.and_then(|asker| asker.client_id).unwrap_or_default();
-                    let by = throttle_time(&response).into();
-                    quota::throttle(ctx, forwarded.reply_to, &client_id, CONTROLLER_MUTATION_RATE, by);
+                    let client_id = forwarded.requester.and_then(|requester| requester.client_id).unwrap_or_default();
+                    let throttle_ms = throttle_time(&response).into();
+                    quota::throttle(ctx, forwarded.reply_to, &client_id, CONTROLLER_MUTATION_RATE, throttle_ms);
                     ctx.reply(forwarded.reply_to, response);
                 }
             }
             _ => {
                 let Some(forwarded) = self.forwarded.get(&id) else { return };
-                let again = ctx.now + channel.retry_delay();
-                if again < forwarded.deadline {
-                    self.timers.set(Timer::Forward(id), again);
+                let retry_at = ctx.now + channel.retry_delay();
+                if retry_at < forwarded.deadline {
+                    self.timers.set(Timer::Forward(id), retry_at);
                 } else {
-                    self.give_up(ctx, id);
+                    self.fail_with_timeout(ctx, id);
                 }
             }
         }
     }
 
-    fn give_up(&mut self, ctx: &mut Ctx<'_>, id: u64) {
+    fn fail_with_timeout(&mut self, ctx: &mut Ctx<'_>, id: u64) {
         let Some(forwarded) = self.forwarded.remove(&id) else { return };
         let error = ErrorCode::RequestTimedOut;
         match error_response(&forwarded.request, forwarded.api_version, error) {
@@ -108,7 +108,7 @@ impl WaitingRequests {
 }
 
 /// Whether the request's timeout is zero or negative.
-fn has_no_time(request: &Request) -> bool {
+fn is_already_expired(request: &Request) -> bool {
     match request {
         Request::CreateTopics(r) => r.timeout_ms <= 0,
         Request::DeleteTopics(r) => r.timeout_ms <= 0,
@@ -164,13 +164,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_election_is_asked_for_again_in_every_version() {
-        let asked = TopicPartitions::default().with_partitions(vec![0]);
-        let request = ElectLeadersRequest::default().with_topic_partitions(Some(vec![asked])).into();
+    fn elect_leaders_not_controller_error_is_detected_in_every_version() {
+        let requested = TopicPartitions::default().with_partitions(vec![0]);
+        let request = ElectLeadersRequest::default().with_topic_partitions(Some(vec![requested])).into();
         for version in 0..=2 {
-            let refusal = error_response(&request, version, ErrorCode::NotController).unwrap();
-            assert!(is_not_controller(&refusal), "v{version}");
-            let frame = encode_response(ApiKey::ElectLeaders, version, 7, &refusal).unwrap().remove(0);
+            let response = error_response(&request, version, ErrorCode::NotController).unwrap();
+            assert!(is_not_controller(&response), "v{version}");
+            let frame = encode_response(ApiKey::ElectLeaders, version, 7, &response).unwrap().remove(0);
             let (_, read) = decode_response(ApiKey::ElectLeaders, version, frame.slice(4..)).unwrap();
             assert!(is_not_controller(&read.into()), "v{version} after decoding");
         }

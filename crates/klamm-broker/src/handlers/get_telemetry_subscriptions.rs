@@ -8,16 +8,16 @@ use klamm_node::config::broker::TELEMETRY_MAX_BYTES;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{GetTelemetrySubscriptionsRequest, ResponseKind};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Responds with the metrics that the client should push, and the push interval.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &GetTelemetrySubscriptionsRequest,
 ) {
-    let max_bytes = broker.base.config.get(TELEMETRY_MAX_BYTES);
+    let max_bytes = broker.services.config.get(TELEMETRY_MAX_BYTES);
     let response = broker.telemetry.subscriptions(ctx, rc, request, max_bytes);
     ctx.reply(rc.reply_to, ResponseKind::GetTelemetrySubscriptions(response));
 }

@@ -10,17 +10,17 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdRequest, InitProducerIdResponse, ProducerId, ResponseKind};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 use klamm_coordinator::transaction::InitProducerId;
 
 /// Allocates a producer ID, or bumps the epoch of a transactional ID.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: InitProducerIdRequest,
 ) {
-    let refuse = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
         let response = InitProducerIdResponse::default()
             .with_error_code(error.code())
             .with_producer_id(ProducerId(-1))
@@ -30,14 +30,14 @@ pub(crate) fn handle(
     let expected = match (request.producer_id.0, request.producer_epoch) {
         (-1, -1) => None,
         // The producer ID and epoch must be both set or both unset.
-        (-1, _) | (_, -1) => return refuse(ctx, ErrorCode::InvalidRequest),
+        (-1, _) | (_, -1) => return reject(ctx, ErrorCode::InvalidRequest),
         (producer_id, epoch) => Some((producer_id, epoch)),
     };
     let Some(transactional_id) = request.transactional_id else {
-        return broker.base.control.give_producer_id(&broker.base.config, ctx, rc.reply_to);
+        return broker.services.controller_link.respond_with_producer_id(&broker.services.config, ctx, rc.reply_to);
     };
     if transactional_id.is_empty() {
-        return refuse(ctx, ErrorCode::InvalidRequest);
+        return reject(ctx, ErrorCode::InvalidRequest);
     }
     let init = InitProducerId {
         to: rc.reply_to,

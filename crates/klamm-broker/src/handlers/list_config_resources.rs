@@ -12,8 +12,8 @@ use klamm_wire::messages::list_config_resources_response::ConfigResource;
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::base::Base;
-use crate::parts::Parts;
+use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
 
 /// The resource types that a version 1 request can specify, and the default if it specifies none,
 /// in Kafka's response order.
@@ -28,17 +28,17 @@ const KINDS: &[ConfigResourceKind] = &[
 /// Lists the configurable resources: groups and client metrics subscriptions with at least one key
 /// set, and all live brokers and topics.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &ListConfigResourcesRequest,
 ) {
     let known = if rc.api_version == 0 { &[ConfigResourceKind::ClientMetrics][..] } else { KINDS };
-    let asked = &request.resource_types;
-    let response = if asked.iter().all(|code| known.iter().any(|kind| kind.code() == *code)) {
-        let wanted = known.iter().filter(|kind| asked.is_empty() || asked.contains(&kind.code()));
+    let requested = &request.resource_types;
+    let response = if requested.iter().all(|code| known.iter().any(|kind| kind.code() == *code)) {
+        let wanted = known.iter().filter(|kind| requested.is_empty() || requested.contains(&kind.code()));
         let resources = wanted.flat_map(|kind| {
-            names(&broker.base, *kind).into_iter().map(|name| {
+            names(&broker.services, *kind).into_iter().map(|name| {
                 ConfigResource::default().with_resource_name(name).with_resource_type(kind.code())
             })
         });
@@ -49,15 +49,15 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::ListConfigResources(response));
 }
 
-fn names(base: &Base, kind: ConfigResourceKind) -> Vec<StrBytes> {
-    let image = base.image();
+fn names(services: &BrokerServices, kind: ConfigResourceKind) -> Vec<StrBytes> {
+    let image = services.image();
     match kind {
         ConfigResourceKind::Group | ConfigResourceKind::ClientMetrics => {
             let set = image.configs.iter().map(|(resource, _)| resource);
             set.filter(|resource| resource.kind == kind).map(|resource| resource.name.clone()).collect()
         }
         ConfigResourceKind::Broker | ConfigResourceKind::BrokerLogger => {
-            let alive = image.cluster.brokers().filter(|broker| base.metadata().address(broker.id).is_some());
+            let alive = image.cluster.brokers().filter(|broker| services.metadata().address(broker.id).is_some());
             alive.map(|broker| StrBytes::from_string(broker.id.to_string())).collect()
         }
         ConfigResourceKind::Topic => image.topics.iter().map(|topic| topic.name.clone()).collect(),

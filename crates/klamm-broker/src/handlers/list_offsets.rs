@@ -17,10 +17,10 @@ use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffse
 use klamm_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use klamm_wire::messages::{ListOffsetsRequest, ListOffsetsResponse, ResponseKind};
 
-use crate::handlers::list_offsets_0;
-use crate::parts::Parts;
+use crate::handlers::list_offsets_v0;
+use crate::components::BrokerComponents;
 use crate::replication::partition::fetch::ReadFailure;
-use crate::rights::{sees_topic, take_refused};
+use crate::auth_helper::{can_describe_topic, take_unauthorized};
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
@@ -29,34 +29,34 @@ const DEBUGGING: i32 = -2;
 
 /// Looks up offsets by timestamp.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     mut request: ListOffsetsRequest,
 ) {
-    let rights = broker.base.authorizer(&rc);
-    let refused = take_refused(&rights, &mut request.topics, |rights, topic| sees_topic(rights, &topic.name));
+    let authorizer = broker.services.authorizer(&rc);
+    let unauthorized = take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| can_describe_topic(authorizer, &topic.name));
     if rc.api_version == 0 {
-        return list_offsets_0::handle(broker, ctx, rc, request, refused);
+        return list_offsets_v0::handle(broker, ctx, rc, request, unauthorized);
     }
-    let (mut seen, mut twice) = (SortedSet::new(), SortedSet::new());
+    let (mut seen, mut duplicates) = (SortedSet::new(), SortedSet::new());
     for topic in &request.topics {
         for partition in &topic.partitions {
             if !seen.insert((&topic.name, partition.partition_index)) {
-                twice.insert((&topic.name, partition.partition_index));
+                duplicates.insert((&topic.name, partition.partition_index));
             }
         }
     }
-    let mut answered = SortedSet::new();
+    let mut responded = SortedSet::new();
     let mut response = ListOffsetsResponse::default();
     for topic in &request.topics {
-        let mut answer = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
+        let mut entry = ListOffsetsTopicResponse::default().with_name(topic.name.clone());
         for partition in &topic.partitions {
             // Kafka collects the results in a map, so a duplicate partition appears once.
-            if !answered.insert((&topic.name, partition.partition_index)) {
+            if !responded.insert((&topic.name, partition.partition_index)) {
                 continue;
             }
-            let result = if twice.contains(&(&topic.name, partition.partition_index)) {
+            let result = if duplicates.contains(&(&topic.name, partition.partition_index)) {
                 Err(ErrorCode::InvalidRequest)
             } else if !is_supported(partition.timestamp, rc.api_version) {
                 Err(ErrorCode::UnsupportedVersion)
@@ -64,27 +64,27 @@ pub(crate) fn handle(
                 let name =
                     TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
                 lookup(broker, &request, &name, partition).map_err(|failure| match failure {
-                    ReadFailure::Refused(error) => error,
+                    ReadFailure::Rejected(error) => error,
                     ReadFailure::Storage(error) => {
                         if let Some(dir) =
-                            broker.replication.replicas.by_name(&name).map(|partition| partition.dir)
+                            broker.replica_manager.replicas.by_name(&name).map(|partition| partition.dir)
                         {
-                            broker.replication.on_log_failure(&mut broker.base, ctx, dir, &error);
+                            broker.replica_manager.on_log_failure(&mut broker.services, ctx, dir, &error);
                         }
                         error.code()
                     }
                 })
             };
-            answer.partitions.push(describe(rc.api_version, partition.partition_index, result));
+            entry.partitions.push(describe(rc.api_version, partition.partition_index, result));
         }
-        response.topics.push(answer);
+        response.topics.push(entry);
     }
-    response.topics.extend(refused.into_iter().map(|topic| refusal(rc.api_version, topic)));
+    response.topics.extend(unauthorized.into_iter().map(|topic| unauthorized_topic(rc.api_version, topic)));
     ctx.reply(rc.reply_to, ResponseKind::ListOffsets(response));
 }
 
 /// Builds the result for a topic that the principal may not describe.
-pub(super) fn refusal(version: i16, topic: ListOffsetsTopic) -> ListOffsetsTopicResponse {
+pub(super) fn unauthorized_topic(version: i16, topic: ListOffsetsTopic) -> ListOffsetsTopicResponse {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|p| describe(version, p.partition_index, Err(error)));
     ListOffsetsTopicResponse::default().with_partitions(partitions.collect()).with_name(topic.name)
@@ -103,13 +103,13 @@ const fn is_supported(timestamp: i64, version: i16) -> bool {
 }
 
 fn lookup(
-    broker: &Parts,
+    broker: &BrokerComponents,
     request: &ListOffsetsRequest,
     name: &TopicPartition,
-    asked: &ListOffsetsPartition,
+    requested: &ListOffsetsPartition,
 ) -> Result<Option<TimestampOffset>, ReadFailure> {
-    let partition = broker.replication.replica(&broker.base, name)?;
-    partition.check_epoch(Some(asked.current_leader_epoch).filter(|epoch| *epoch != -1))?;
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
     if request.replica_id.0 != DEBUGGING && !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower.into());
     }
@@ -124,14 +124,14 @@ fn lookup(
     // (KIP-207).
     let lagging = from_client
         && !partition.eras.on(Era::NoOffsetGuard)
-        && partition.leading.as_ref().is_some_and(|l| l.epoch_start_offset > offsets.high_watermark);
+        && partition.leader_state.as_ref().is_some_and(|l| l.epoch_start_offset > offsets.high_watermark);
     let by_timestamp = || {
         partition
             .log
-            .fetch_offset_by_timestamp(&*broker.base.storage.disk, asked.timestamp)
+            .fetch_offset_by_timestamp(&*broker.services.storage.disk, requested.timestamp)
             .map_err(ReadFailure::from)
     };
-    match asked.timestamp {
+    match requested.timestamp {
         special_timestamp::LATEST if lagging => Err(ErrorCode::OffsetNotAvailable.into()),
         special_timestamp::LATEST => Ok(Some(TimestampOffset {
             timestamp: -1,
@@ -152,19 +152,19 @@ fn describe(
     index: i32,
     result: Result<Option<TimestampOffset>, ErrorCode>,
 ) -> ListOffsetsPartitionResponse {
-    let answer = ListOffsetsPartitionResponse::default().with_partition_index(index);
+    let entry = ListOffsetsPartitionResponse::default().with_partition_index(index);
     match result {
         Ok(Some(found)) => {
             let epoch = found.leader_epoch.filter(|_| version >= 4).unwrap_or(-1);
-            answer.with_timestamp(found.timestamp).with_offset(found.offset).with_leader_epoch(epoch)
+            entry.with_timestamp(found.timestamp).with_offset(found.offset).with_leader_epoch(epoch)
         }
-        Ok(None) => answer.with_timestamp(-1).with_offset(-1),
+        Ok(None) => entry.with_timestamp(-1).with_offset(-1),
         Err(error) => {
             let error = match error {
                 ErrorCode::OffsetNotAvailable if version < 5 => ErrorCode::LeaderNotAvailable,
                 error => error,
             };
-            answer.with_error_code(error.code()).with_timestamp(-1).with_offset(-1)
+            entry.with_error_code(error.code()).with_timestamp(-1).with_offset(-1)
         }
     }
 }

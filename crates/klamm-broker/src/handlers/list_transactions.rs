@@ -9,19 +9,19 @@ use klamm_metadata::{AclOperation, ResourceType};
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{ListTransactionsRequest, ResponseKind};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Lists the transactions that this broker coordinates.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: &ListTransactionsRequest,
 ) {
     let mut response = broker.coordinators.transactions.list(ctx, request);
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     response.transaction_states.retain(|state| {
-        rights.allows(AclOperation::Describe, ResourceType::TransactionalId, &state.transactional_id)
+        authorizer.allows(AclOperation::Describe, ResourceType::TransactionalId, &state.transactional_id)
     });
     ctx.reply(rc.reply_to, ResponseKind::ListTransactions(response));
 }

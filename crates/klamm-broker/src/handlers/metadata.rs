@@ -20,54 +20,54 @@ use klamm_wire::messages::metadata_response::{
 use klamm_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use crate::base::Base;
-use crate::parts::Parts;
-use crate::rights::{allows_topic, cluster_operations, sees_topic};
+use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
+use crate::auth_helper::{allows_topic, cluster_operations, can_describe_topic};
 use klamm_coordinator::host::is_internal;
 
 /// Responds with this broker's view of the cluster, and auto-creates requested topics that do not
 /// exist.
-pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, request: MetadataRequest) {
+pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: RequestContext, request: MetadataRequest) {
     let version = rc.api_version;
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     let mut response =
-        MetadataResponse::default().with_cluster_id(Some(broker.base.config.settings.cluster_id.clone()));
-    response.brokers = brokers(&broker.base);
-    response.controller_id = some_alive_broker(&broker.base, ctx);
+        MetadataResponse::default().with_cluster_id(Some(broker.services.config.settings.cluster_id.clone()));
+    response.brokers = brokers(&broker.services);
+    response.controller_id = random_alive_broker(&broker.services, ctx);
     if (8..=10).contains(&version) && request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = cluster_operations(&rights);
+        response.cluster_authorized_operations = cluster_operations(&authorizer);
     }
 
     // Topics that the principal may not describe or create. They are listed last, without details.
-    let mut refused = Vec::new();
+    let mut unauthorized = Vec::new();
     // In version 0 an empty list means every topic.
-    let asked = request.topics.filter(|topics| version > 0 || !topics.is_empty());
-    match asked {
+    let requested = request.topics.filter(|topics| version > 0 || !topics.is_empty());
+    match requested {
         None => {
-            let topics = broker.base.image().topics.iter().filter(|topic| sees_topic(&rights, &topic.name));
-            response.topics = topics.map(|topic| describe(broker.base.image(), topic, version)).collect();
+            let topics = broker.services.image().topics.iter().filter(|topic| can_describe_topic(&authorizer, &topic.name));
+            response.topics = topics.map(|topic| describe(broker.services.image(), topic, version)).collect();
         }
-        Some(asked) => {
-            if version < 12 && asked.iter().any(|topic| topic.name.is_none() || !topic.topic_id.is_nil()) {
-                return refuse(ctx, &rc, &asked, ErrorCode::InvalidRequest);
+        Some(requested) => {
+            if version < 12 && requested.iter().any(|topic| topic.name.is_none() || !topic.topic_id.is_nil()) {
+                return reject(ctx, &rc, &requested, ErrorCode::InvalidRequest);
             }
-            if asked.iter().any(|topic| topic.name.is_none() && topic.topic_id.is_nil()) {
+            if requested.iter().any(|topic| topic.name.is_none() && topic.topic_id.is_nil()) {
                 // With neither a name nor an ID, Kafka fails with an unexpected exception.
-                return refuse(ctx, &rc, &asked, ErrorCode::UnknownServerError);
+                return reject(ctx, &rc, &requested, ErrorCode::UnknownServerError);
             }
             let ids: SortedSet<Uuid> =
-                asked.iter().map(|topic| topic.topic_id).filter(|id| !id.is_nil()).collect();
+                requested.iter().map(|topic| topic.topic_id).filter(|id| !id.is_nil()).collect();
             if ids.is_empty() {
-                let mut names = asked.into_iter().filter_map(|topic| topic.name).map(|name| name.0).collect();
+                let mut names = requested.into_iter().filter_map(|topic| topic.name).map(|name| name.0).collect();
                 let may_create = request.allow_auto_topic_creation;
-                refused = refuse_names(&broker.base, version, &rights, &mut names, may_create);
-                by_name(&mut broker.base, ctx, &rc, &names, may_create, &mut response);
+                unauthorized = split_unauthorized(&broker.services, version, &authorizer, &mut names, may_create);
+                by_name(&mut broker.services, ctx, &rc, &names, may_create, &mut response);
             } else {
-                let image = broker.base.image();
+                let image = broker.services.image();
                 for id in ids {
                     match image.topics.by_id(id) {
-                        Some(topic) if !sees_topic(&rights, &topic.name) => {
-                            refused.push(missing(None, id, ErrorCode::TopicAuthorizationFailed));
+                        Some(topic) if !can_describe_topic(&authorizer, &topic.name) => {
+                            unauthorized.push(missing(None, id, ErrorCode::TopicAuthorizationFailed));
                         }
                         Some(topic) => response.topics.push(describe(image, topic, version)),
                         None => response.topics.push(missing(None, id, ErrorCode::UnknownTopicId)),
@@ -79,49 +79,49 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: RequestContext, 
     if version >= 8 && request.include_topic_authorized_operations {
         for topic in &mut response.topics {
             if let Some(name) = &topic.name {
-                topic.topic_authorized_operations = rights.operations(ResourceType::Topic, name);
+                topic.topic_authorized_operations = authorizer.operations(ResourceType::Topic, name);
             }
         }
     }
-    response.topics.extend(refused);
+    response.topics.extend(unauthorized);
     ctx.reply(rc.reply_to, ResponseKind::Metadata(response));
 }
 
 /// Removes from `names` the topics that the principal may not describe, and those that would be
 /// auto-created but that it may not create. Returns their error results.
-fn refuse_names(
-    base: &Base,
+fn split_unauthorized(
+    services: &BrokerServices,
     version: i16,
-    rights: &Authorizer,
+    authorizer: &Authorizer,
     names: &mut SortedSet<StrBytes>,
     may_create: bool,
 ) -> Vec<MetadataResponseTopic> {
-    if !rights.is_on() {
+    if !authorizer.is_on() {
         return Vec::new();
     }
-    let creates = (may_create || version < 4) && base.config.hot.auto_create_topics;
-    let creates_any = !creates || rights.allows_cluster(AclOperation::Create);
-    let (mut not_created, mut not_seen) = (Vec::new(), Vec::new());
+    let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;
+    let creates_any = !creates || authorizer.allows_cluster(AclOperation::Create);
+    let (mut cannot_create, mut cannot_describe) = (Vec::new(), Vec::new());
     names.retain(|name| {
         let error = ErrorCode::TopicAuthorizationFailed;
-        if !sees_topic(rights, name) {
+        if !can_describe_topic(authorizer, name) {
             // Do not even reveal whether the topic is internal.
-            not_seen.push(missing(Some(name), Uuid::nil(), error).with_is_internal(false));
+            cannot_describe.push(missing(Some(name), Uuid::nil(), error).with_is_internal(false));
             return false;
         }
-        let is_there = creates_any || base.image().topics.by_name(name).is_some();
-        if !is_there && !allows_topic(rights, AclOperation::Create, name) {
-            not_created.push(missing(Some(name), Uuid::nil(), error));
+        let needs_no_create_acl = creates_any || services.image().topics.by_name(name).is_some();
+        if !needs_no_create_acl && !allows_topic(authorizer, AclOperation::Create, name) {
+            cannot_create.push(missing(Some(name), Uuid::nil(), error));
             return false;
         }
         true
     });
-    not_created.append(&mut not_seen);
-    not_created
+    cannot_create.append(&mut cannot_describe);
+    cannot_create
 }
 
 fn by_name(
-    base: &mut Base,
+    services: &mut BrokerServices,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     names: &SortedSet<StrBytes>,
@@ -130,7 +130,7 @@ fn by_name(
 ) {
     let version = rc.api_version;
     let mut to_create = Vec::new();
-    let image = base.image();
+    let image = services.image();
     for name in names {
         match image.topics.by_name(name) {
             Some(topic) => response.topics.push(describe(image, topic, version)),
@@ -144,8 +144,8 @@ fn by_name(
         }
     }
     // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
-    if (may_create || version < 4) && base.config.hot.auto_create_topics && !to_create.is_empty() {
-        base.control.create_topics(&base.config, ctx, rc.asker(), &to_create);
+    if (may_create || version < 4) && services.config.hot.auto_create_topics && !to_create.is_empty() {
+        services.controller_link.create_topics(&services.config, ctx, rc.asker(), &to_create);
     }
 }
 
@@ -158,8 +158,8 @@ fn missing(name: Option<&StrBytes>, id: Uuid, error: ErrorCode) -> MetadataRespo
 }
 
 /// Responds with the same error for every requested topic (`MetadataRequest.getErrorResponse`).
-fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, asked: &[MetadataRequestTopic], error: ErrorCode) {
-    let topics = asked.iter().map(|topic| {
+fn reject(ctx: &mut Ctx<'_>, rc: &RequestContext, requested: &[MetadataRequestTopic], error: ErrorCode) {
+    let topics = requested.iter().map(|topic| {
         let id = if rc.api_version >= 10 { topic.topic_id } else { Uuid::nil() };
         MetadataResponseTopic::default()
             // Older versions cannot encode a null name.
@@ -178,9 +178,9 @@ fn refuse(ctx: &mut Ctx<'_>, rc: &RequestContext, asked: &[MetadataRequestTopic]
 }
 
 /// Returns the live brokers and their addresses.
-fn brokers(base: &Base) -> Vec<MetadataResponseBroker> {
-    let alive = base.image().cluster.brokers().filter_map(|broker| {
-        let address = base.metadata().address(broker.id)?;
+fn brokers(services: &BrokerServices) -> Vec<MetadataResponseBroker> {
+    let alive = services.image().cluster.brokers().filter_map(|broker| {
+        let address = services.metadata().address(broker.id)?;
         Some(
             MetadataResponseBroker::default()
                 .with_node_id(BrokerId(broker.id.0))
@@ -194,8 +194,8 @@ fn brokers(base: &Base) -> Vec<MetadataResponseBroker> {
 
 /// Returns a random live broker to advertise as the controller. Any broker will do, because all of
 /// them forward controller requests.
-pub(crate) fn some_alive_broker(base: &Base, ctx: &mut Ctx<'_>) -> BrokerId {
-    let alive: Vec<NodeId> = base.image().cluster.brokers().filter(|b| !b.fenced).map(|b| b.id).collect();
+pub(crate) fn random_alive_broker(services: &BrokerServices, ctx: &mut Ctx<'_>) -> BrokerId {
+    let alive: Vec<NodeId> = services.image().cluster.brokers().filter(|b| !b.fenced).map(|b| b.id).collect();
     if alive.is_empty() {
         return BrokerId(-1);
     }

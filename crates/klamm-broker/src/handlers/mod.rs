@@ -28,19 +28,19 @@ pub(crate) mod group;
 mod init_producer_id;
 mod list_config_resources;
 mod list_offsets;
-mod list_offsets_0;
+mod list_offsets_v0;
 mod list_transactions;
 pub(crate) mod metadata;
 mod offset_for_leader_epoch;
 pub(crate) mod produce;
 mod push_telemetry;
-mod rest;
+mod authorization_filter;
 mod share;
 mod share_state;
 pub(crate) mod txn_offset_commit;
-pub(crate) mod verification;
-pub(crate) mod waiting;
-mod whole;
+pub(crate) mod add_partitions_to_txn_manager;
+pub(crate) mod pending_requests;
+mod authorize;
 pub(crate) mod write_txn_markers;
 
 use klamm_metadata::answers::no_login;
@@ -48,26 +48,26 @@ use klamm_node::{Ctx, Incoming, RequestContext};
 use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
 
-use self::waiting::WaitingRequests;
-use crate::parts::Parts;
+use self::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
 
 /// Handles a request. The response may be sent immediately or later.
 pub(crate) fn dispatch(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     incoming: Incoming,
 ) {
     let Incoming { reply_to, origin, api_version, client_id, request, inspected, arrived: _ } = incoming;
     let rc = RequestContext { reply_to, origin, api_version, client_id };
-    if let Some(error) = whole::refusal(&broker.base, &rc, &request) {
+    if let Some(error) = authorize::authorize_request(&broker.services, &rc, &request) {
         return match error_response(&request, api_version, error) {
-            Some(refusal) => ctx.reply(rc.reply_to, refusal),
+            Some(response) => ctx.reply(rc.reply_to, response),
             None => ctx.close(rc.reply_to),
         };
     }
     match *request {
-        Request::Produce(request) => produce::handle(broker, waiting, ctx, rc, request, inspected),
+        Request::Produce(request) => produce::handle(broker, pending_requests, ctx, rc, request, inspected),
         Request::Fetch(request) => fetch::handle(broker, ctx, rc, request),
         Request::ListOffsets(request) => list_offsets::handle(broker, ctx, rc, request),
         Request::OffsetForLeaderEpoch(request) => offset_for_leader_epoch::handle(broker, ctx, rc, request),
@@ -80,7 +80,7 @@ pub(crate) fn dispatch(
         Request::ListTransactions(request) => list_transactions::handle(broker, ctx, rc, &request),
 
         Request::WriteTxnMarkers(request) => write_txn_markers::handle(broker, ctx, rc, request),
-        Request::TxnOffsetCommit(request) => txn_offset_commit::handle(broker, waiting, ctx, rc, request),
+        Request::TxnOffsetCommit(request) => txn_offset_commit::handle(broker, pending_requests, ctx, rc, request),
         Request::DescribeProducers(request) => describe_producers::handle(broker, ctx, &rc, request),
 
         Request::ApiVersions(request) => api_versions::handle(broker, ctx, rc, &request),
@@ -115,11 +115,11 @@ pub(crate) fn dispatch(
         | Request::UnregisterController(_)
         | Request::UpdateFeatures(_)
         | Request::AlterUserScramCredentials(_)) => {
-            forward::handle(waiting, &broker.base.config, &broker.base.control.channel, ctx, rc, request)
+            forward::handle(pending_requests, &broker.services.config, &broker.services.controller_link.channel, ctx, rc, request)
         }
 
         request @ (Request::DescribeAcls(_) | Request::CreateAcls(_) | Request::DeleteAcls(_)) => {
-            acls::handle(broker, waiting, ctx, rc, request);
+            acls::handle(broker, pending_requests, ctx, rc, request);
         }
         Request::DescribeUserScramCredentials(request) => {
             describe_user_scram_credentials::handle(broker, ctx, &rc, request);
@@ -128,14 +128,14 @@ pub(crate) fn dispatch(
         | Request::RenewDelegationToken(_)
         | Request::ExpireDelegationToken(_)
         | Request::DescribeDelegationToken(_)) => {
-            delegation_tokens::handle(broker, waiting, ctx, rc, request);
+            delegation_tokens::handle(broker, pending_requests, ctx, rc, request);
         }
 
         // Version 0 stores offsets in ZooKeeper, which a KRaft cluster does not have. Kafka 3
         // accepts it only to return this error.
         request @ (Request::OffsetCommit(_) | Request::OffsetFetch(_)) if rc.api_version == 0 => {
-            if let Some(refusal) = error_response(&request, 0, ErrorCode::UnsupportedVersion) {
-                ctx.reply(rc.reply_to, refusal);
+            if let Some(response) = error_response(&request, 0, ErrorCode::UnsupportedVersion) {
+                ctx.reply(rc.reply_to, response);
             }
         }
         request @ (Request::OffsetCommit(_)
@@ -158,7 +158,7 @@ pub(crate) fn dispatch(
         | Request::StreamsGroupHeartbeat(_)
         | Request::StreamsGroupDescribe(_)
         | Request::StreamsGroupTopologyDescriptionUpdate(_)
-        | Request::OffsetDelete(_)) => group::handle(broker, waiting, ctx, rc, request),
+        | Request::OffsetDelete(_)) => group::handle(broker, pending_requests, ctx, rc, request),
 
         Request::ShareFetch(request) => share::share_fetch::handle(broker, ctx, &rc, request),
         Request::ShareAcknowledge(request) => share::share_acknowledge::handle(broker, ctx, &rc, request),
@@ -170,8 +170,8 @@ pub(crate) fn dispatch(
 
         // On a SASL listener, these reach this point only after authentication has completed.
         request @ (Request::SaslHandshake(_) | Request::SaslAuthenticate(_)) => {
-            if let Some(refusal) = error_response(&request, rc.api_version, no_login()) {
-                ctx.reply(rc.reply_to, refusal);
+            if let Some(response) = error_response(&request, rc.api_version, no_login()) {
+                ctx.reply(rc.reply_to, response);
             }
         }
 

@@ -12,46 +12,46 @@ use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderParti
 use klamm_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use klamm_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, ResponseKind};
 
-use crate::parts::Parts;
-use crate::rights::{sees_topic, take_refused};
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_topic, take_unauthorized};
 
 /// Responds with the end offsets of the requested leader epochs.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     mut request: OffsetForLeaderEpochRequest,
 ) {
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     // Followers have `ClusterAction` permission, which covers all topics.
-    let refused = match rights.allows_cluster(AclOperation::ClusterAction) {
+    let unauthorized = match authorizer.allows_cluster(AclOperation::ClusterAction) {
         true => Vec::new(),
-        false => take_refused(&rights, &mut request.topics, |rights, topic| sees_topic(rights, &topic.topic)),
+        false => take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| can_describe_topic(authorizer, &topic.topic)),
     };
     let topics = request.topics.into_iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|asked| {
-            let name = TopicPartition { topic: topic.topic.0.clone(), partition: asked.partition };
-            let answer = EpochEndOffset::default().with_partition(asked.partition);
-            match lookup(broker, &name, asked) {
-                Ok(Some((epoch, end))) => answer.with_leader_epoch(epoch).with_end_offset(end),
-                Ok(None) => answer.with_leader_epoch(-1).with_end_offset(-1),
-                Err(error) => answer.with_error_code(error.code()).with_leader_epoch(-1).with_end_offset(-1),
+        let partitions = topic.partitions.iter().map(|requested| {
+            let name = TopicPartition { topic: topic.topic.0.clone(), partition: requested.partition };
+            let entry = EpochEndOffset::default().with_partition(requested.partition);
+            match lookup(broker, &name, requested) {
+                Ok(Some((epoch, end))) => entry.with_leader_epoch(epoch).with_end_offset(end),
+                Ok(None) => entry.with_leader_epoch(-1).with_end_offset(-1),
+                Err(error) => entry.with_error_code(error.code()).with_leader_epoch(-1).with_end_offset(-1),
             }
         });
         OffsetForLeaderTopicResult::default()
             .with_partitions(partitions.collect())
             .with_topic(topic.topic.clone())
     });
-    let topics = topics.chain(refused.into_iter().map(refusal));
+    let topics = topics.chain(unauthorized.into_iter().map(unauthorized_topic));
     let response = OffsetForLeaderEpochResponse::default().with_topics(topics.collect());
     ctx.reply(rc.reply_to, ResponseKind::OffsetForLeaderEpoch(response));
 }
 
 /// Builds the result for a topic that the principal may not describe.
-fn refusal(topic: OffsetForLeaderTopic) -> OffsetForLeaderTopicResult {
-    let partitions = topic.partitions.iter().map(|asked| {
+fn unauthorized_topic(topic: OffsetForLeaderTopic) -> OffsetForLeaderTopicResult {
+    let partitions = topic.partitions.iter().map(|requested| {
         EpochEndOffset::default()
-            .with_partition(asked.partition)
+            .with_partition(requested.partition)
             .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
             .with_leader_epoch(-1)
             .with_end_offset(-1)
@@ -60,14 +60,14 @@ fn refusal(topic: OffsetForLeaderTopic) -> OffsetForLeaderTopicResult {
 }
 
 fn lookup(
-    broker: &Parts,
+    broker: &BrokerComponents,
     name: &TopicPartition,
-    asked: &OffsetForLeaderPartition,
+    requested: &OffsetForLeaderPartition,
 ) -> Result<Option<(i32, i64)>, ErrorCode> {
-    let partition = broker.replication.replica(&broker.base, name)?;
-    partition.check_epoch(Some(asked.current_leader_epoch).filter(|epoch| *epoch != -1))?;
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
     if !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower);
     }
-    Ok(partition.log.end_offset_for_epoch(asked.leader_epoch).map(|end| (end.epoch, end.end_offset)))
+    Ok(partition.log.end_offset_for_epoch(requested.leader_epoch).map(|end| (end.epoch, end.end_offset)))
 }

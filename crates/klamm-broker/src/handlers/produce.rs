@@ -19,14 +19,14 @@ use klamm_wire::record::inspect::{InspectedProduce, inspect_produce};
 use klamm_wire::{ErrorCode, Request};
 
 use self::append::append_all;
-use super::verification::Verdicts;
-use super::waiting::WaitingRequests;
-use crate::parts::Parts;
+use super::add_partitions_to_txn_manager::VerificationResults;
+use super::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
 
 /// Appends the request's records, and responds once they are replicated as `acks` requires.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: ProduceRequest,
@@ -38,21 +38,21 @@ pub(crate) fn handle(
     }
     let inspected = inspected.unwrap_or_else(|| inspect_produce(&request, rc.api_version));
     if !verify::is_transactional(&inspected) {
-        return append_all(broker, ctx, &rc, request, inspected, &Verdicts::default());
+        return append_all(broker, ctx, &rc, request, inspected, &VerificationResults::default());
     }
-    let rights = broker.base.authorizer(&rc);
-    let may_write = |id: &str| rights.allows(AclOperation::Write, ResourceType::TransactionalId, id);
+    let authorizer = broker.services.authorizer(&rc);
+    let may_write = |id: &str| authorizer.allows(AclOperation::Write, ResourceType::TransactionalId, id);
     if !request.transactional_id.as_ref().is_some_and(|id| may_write(id)) {
-        return refuse_all(ctx, &rc, request, ErrorCode::TransactionalIdAuthorizationFailed);
+        return reject_all(ctx, &rc, request, ErrorCode::TransactionalIdAuthorizationFailed);
     }
-    if let Err(refused) = verify::verify_and_append(broker, waiting, ctx, rc, request, inspected) {
-        let (rc, request, error) = *refused;
-        refuse_all(ctx, &rc, request, error);
+    if let Err(rejected) = verify::verify_and_append(broker, pending_requests, ctx, rc, request, inspected) {
+        let (rc, request, error) = *rejected;
+        reject_all(ctx, &rc, request, error);
     }
 }
 
 /// Rejects the whole request with `error`.
-fn refuse_all(ctx: &mut Ctx<'_>, rc: &RequestContext, request: ProduceRequest, error: ErrorCode) {
+fn reject_all(ctx: &mut Ctx<'_>, rc: &RequestContext, request: ProduceRequest, error: ErrorCode) {
     let acks = request.acks;
     match error_response(&Request::Produce(request), rc.api_version, error) {
         Some(response) if acks != 0 => ctx.reply(rc.reply_to, response),

@@ -8,16 +8,16 @@ use klamm_node::config::broker::TELEMETRY_MAX_BYTES;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{PushTelemetryRequest, PushTelemetryResponse, ResponseKind};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Accepts the metrics that a client pushes.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &PushTelemetryRequest,
 ) {
-    let max_bytes = broker.base.config.get(TELEMETRY_MAX_BYTES);
+    let max_bytes = broker.services.config.get(TELEMETRY_MAX_BYTES);
     let error = broker.telemetry.push(ctx, rc, request, max_bytes);
     let response = PushTelemetryResponse::default().with_error_code(error.code());
     ctx.reply(rc.reply_to, ResponseKind::PushTelemetry(response));

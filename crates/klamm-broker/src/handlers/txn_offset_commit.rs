@@ -11,10 +11,10 @@ use klamm_wire::ErrorCode;
 use klamm_wire::messages::txn_offset_commit_response::TxnOffsetCommitResponseTopic;
 use klamm_wire::messages::{TopicName, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
-use super::verification::{CommitWaiter, PartitionErrors, Question, TransactionSupportedOperation, Waiter};
-use super::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use super::add_partitions_to_txn_manager::{CommitWaiter, PartitionErrors, TransactionData, TransactionSupportedOperation, Waiter};
+use super::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 use klamm_coordinator::group::txn::{self, TxnCommit};
 use klamm_coordinator::group::{coordinator_error, offsets_partition};
 
@@ -24,8 +24,8 @@ const FIRST_WITH_IDS: i16 = 6;
 /// Responds once the offsets have been written to the transaction and replicated. Unknown
 /// partitions are rejected here.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     mut request: TxnOffsetCommitRequest,
@@ -33,27 +33,27 @@ pub(crate) fn handle(
     let by_id = rc.api_version >= FIRST_WITH_IDS;
     let unknown = if by_id { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
     let mut response = TxnOffsetCommitResponse::default();
-    let rights = broker.base.authorizer(&rc);
+    let authorizer = broker.services.authorizer(&rc);
     request.topics.retain_mut(|topic| {
-        let id = if by_id { Some(topic.topic_id) } else { broker.base.metadata().topic_id(&topic.name) };
-        let known = id.and_then(|id| broker.base.metadata().topic_name(id).map(|name| (name, id)));
+        let id = if by_id { Some(topic.topic_id) } else { broker.services.metadata().topic_id(&topic.name) };
+        let known = id.and_then(|id| broker.services.metadata().topic_name(id).map(|name| (name, id)));
         let name = known.as_ref().map_or(&topic.name.0, |(name, _)| name);
-        let is_hidden = (known.is_some() || !by_id) && !allows_topic(&rights, AclOperation::Read, name);
+        let is_unauthorized = (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
         let (count, error) = match &known {
-            _ if is_hidden => (0, ErrorCode::TopicAuthorizationFailed),
+            _ if is_unauthorized => (0, ErrorCode::TopicAuthorizationFailed),
             Some((name, _)) => {
-                let count = broker.base.metadata().partition_count(name).unwrap_or(0);
+                let count = broker.services.metadata().partition_count(name).unwrap_or(0);
                 (count, ErrorCode::UnknownTopicOrPartition)
             }
             None => (0, unknown),
         };
-        let mut answer = TxnOffsetCommitResponseTopic::default()
+        let mut topic_response = TxnOffsetCommitResponseTopic::default()
             .with_name(topic.name.clone())
             .with_topic_id(id.unwrap_or_default());
         topic.partitions.retain(|partition| {
             let exists = (0..count).contains(&partition.partition_index);
             if !exists {
-                answer.partitions.push(txn::refusal(partition.partition_index, error));
+                topic_response.partitions.push(txn::refusal(partition.partition_index, error));
             }
             exists
         });
@@ -62,10 +62,10 @@ pub(crate) fn handle(
             // keep the whole request buffer alive.
             topic.name = TopicName::from(name.clone());
             topic.topic_id = *id;
-            answer.name = topic.name.clone();
+            topic_response.name = topic.name.clone();
         }
-        if known.is_none() || !answer.partitions.is_empty() {
-            response.topics.push(answer);
+        if known.is_none() || !topic_response.partitions.is_empty() {
+            response.topics.push(topic_response);
         }
         known.is_some() && !topic.partitions.is_empty()
     });
@@ -78,45 +78,45 @@ pub(crate) fn handle(
     }
     let operation = TransactionSupportedOperation::of_txn_offset_commit(rc.api_version);
     let bumps_epoch = operation.bumps_epoch();
-    if !bumps_epoch && !broker.base.config.hot.transaction_verification {
+    if !bumps_epoch && !broker.services.config.hot.transaction_verification {
         return commit_now(broker, ctx, &rc, commit);
     }
-    let place = offsets_partition(broker.coordinators.groups.partition_for(&commit.request.group_id));
+    let topic_partition = offsets_partition(broker.coordinators.groups.partition_for(&commit.request.group_id));
     let producer = (commit.request.producer_id.0, commit.request.producer_epoch);
     // Offset commits have no sequence numbers.
-    let started = broker.replication.start_verification(&broker.base, ctx, &place, producer, -1, bumps_epoch);
+    let started = broker.replica_manager.start_verification(&broker.services, ctx, &topic_partition, producer, -1, bumps_epoch);
     match started {
         Ok(None) => commit_now(broker, ctx, &rc, commit),
         Ok(guard) => {
-            let question = Question {
+            let txn_data = TransactionData {
                 transactional_id: commit.request.transactional_id.0.clone(),
                 producer_id: producer.0,
                 producer_epoch: producer.1,
-                partitions: vec![place.clone()],
+                partitions: vec![topic_partition.clone()],
                 operation,
             };
             let commit = TxnCommit { guard, ..commit };
-            let waiter = Waiter::TxnOffsetCommit(Box::new(CommitWaiter { rc, commit, place }));
-            waiting.verification.ask(broker.base.metadata(), question, waiter);
+            let waiter = Waiter::TxnOffsetCommit(Box::new(CommitWaiter { rc, commit, topic_partition }));
+            pending_requests.verification.add_or_verify(broker.services.metadata(), txn_data, waiter);
         }
         Err(error) => commit.refuse(ctx, &rc, coordinator_error(error)),
     }
 }
 
-fn commit_now(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, commit: TxnCommit) {
+fn commit_now(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, commit: TxnCommit) {
     let (groups, host) = &mut broker.groups();
     groups.commit_transactional(host, ctx, rc, commit);
 }
 
 /// Handles the transaction coordinator's verification result.
-pub(crate) fn verified(
-    broker: &mut Parts,
+pub(crate) fn on_verified(
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     waiter: CommitWaiter,
     errors: &PartitionErrors,
 ) {
-    let CommitWaiter { rc, commit, place } = waiter;
-    match errors.get(&place) {
+    let CommitWaiter { rc, commit, topic_partition } = waiter;
+    match errors.get(&topic_partition) {
         Some(error) => commit.refuse(ctx, &rc, coordinator_error(*error)),
         None => commit_now(broker, ctx, &rc, commit),
     }

@@ -13,23 +13,23 @@ use klamm_wire::messages::write_txn_markers_request::WritableTxnMarker;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 use klamm_wire::record::control::EndTxnMarker;
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 use crate::replication::purgatory::markers::response;
-use crate::replication::purgatory::produce::{Appended, Awaited, ProduceOp};
+use crate::replication::purgatory::produce::{ProduceCompletion, PendingPartition, DelayedProduce};
 use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::marker::{MarkerOutcome, TxnEnd};
 
 /// Writes each transaction's marker to its partitions. Markers for `__consumer_offsets` go through
 /// the group coordinator, which completes the transaction's offset commits.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: WriteTxnMarkersRequest,
 ) {
     let mut outcomes = Vec::new();
-    let mut awaited = Vec::new();
-    let mut of_groups = Vec::new();
+    let mut pending = Vec::new();
+    let mut offsets_markers = Vec::new();
     for marker in &request.markers {
         let end = TxnEnd {
             producer_id: marker.producer_id.0,
@@ -43,24 +43,24 @@ pub(crate) fn handle(
             version: if rc.api_version >= 2 { marker.transaction_version.into() } else { 0 },
         };
         for partition in partitions(marker) {
-            let is_here = broker.replication.replicas.slot_by_name(&partition).is_some();
-            let is_of_groups = partition.topic.as_str() == GROUP_METADATA_TOPIC;
-            if is_here && !end.can_be_written() {
-                if !is_of_groups {
+            let is_local = broker.replica_manager.replicas.slot_by_name(&partition).is_some();
+            let is_offsets_topic = partition.topic.as_str() == GROUP_METADATA_TOPIC;
+            if is_local && !end.can_be_written() {
+                if !is_offsets_topic {
                     return ctx.reply(rc.reply_to, ResponseKind::WriteTxnMarkers(failed(&request)));
                 }
                 let error = ErrorCode::UnknownServerError;
                 outcomes.push(MarkerOutcome { producer_id: end.producer_id, partition, error });
                 continue;
             }
-            if is_here && is_of_groups {
-                of_groups.push((end, partition.partition));
+            if is_local && is_offsets_topic {
+                offsets_markers.push((end, partition.partition));
                 continue;
             }
             let at = outcomes.len();
             let error = match append(broker, ctx, &partition, &end) {
                 Ok(written) => {
-                    awaited.push(Awaited { partition: at, ..written });
+                    pending.push(PendingPartition { partition: at, ..written });
                     ErrorCode::None
                 }
                 Err(error) => error,
@@ -68,17 +68,17 @@ pub(crate) fn handle(
             outcomes.push(MarkerOutcome { producer_id: end.producer_id, partition, error });
         }
     }
-    let id = broker.replication.markers.begin(rc.reply_to, 1 + of_groups.len());
-    for (end, partition) in of_groups {
+    let id = broker.replica_manager.markers.register(rc.reply_to, 1 + offsets_markers.len());
+    for (end, partition) in offsets_markers {
         let (groups, host) = &mut broker.groups();
         groups.complete_transaction(host, ctx, partition, end, id);
     }
-    if awaited.is_empty() {
-        broker.replication.markers.written(ctx, id, outcomes);
+    if pending.is_empty() {
+        broker.replica_manager.markers.on_written(ctx, id, outcomes);
     } else {
-        let then = Appended::Markers { id, outcomes };
-        let timeout = Duration::from_millis(broker.base.config.hot.request_timeout_ms.into());
-        broker.replication.await_replication(&mut broker.base, ctx, ProduceOp { then, awaited }, timeout);
+        let completion = ProduceCompletion::Markers { id, outcomes };
+        let timeout = Duration::from_millis(broker.services.config.hot.request_timeout_ms.into());
+        broker.replica_manager.await_replication(&mut broker.services, ctx, DelayedProduce { completion, pending }, timeout);
     }
 }
 
@@ -107,15 +107,15 @@ fn partitions(marker: &WritableTxnMarker) -> klamm_sorted::SortedSet<TopicPartit
 }
 
 fn append(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     partition: &TopicPartition,
     end: &TxnEnd,
-) -> Result<Awaited, ErrorCode> {
+) -> Result<PendingPartition, ErrorCode> {
     let slot =
-        broker.replication.replicas.slot_by_name(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-    let (batch, how) = end.batch(ctx.wall.millis());
-    let appended = broker.replication.append_internal_as(&mut broker.base, ctx, partition, batch, how)?;
+        broker.replica_manager.replicas.slot_by_name(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+    let (batch, append_as) = end.batch(ctx.wall.millis());
+    let appended = broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
     end.trace(ctx, partition, appended.base_offset);
-    Ok(Awaited { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
+    Ok(PendingPartition { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
 }

@@ -25,7 +25,7 @@ use crate::config::BrokerConfig;
 
 /// The time after its last request at which a client's sensor expires, in milliseconds
 /// (`INACTIVE_SENSOR_EXPIRATION_TIME_SECONDS`).
-const KNOWN_MS: i64 = 3_600_000;
+const SENSOR_EXPIRATION_MS: i64 = 3_600_000;
 /// The interval at which expired sensors are removed, in milliseconds (`ExpireSensorTask`).
 const PURGE_INTERVAL_MS: i64 = 30_000;
 
@@ -50,7 +50,7 @@ impl Quotas {
 
 /// The quota usage of a completed request.
 #[derive(Debug, Clone)]
-pub(crate) struct Charge {
+pub(crate) struct QuotaCharge {
     pub(crate) user: StrBytes,
     pub(crate) client_id: StrBytes,
     pub(crate) bytes: usize,
@@ -69,10 +69,10 @@ impl ClientQuotas {
     fn new(config: &BrokerConfig) -> Self {
         let samples = config.get(broker::QUOTA_WINDOW_NUM).unsigned_abs() as usize;
         let window_ms = i64::from(config.get(broker::QUOTA_WINDOW_SIZE_SECONDS)) * 1_000;
-        let rates = |most_ms| ClientRates {
+        let rates = |max_throttle_ms| ClientRates {
             samples,
             window_ms,
-            most_ms,
+            max_throttle_ms,
             clients: SortedMap::new(),
             purged_ms: i64::MIN,
         };
@@ -81,63 +81,63 @@ impl ClientQuotas {
 
     /// Records a completed Produce request and throttles the client if it is over its quota.
     /// Returns the throttle time in milliseconds.
-    pub(crate) fn charge_produce(
+    pub(crate) fn record_produce(
         &mut self,
         image: &ClientQuotasImage,
         ctx: &mut Ctx<'_>,
         to: ReplyTo,
-        charge: &Charge,
+        charge: &QuotaCharge,
     ) -> i32 {
         let Some(limits) = image.limits(PRODUCER_BYTE_RATE) else { return 0 };
-        let by = self.produce.count(
+        let throttle_time = self.produce.record(
             limits,
             &charge.user,
             &charge.client_id,
             charge.bytes as f64,
             ctx.wall.millis(),
         );
-        throttle(ctx, to, &charge.client_id, PRODUCER_BYTE_RATE, by)
+        throttle(ctx, to, &charge.client_id, PRODUCER_BYTE_RATE, throttle_time)
     }
 
     /// Records a consumer's fetch response and throttles the client if it is over its quota.
     /// Returns the throttle time in milliseconds. A throttled response is not sent, so its bytes
     /// are not counted.
-    pub(crate) fn charge_fetch(
+    pub(crate) fn record_fetch(
         &mut self,
         image: &ClientQuotasImage,
         ctx: &mut Ctx<'_>,
         to: ReplyTo,
-        charge: &Charge,
+        charge: &QuotaCharge,
     ) -> i32 {
         let Some(limits) = image.limits(CONSUMER_BYTE_RATE) else { return 0 };
         let now_ms = ctx.wall.millis();
-        let by = self.fetch.count(limits, &charge.user, &charge.client_id, charge.bytes as f64, now_ms);
-        if by > 0 {
-            self.fetch.take_back(limits, charge, now_ms);
+        let throttle_time = self.fetch.record(limits, &charge.user, &charge.client_id, charge.bytes as f64, now_ms);
+        if throttle_time > 0 {
+            self.fetch.unrecord(limits, charge, now_ms);
         }
-        throttle(ctx, to, &charge.client_id, CONSUMER_BYTE_RATE, by)
+        throttle(ctx, to, &charge.client_id, CONSUMER_BYTE_RATE, throttle_time)
     }
 
     /// Records the time spent on a request and returns the throttle time.
-    pub(crate) fn charge_time(
+    pub(crate) fn record_request_time(
         &mut self,
         image: &ClientQuotasImage,
         user: &StrBytes,
         client_id: &StrBytes,
-        took: Duration,
+        elapsed: Duration,
         now_ms: i64,
     ) -> Duration {
         let Some(limits) = image.limits(REQUEST_PERCENTAGE) else { return Duration::ZERO };
-        let by_ms = self.time.count(limits, user, client_id, took.as_secs_f64() * 100.0, now_ms);
-        Duration::from_millis(by_ms.unsigned_abs())
+        let throttle_time_ms = self.time.record(limits, user, client_id, elapsed.as_secs_f64() * 100.0, now_ms);
+        Duration::from_millis(throttle_time_ms.unsigned_abs())
     }
 
     /// Returns the clients' recent usage of each quota. `now_ms` is the broker's wall-clock time.
-    pub(crate) fn used(&self, now_ms: i64) -> Vec<ClientUse> {
+    pub(crate) fn usage(&self, now_ms: i64) -> Vec<ClientQuotaUsage> {
         let quotas = [("Produce", &self.produce), ("Fetch", &self.fetch), ("Request", &self.time)];
         let used = quotas.into_iter().flat_map(|(quota, rates)| {
-            let known = rates.clients.iter().filter(move |(_, client)| client.is_known(now_ms));
-            known.map(move |(tags, client)| ClientUse {
+            let active = rates.clients.iter().filter(move |(_, client)| client.is_active(now_ms));
+            active.map(move |(tags, client)| ClientQuotaUsage {
                 quota,
                 tags: tags.clone(),
                 rate: client.rate.per_second(now_ms),
@@ -149,7 +149,7 @@ impl ClientQuotas {
 
     /// Returns the largest single fetch, in bytes, that fits a client's quota
     /// (`maxValueInQuotaWindow`). A larger one would be throttled forever.
-    pub(crate) fn most_fetched_at_once(
+    pub(crate) fn max_fetch_bytes(
         &self,
         image: &ClientQuotasImage,
         user: &StrBytes,
@@ -165,18 +165,18 @@ impl ClientQuotas {
 }
 
 /// Whether any produce quota is configured.
-pub(crate) fn counts_produced(image: &ClientQuotasImage) -> bool {
+pub(crate) fn has_produce_quota(image: &ClientQuotasImage) -> bool {
     image.limits(PRODUCER_BYTE_RATE).is_some()
 }
 
 /// Whether any fetch quota is configured.
-pub(crate) fn counts_fetched(image: &ClientQuotasImage) -> bool {
+pub(crate) fn has_fetch_quota(image: &ClientQuotasImage) -> bool {
     image.limits(CONSUMER_BYTE_RATE).is_some()
 }
 
 /// The quota usage of the clients that share one set of quota tags.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClientUse {
+pub struct ClientQuotaUsage {
     /// Kafka's name for the quota: `Produce`, `Fetch` or `Request`.
     pub quota: &'static str,
     /// The user and client ID that the usage is tracked under.
@@ -194,33 +194,33 @@ struct ClientRates {
     samples: usize,
     window_ms: i64,
     /// The maximum throttle time.
-    most_ms: i64,
-    clients: SortedMap<QuotaTags, Client>,
+    max_throttle_ms: i64,
+    clients: SortedMap<QuotaTags, ClientSensors>,
     purged_ms: i64,
 }
 
 /// The sensors of the clients that share one set of quota tags.
 #[derive(Debug, Clone)]
-struct Client {
+struct ClientSensors {
     rate: Rate,
     throttled: Sensor,
     seen_ms: i64,
 }
 
-impl Client {
-    const fn is_known(&self, now_ms: i64) -> bool {
-        now_ms.saturating_sub(self.seen_ms) < KNOWN_MS
+impl ClientSensors {
+    const fn is_active(&self, now_ms: i64) -> bool {
+        now_ms.saturating_sub(self.seen_ms) < SENSOR_EXPIRATION_MS
     }
 }
 
 impl ClientRates {
-    fn client(&mut self, tags: QuotaTags, now_ms: i64) -> &mut Client {
+    fn client(&mut self, tags: QuotaTags, now_ms: i64) -> &mut ClientSensors {
         if !self.clients.contains_key(&tags) && now_ms.saturating_sub(self.purged_ms) >= PURGE_INTERVAL_MS {
             self.purged_ms = now_ms;
-            self.clients.retain(|_, client| client.is_known(now_ms));
+            self.clients.retain(|_, client| client.is_active(now_ms));
         }
         let (samples, window_ms) = (self.samples, self.window_ms);
-        let client = self.clients.entry(tags).or_insert_with(|| Client {
+        let client = self.clients.entry(tags).or_insert_with(|| ClientSensors {
             rate: Rate::new(samples, window_ms),
             throttled: Sensor::default(),
             seen_ms: now_ms,
@@ -230,7 +230,7 @@ impl ClientRates {
     }
 
     /// Records a client's usage and returns its throttle time in milliseconds.
-    fn count(
+    fn record(
         &mut self,
         limits: &ClientLimits,
         user: &StrBytes,
@@ -240,18 +240,18 @@ impl ClientRates {
     ) -> i64 {
         let tags = limits.tags(user, client_id);
         let bound = limits.bound(&tags);
-        let most_ms = self.most_ms;
+        let max_throttle_ms = self.max_throttle_ms;
         let client = self.client(tags, now_ms);
         client.rate.record(used, now_ms);
-        let by = bound.map_or(0, |bound| client.rate.throttle_ms(bound, now_ms)).min(most_ms);
-        if by > 0 {
-            client.throttled.record(now_ms, by as f64);
+        let throttle_time = bound.map_or(0, |bound| client.rate.throttle_ms(bound, now_ms)).min(max_throttle_ms);
+        if throttle_time > 0 {
+            client.throttled.record(now_ms, throttle_time as f64);
         }
-        by
+        throttle_time
     }
 
     /// Reverts previously recorded usage.
-    fn take_back(&mut self, limits: &ClientLimits, charge: &Charge, now_ms: i64) {
+    fn unrecord(&mut self, limits: &ClientLimits, charge: &QuotaCharge, now_ms: i64) {
         let tags = limits.tags(&charge.user, &charge.client_id);
         self.client(tags, now_ms).rate.record(-(charge.bytes as f64), now_ms);
     }
@@ -263,15 +263,15 @@ pub(crate) fn throttle(
     to: ReplyTo,
     client_id: &StrBytes,
     quota: &'static str,
-    by_ms: i64,
+    throttle_time_ms: i64,
 ) -> i32 {
-    let by_ms = i32::try_from(by_ms).unwrap_or(i32::MAX);
-    if by_ms > 0 {
-        let by = Duration::from_millis(by_ms.unsigned_abs().into());
-        ctx.throttle(to, by);
+    let throttle_time_ms = i32::try_from(throttle_time_ms).unwrap_or(i32::MAX);
+    if throttle_time_ms > 0 {
+        let throttle_time = Duration::from_millis(throttle_time_ms.unsigned_abs().into());
+        ctx.throttle(to, throttle_time);
         if ctx.tracing() {
-            ctx.trace(TraceKind::ClientThrottled { client_id: client_id.clone(), quota, by });
+            ctx.trace(TraceKind::ClientThrottled { client_id: client_id.clone(), quota, by: throttle_time });
         }
     }
-    by_ms
+    throttle_time_ms
 }

@@ -23,16 +23,16 @@ pub(crate) struct Throttled {
 impl Throttled {
     /// Reads the throttles of one partition on broker `me` from the topic configuration.
     pub(crate) fn of(config: &LogConfig, partition: i32, me: NodeId) -> Self {
-        let named = |list: &[String]| list.iter().any(|replica| names(replica, partition, me));
+        let is_throttled = |list: &[String]| list.iter().any(|replica| matches_replica(replica, partition, me));
         Self {
-            as_leader: named(&config.leader_replication_throttled_replicas),
-            as_follower: named(&config.follower_replication_throttled_replicas),
+            as_leader: is_throttled(&config.leader_replication_throttled_replicas),
+            as_follower: is_throttled(&config.follower_replication_throttled_replicas),
         }
     }
 }
 
 /// Whether `*` or `partition:broker` matches a replica.
-fn names(text: &str, partition: i32, broker: NodeId) -> bool {
+fn matches_replica(text: &str, partition: i32, broker: NodeId) -> bool {
     let text = text.trim();
     if text == "*" {
         return true;
@@ -62,12 +62,12 @@ impl ReplicationQuotas {
             i64::from(config.get(broker::ALTER_LOG_DIRS_REPLICATION_QUOTA_WINDOW_SIZE_SECONDS)) * 1_000;
         let moves = ReplicationQuota { bound: None, rate: SimpleRate::new(samples, window_ms) };
         let mut quotas = Self { leader: quota(), follower: quota(), alter_log_dirs: moves };
-        quotas.follow(config);
+        quotas.update_limits(config);
         quotas
     }
 
     /// Updates the limits from the configuration.
-    pub(crate) const fn follow(&mut self, config: &BrokerConfig) {
+    pub(crate) const fn update_limits(&mut self, config: &BrokerConfig) {
         self.leader.bound = config.hot.leader_replication_throttled_rate;
         self.follower.bound = config.hot.follower_replication_throttled_rate;
         self.alter_log_dirs.bound = config.hot.replica_alter_log_dirs_io_max_bytes_per_second;
@@ -128,18 +128,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replicas_are_named_by_partition_and_broker_or_all_at_once() {
+    fn throttled_replicas_match_by_partition_and_broker_or_wildcard() {
         let config = |list: &[&str]| LogConfig {
             leader_replication_throttled_replicas: list.iter().map(|text| (*text).to_owned()).collect(),
             ..LogConfig::default()
         };
-        let named = |list: &[&str]| Throttled::of(&config(list), 1, NodeId(2)).as_leader;
-        assert!(named(&["*"]) && named(&["0:2", "1:2"]));
-        assert!(!named(&[]) && !named(&["1:3", "2:2"]) && !named(&["2:1"]));
+        let is_throttled = |list: &[&str]| Throttled::of(&config(list), 1, NodeId(2)).as_leader;
+        assert!(is_throttled(&["*"]) && is_throttled(&["0:2", "1:2"]));
+        assert!(!is_throttled(&[]) && !is_throttled(&["1:3", "2:2"]) && !is_throttled(&["2:1"]));
     }
 
     #[test]
-    fn the_rate_is_over_at_least_one_window_and_at_most_all() {
+    fn simple_rate_spans_between_one_window_and_all_windows() {
         let mut rate = SimpleRate::new(3, 1_000);
         assert_eq!(rate.measure(0), 0.0);
         rate.record(500.0, 10_000);

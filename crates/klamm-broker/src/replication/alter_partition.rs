@@ -12,7 +12,7 @@ use klamm_wire::{ErrorCode, Response};
 use super::partition::proposal::IsrProposal;
 use super::partition::{LeaderEnv, Partition};
 use super::replicas::Replicas;
-use crate::base::Base;
+use crate::services::BrokerServices;
 
 /// The queued and in-flight ISR change proposals.
 #[derive(Debug, Clone, Default)]
@@ -41,13 +41,13 @@ impl AlterPartitionManager {
     }
 
     /// Whether any proposal is queued.
-    pub(super) fn is_due(&self) -> bool {
+    pub(super) fn has_pending(&self) -> bool {
         !self.pending.is_empty()
     }
 
     /// Sends the queued proposals, unless a request is in flight.
-    pub(super) fn send(&mut self, base: &Base, ctx: &mut Ctx<'_>) -> Option<CallId> {
-        let epoch = base.control.epoch();
+    pub(super) fn send(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>) -> Option<CallId> {
+        let epoch = services.controller_link.epoch();
         if self.in_flight || self.backing_off || self.pending.is_empty() || epoch < 0 {
             return None;
         }
@@ -73,52 +73,52 @@ impl AlterPartitionManager {
         self.sent = std::mem::take(&mut self.pending);
         self.in_flight = true;
         let request = AlterPartitionRequest::default()
-            .with_broker_id(BrokerId(base.config.settings.node.0))
+            .with_broker_id(BrokerId(services.config.settings.node.0))
             .with_broker_epoch(epoch)
             .with_topics(topics);
-        let timeout = base.config.hot.request_timeout_ms;
-        Some(base.control.channel.send(ctx, None, 3, request.into(), timeout))
+        let timeout = services.config.hot.request_timeout_ms;
+        Some(services.controller_link.channel.send(ctx, None, 3, request.into(), timeout))
     }
 
     /// Handles the controller's response. Returns `true` if some proposals must be retried after a
     /// backoff, in which case the caller must later call [`AlterPartitionManager::retry`].
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         replicas: &mut Replicas,
-        base: &Base,
+        services: &BrokerServices,
         ctx: &Ctx<'_>,
         result: Result<Response, SendError>,
     ) -> bool {
         self.in_flight = false;
         let sent = std::mem::take(&mut self.sent);
-        let answer = match result {
+        let response = match result {
             Ok(Response::Other(kind)) => match *kind {
-                ResponseKind::AlterPartition(answer) => Some(answer),
+                ResponseKind::AlterPartition(response) => Some(response),
                 _ => None,
             },
             _ => None,
         };
-        let Some(answer) = answer else {
-            return self.propose_again(sent);
+        let Some(response) = response else {
+            return self.requeue(sent);
         };
-        match ErrorCode::from_code(answer.error_code) {
+        match ErrorCode::from_code(response.error_code) {
             Some(ErrorCode::None) => {}
             // A top-level error such as NOT_CONTROLLER or STALE_BROKER_EPOCH: retry later with the
             // latest state.
-            _ => return self.propose_again(sent),
+            _ => return self.requeue(sent),
         }
-        let mut answers = SortedMap::new();
-        for topic in answer.topics {
+        let mut responses = SortedMap::new();
+        for topic in response.topics {
             for partition in topic.partitions {
                 let key = TopicIdPartition { topic_id: topic.topic_id, partition: partition.partition_index };
-                answers.insert(key, partition);
+                responses.insert(key, partition);
             }
         }
         for (key, proposal) in sent {
             // Retry a partition that is missing from the response
             // (`AlterPartitionManager.handleAlterPartitionResponse`).
-            match answers.get(&key) {
-                Some(answer) => self.on_proposal_answered(replicas, base, ctx, key, proposal, answer),
+            match responses.get(&key) {
+                Some(response) => self.on_partition_response(replicas, services, ctx, key, proposal, response),
                 None => {
                     self.pending.entry(key).or_insert(proposal);
                 }
@@ -127,36 +127,36 @@ impl AlterPartitionManager {
         self.backing_off
     }
 
-    fn on_proposal_answered(
+    fn on_partition_response(
         &mut self,
         replicas: &mut Replicas,
-        base: &Base,
+        services: &BrokerServices,
         ctx: &Ctx<'_>,
         key: TopicIdPartition,
         proposal: IsrProposal,
-        answer: &Answer,
+        response: &Answer,
     ) {
         let Some(slot) = replicas.slot_by_id(key.topic_id, key.partition) else { return };
-        let env = LeaderEnv::new(&base.config, &base.control, ctx);
+        let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
         let Some(partition) = replicas.get_mut(slot) else { return };
-        let error = ErrorCode::from_code(answer.error_code).unwrap_or(ErrorCode::UnknownServerError);
+        let error = ErrorCode::from_code(response.error_code).unwrap_or(ErrorCode::UnknownServerError);
         if error == ErrorCode::None {
             partition.on_alter_partition_success(
                 &proposal,
-                answer.leader_epoch,
-                answer.partition_epoch,
-                answer.isr.iter().map(|id| NodeId(id.0)).collect(),
-                LeaderRecoveryState::from_code(answer.leader_recovery_state).unwrap_or_default(),
+                response.leader_epoch,
+                response.partition_epoch,
+                response.isr.iter().map(|id| NodeId(id.0)).collect(),
+                LeaderRecoveryState::from_code(response.leader_recovery_state).unwrap_or_default(),
                 env,
             );
         } else if partition.on_alter_partition_error(&proposal, error) {
             self.pending.entry(key).or_insert(proposal);
             self.backing_off = true;
         }
-        replicas.note(slot);
+        replicas.enqueue_if_changed(slot);
     }
 
-    fn propose_again(&mut self, sent: SortedMap<TopicIdPartition, IsrProposal>) -> bool {
+    fn requeue(&mut self, sent: SortedMap<TopicIdPartition, IsrProposal>) -> bool {
         for (key, proposal) in sent {
             self.pending.entry(key).or_insert(proposal);
         }
@@ -176,13 +176,13 @@ impl AlterPartitionManager {
 
     /// Proposes removing lagging followers from the ISR of every partition that this broker leads
     /// (`ReplicaManager.maybeShrinkIsr`).
-    pub(super) fn shrink_isrs(&mut self, replicas: &mut Replicas, base: &Base, ctx: &mut Ctx<'_>) {
+    pub(super) fn shrink_isrs(&mut self, replicas: &mut Replicas, services: &BrokerServices, ctx: &mut Ctx<'_>) {
         for slot in replicas.slots() {
-            let env = LeaderEnv::new(&base.config, &base.control, ctx);
+            let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
             let Some(partition) = replicas.get_mut(slot) else { continue };
             if let Some(proposal) = partition.maybe_shrink_isr(env) {
                 self.propose(ctx, partition, proposal, "replica lags");
-                replicas.note(slot);
+                replicas.enqueue_if_changed(slot);
             }
         }
     }

@@ -56,7 +56,7 @@ pub(crate) struct CachedPartition {
     /// See [`FetchItem::unknown`].
     unknown: bool,
     /// The partition's position in the session's read order, lowest first.
-    turn: u64,
+    order: u64,
     queued: bool,
     /// The session's fetch count when the partition's metrics were last updated.
     counted: u64,
@@ -75,7 +75,7 @@ impl CachedPartition {
     }
 
     /// Caches how a fetch resolved the partition. Returns `true` if the replica's slot changed.
-    pub(crate) fn note_found(&mut self, item: &FetchItem) -> bool {
+    pub(crate) fn update_resolved(&mut self, item: &FetchItem) -> bool {
         self.unknown = item.unknown;
         if self.topic_name.is_none() {
             self.topic_name.clone_from(&item.topic_name);
@@ -85,30 +85,30 @@ impl CachedPartition {
 
     /// Whether the result contains anything that the fetcher has not received yet
     /// (`CachedPartition.maybeUpdateResponseData`).
-    pub(crate) fn must_answer(&self, answer: &FetchPartition) -> bool {
-        !answer.records.is_empty()
-            || self.high_watermark != answer.high_watermark
-            || self.log_start_offset != answer.log_start_offset
-            || answer.preferred_read_replica.0 >= 0
-            || answer.error_code != ErrorCode::None
-            || answer.diverging_epoch.is_some()
+    pub(crate) fn must_respond(&self, data: &FetchPartition) -> bool {
+        !data.records.is_empty()
+            || self.high_watermark != data.high_watermark
+            || self.log_start_offset != data.log_start_offset
+            || data.preferred_read_replica.0 >= 0
+            || data.error_code != ErrorCode::None
+            || data.diverging_epoch.is_some()
     }
 
     /// Returns whether the result must be included in the response, and if so records it as sent.
-    pub(crate) fn tell(&mut self, answer: &FetchPartition) -> bool {
-        let is_new = self.must_answer(answer);
+    pub(crate) fn maybe_update_response_data(&mut self, data: &FetchPartition) -> bool {
+        let is_new = self.must_respond(data);
         if is_new {
-            self.note_answer(answer);
+            self.record_sent(data);
         }
         is_new
     }
 
     /// Records the offsets sent in a result. After an error or a diverging epoch they are sent
     /// again, because the fetcher ignores the rest of such a result.
-    pub(crate) const fn note_answer(&mut self, answer: &FetchPartition) {
-        self.log_start_offset = answer.log_start_offset;
-        let told = matches!(answer.error_code, ErrorCode::None) && answer.diverging_epoch.is_none();
-        self.high_watermark = if told { answer.high_watermark } else { -1 };
+    pub(crate) const fn record_sent(&mut self, data: &FetchPartition) {
+        self.log_start_offset = data.log_start_offset;
+        let is_usable = matches!(data.error_code, ErrorCode::None) && data.diverging_epoch.is_none();
+        self.high_watermark = if is_usable { data.high_watermark } else { -1 };
     }
 }
 
@@ -139,13 +139,13 @@ pub(crate) struct FetchSession {
     index: FxHashMap<PartitionRef, u32>,
     /// The indexes of the dirty partitions, in no particular order.
     queue: Vec<u32>,
-    next_turn: u64,
+    next_order: u64,
     created_ms: i64,
     last_used_ms: i64,
     cached_size: usize,
     /// The session's last entry in the eviction sets: its size, and whether it was old enough to be
     /// evicted by any session.
-    filed: Option<(usize, bool)>,
+    eviction_entry: Option<(usize, bool)>,
 }
 
 impl FetchSession {
@@ -163,12 +163,12 @@ impl FetchSession {
     }
 
     /// Returns the index of a partition in the session.
-    pub(crate) fn place(&self, target: &PartitionRef) -> Option<u32> {
+    pub(crate) fn index_of(&self, target: &PartitionRef) -> Option<u32> {
         self.index.get(target).copied()
     }
 
     /// Marks a partition as dirty.
-    pub(crate) fn touch(&mut self, index: u32) {
+    pub(crate) fn mark_dirty(&mut self, index: u32) {
         if let Some(Some(partition)) = self.partitions.get_mut(index as usize)
             && !partition.queued
         {
@@ -178,51 +178,51 @@ impl FetchSession {
     }
 
     /// Marks all partitions as dirty.
-    pub(crate) fn touch_all(&mut self) {
+    pub(crate) fn mark_all_dirty(&mut self) {
         for index in 0..self.partitions.len() as u32 {
-            self.touch(index);
+            self.mark_dirty(index);
         }
     }
 
     /// Sets the fetcher's isolation level. A change marks all partitions as dirty.
-    pub(crate) fn read_with(&mut self, isolation: FetchIsolation) {
+    pub(crate) fn set_isolation(&mut self, isolation: FetchIsolation) {
         if self.isolation.replace(isolation).is_some_and(|before| before != isolation) {
-            self.touch_all();
+            self.mark_all_dirty();
         }
     }
 
     /// Returns the dirty partitions with their indexes, in no particular order.
-    pub(crate) fn queued(&self) -> impl Iterator<Item = (u32, &CachedPartition)> {
+    pub(crate) fn dirty(&self) -> impl Iterator<Item = (u32, &CachedPartition)> {
         let partitions = self.queue.iter().filter_map(|index| Some((*index, self.get(*index)?)));
         partitions.filter(|(_, partition)| partition.queued)
     }
 
     /// Takes the dirty partitions, in the session's read order. The caller must mark those that
     /// remain dirty again.
-    pub(crate) fn take_queue(&mut self) -> Vec<(u32, FetchItem)> {
-        let places = self.take_places().into_iter();
-        places.filter_map(|index| Some((index, self.get(index)?.item()))).collect()
+    pub(crate) fn take_dirty(&mut self) -> Vec<(u32, FetchItem)> {
+        let indexes = self.take_dirty_indexes().into_iter();
+        indexes.filter_map(|index| Some((index, self.get(index)?.item()))).collect()
     }
 
     /// Like [`FetchSession::take_dirty`], but returns only the indexes.
-    pub(crate) fn take_places(&mut self) -> SmallVec<[u32; 4]> {
+    pub(crate) fn take_dirty_indexes(&mut self) -> SmallVec<[u32; 4]> {
         let mut taken = std::mem::take(&mut self.queue);
-        taken.sort_unstable_by_key(|index| self.get(*index).map(|partition| partition.turn));
+        taken.sort_unstable_by_key(|index| self.get(*index).map(|partition| partition.order));
         taken.retain(|index| {
             self.get_mut(*index).is_some_and(|partition| std::mem::take(&mut partition.queued))
         });
-        let places = taken.drain(..).collect();
+        let indexes = taken.drain(..).collect();
         // Reuse the allocation.
         self.queue = taken;
-        places
+        indexes
     }
 
     /// Moves a partition that returned records to the end of the read order.
     pub(crate) fn move_to_end(&mut self, index: u32) {
-        let turn = self.next_turn;
+        let order = self.next_order;
         if let Some(partition) = self.get_mut(index) {
-            partition.turn = turn;
-            self.next_turn += 1;
+            partition.order = order;
+            self.next_order += 1;
         }
     }
 
@@ -233,7 +233,7 @@ impl FetchSession {
             if let Some(partition) = self.get_mut(index) {
                 partition.fetch = fetch;
             }
-            self.touch(index);
+            self.mark_dirty(index);
             return index;
         }
         let partition = CachedPartition {
@@ -245,11 +245,11 @@ impl FetchSession {
             subscribed: false,
             topic_name: None,
             unknown: false,
-            turn: self.next_turn,
+            order: self.next_order,
             queued: false,
             counted: self.fetches,
         };
-        self.next_turn += 1;
+        self.next_order += 1;
         let index = match self.free.pop() {
             Some(index) => {
                 self.partitions[index as usize] = Some(partition);
@@ -261,7 +261,7 @@ impl FetchSession {
             }
         };
         self.index.insert(target, index);
-        self.touch(index);
+        self.mark_dirty(index);
         index
     }
 
@@ -272,7 +272,7 @@ impl FetchSession {
 
     /// Returns the number of fetches not yet added to a partition's metrics, and marks them as
     /// counted.
-    pub(crate) fn count(&mut self, index: u32) -> u64 {
+    pub(crate) fn take_uncounted(&mut self, index: u32) -> u64 {
         let fetches = self.fetches;
         self.get_mut(index).map_or(0, |cached| fetches - std::mem::replace(&mut cached.counted, fetches))
     }

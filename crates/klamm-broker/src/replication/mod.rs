@@ -7,28 +7,28 @@
 //! coordinators and share groups.
 
 mod alter_partition;
-mod appending;
-mod apply;
-pub(crate) mod at_once;
-pub(crate) mod calls;
-mod changes;
-pub(crate) mod counts;
-mod directories;
-mod fetch_answer;
+mod append;
+mod apply_delta;
+pub(crate) mod fast_path;
+pub(crate) mod timers;
+mod complete_delayed;
+pub(crate) mod metrics;
+mod log_dir_failure;
+mod fetch_response;
 pub(crate) mod fetch_session;
-mod fetchers;
-mod fetching;
+mod fetcher_manager;
+mod fetch_messages;
 mod local_logs;
-mod moving;
-pub(crate) mod news;
-pub(crate) mod next_fetch;
+mod alter_log_dirs;
+pub(crate) mod fast_fetch_response;
+pub(crate) mod follower_fetch_request;
 pub(crate) mod partition;
 pub(crate) mod purgatory;
-pub(crate) mod reading;
+pub(crate) mod read_from_log;
 mod replica_fetcher;
 pub(crate) mod replicas;
 mod subscriptions;
-mod touches;
+mod dirty_partitions;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -42,18 +42,18 @@ use klamm_wire::{Response, Uuid};
 use rustc_hash::FxHashMap;
 
 use self::alter_partition::AlterPartitionManager;
-use self::at_once::AtOnce;
-use self::calls::{Call, Timer};
+use self::fast_path::FastPath;
+use self::timers::{Call, Timer};
 use self::fetch_session::FetchSessionCache;
-use self::fetchers::Fetchers;
+use self::fetcher_manager::ReplicaFetcherManager;
 use self::partition::Slot;
-use self::purgatory::delete_records::DeleteRecordsOp;
-use self::purgatory::fetch::FetchOp;
+use self::purgatory::delete_records::DelayedDeleteRecords;
+use self::purgatory::fetch::DelayedFetch;
 use self::purgatory::markers::MarkerRequests;
-use self::purgatory::produce::ProduceOp;
+use self::purgatory::produce::DelayedProduce;
 use self::purgatory::{OpId, Purgatory};
 use self::replicas::Replicas;
-use crate::base::Base;
+use crate::services::BrokerServices;
 use crate::config::BrokerConfig;
 
 /// The time for which a fetch session is protected from eviction, in milliseconds
@@ -62,22 +62,22 @@ const FETCH_SESSION_EVICTION_MS: i64 = 120_000;
 
 /// A broker's replicas and the operations waiting on them.
 #[derive(Debug, Clone)]
-pub(crate) struct Replication {
+pub(crate) struct ReplicaManager {
     pub(crate) replicas: Replicas,
     /// The breakpoints that are armed on this broker.
-    pub(crate) pauses: Pauses,
+    pub(crate) breakpoints: Pauses,
     /// One replica fetcher per leader that this broker follows.
-    pub(crate) fetchers: Fetchers,
+    pub(crate) fetchers: ReplicaFetcherManager,
     alter_partition: AlterPartitionManager,
     /// The fetch sessions of consumers and followers.
     pub(crate) sessions: FetchSessionCache,
     /// Delayed produces, keyed by partition and required offset.
-    pub(crate) produce_ops: Purgatory<(Slot, i64), ProduceOp>,
+    pub(crate) produce_purgatory: Purgatory<(Slot, i64), DelayedProduce>,
     /// Delayed fetches, keyed by partition. Fetches in a session are found through the session
     /// instead.
-    pub(crate) fetch_ops: Purgatory<Slot, FetchOp>,
+    pub(crate) fetch_purgatory: Purgatory<Slot, DelayedFetch>,
     /// Delayed DeleteRecords requests, keyed by partition.
-    pub(crate) delete_ops: Purgatory<Slot, DeleteRecordsOp>,
+    pub(crate) delete_records_purgatory: Purgatory<Slot, DelayedDeleteRecords>,
     /// WriteTxnMarkers requests that are waiting for their markers to be committed.
     pub(crate) markers: MarkerRequests,
     /// Delayed fetches to recheck before the step ends.
@@ -91,78 +91,78 @@ pub(crate) struct Replication {
     /// Events not yet delivered to the coordinators.
     pub(crate) coordinator_events: VecDeque<CoordinatorEvent>,
     /// Whether share partitions read from the logs and need change notifications.
-    pub(crate) is_watched: bool,
+    pub(crate) has_share_listeners: bool,
     /// The changed partitions to report to the share partitions, each with whether this broker has
     /// lost its leadership.
-    pub(crate) watched_changes: SortedSet<((Uuid, i32), bool)>,
+    pub(crate) share_notifications: SortedSet<((Uuid, i32), bool)>,
     pub(crate) timers: TimerTable<Timer>,
     /// In-flight requests to other nodes.
     pub(crate) calls: FxHashMap<CallId, Call>,
     /// Fetch responses that are passed to followers without a message.
-    pub(crate) at_once: AtOnce,
+    pub(crate) fast_path: FastPath,
 }
 
-impl Replication {
+impl ReplicaManager {
     /// Creates a manager without replicas. They are added as metadata is applied.
     pub(crate) fn new(config: &BrokerConfig) -> Self {
         let slots = config.get(broker::MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS);
         Self {
             replicas: Replicas::default(),
-            pauses: Pauses::default(),
-            fetchers: Fetchers::default(),
+            breakpoints: Pauses::default(),
+            fetchers: ReplicaFetcherManager::default(),
             alter_partition: AlterPartitionManager::default(),
             sessions: FetchSessionCache::new(usize::try_from(slots).unwrap_or(0), FETCH_SESSION_EVICTION_MS),
-            produce_ops: Purgatory::default(),
-            fetch_ops: Purgatory::default(),
-            delete_ops: Purgatory::default(),
+            produce_purgatory: Purgatory::default(),
+            fetch_purgatory: Purgatory::default(),
+            delete_records_purgatory: Purgatory::default(),
             markers: MarkerRequests::default(),
             fetch_checks: SortedSet::new(),
             parked_fetches: FxHashMap::default(),
             parked_followers: FxHashMap::default(),
             moves_due: false,
             coordinator_events: VecDeque::new(),
-            is_watched: false,
-            watched_changes: SortedSet::new(),
+            has_share_listeners: false,
+            share_notifications: SortedSet::new(),
             timers: TimerTable::default(),
             calls: FxHashMap::default(),
-            at_once: AtOnce::default(),
+            fast_path: FastPath::default(),
         }
     }
 
     /// Handles the response from another node, or the failure of the request.
-    pub(crate) fn on_answer(
+    pub(crate) fn on_response(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         call: Call,
         result: Result<Response, SendError>,
     ) {
         match call {
-            Call::FollowerFetch { leader } => self.on_follower_fetch(base, ctx, leader, result),
+            Call::FollowerFetch { leader } => self.on_follower_fetch(services, ctx, leader, result),
             Call::FollowerOffset { leader, partition, timestamp } => {
-                self.on_follower_offset(base, ctx, leader, &partition, timestamp, result);
+                self.on_follower_offset(services, ctx, leader, &partition, timestamp, result);
             }
             Call::AlterPartition => {
-                if self.alter_partition.on_answer(&mut self.replicas, base, ctx, result) {
-                    let again = ctx.now + base.control.channel.retry_delay();
-                    self.timers.set(Timer::AlterPartitionRetry, again);
+                if self.alter_partition.on_response(&mut self.replicas, services, ctx, result) {
+                    let retry_at = ctx.now + services.controller_link.channel.retry_delay();
+                    self.timers.set(Timer::AlterPartitionRetry, retry_at);
                 }
             }
         }
     }
 
     /// Handles an expired timer.
-    pub(crate) fn on_timer(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, timer: Timer) {
+    pub(crate) fn on_timer(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, timer: Timer) {
         match timer {
             Timer::AlterPartitionRetry => self.alter_partition.retry(),
             Timer::ShrinkIsrs => {
-                self.alter_partition.shrink_isrs(&mut self.replicas, base, ctx);
-                self.schedule_isr_check(&base.config, ctx);
+                self.alter_partition.shrink_isrs(&mut self.replicas, services, ctx);
+                self.schedule_isr_check(&services.config, ctx);
             }
-            Timer::MoveReplicas => self.move_replicas(base, ctx),
-            Timer::RemoveDeletedLogs => self.remove_deleted_logs(base, ctx),
+            Timer::MoveReplicas => self.move_replicas(services, ctx),
+            Timer::RemoveDeletedLogs => self.remove_deleted_logs(services, ctx),
             Timer::FetcherBackoff(leader) => self.end_fetcher_backoff(leader),
-            Timer::FollowDelay(leader) => self.end_follow_delays(ctx, leader),
+            Timer::PartitionDelay(leader) => self.end_partition_delays(ctx, leader),
         }
     }
 
@@ -172,66 +172,66 @@ impl Replication {
     }
 
     /// Runs one pending action of the current step. Returns `false` if there is none.
-    pub(crate) fn settle_one(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
+    pub(crate) fn run_next_action(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>) -> bool {
         if let Some((slot, changes)) = self.replicas.next_changed() {
-            self.on_partition_changed(base, ctx, slot, changes);
+            self.on_partition_changed(services, ctx, slot, changes);
             return true;
         }
         if let Some(id) = self.fetch_checks.pop_first() {
-            self.check_fetch(base, ctx, id, false);
+            self.check_fetch(services, ctx, id, false);
             return true;
         }
-        if let Some(call) = self.alter_partition.send(base, ctx) {
+        if let Some(call) = self.alter_partition.send(services, ctx) {
             self.calls.insert(call, Call::AlterPartition);
             return true;
         }
-        self.send_fetches(base, ctx)
+        self.send_fetches(services, ctx)
     }
 
     /// Returns the earliest deadline of any delayed operation.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let waits = [
-            self.produce_ops.next_deadline(),
-            self.fetch_ops.next_deadline(),
-            self.delete_ops.next_deadline(),
+            self.produce_purgatory.next_deadline(),
+            self.fetch_purgatory.next_deadline(),
+            self.delete_records_purgatory.next_deadline(),
         ];
         waits.iter().flatten().min().copied()
     }
 
     /// Completes all delayed operations that have timed out.
-    pub(crate) fn expire_operations(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) {
-        while let Some((id, cause)) = self.produce_ops.first_due(ctx.now) {
+    pub(crate) fn expire_operations(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>) {
+        while let Some((id, cause)) = self.produce_purgatory.first_due(ctx.now) {
             ctx.follow(cause);
-            if let Some(mut op) = self.produce_ops.take(id) {
+            if let Some(mut op) = self.produce_purgatory.take(id) {
                 op.expire();
-                self.complete_produce(base, ctx, op);
+                self.complete_produce(services, ctx, op);
             }
         }
-        while let Some((id, cause)) = self.delete_ops.first_due(ctx.now) {
+        while let Some((id, cause)) = self.delete_records_purgatory.first_due(ctx.now) {
             ctx.follow(cause);
-            if let Some(mut op) = self.delete_ops.take(id) {
+            if let Some(mut op) = self.delete_records_purgatory.take(id) {
                 op.expire();
                 op.complete(ctx);
             }
         }
-        while let Some((id, cause)) = self.fetch_ops.first_due(ctx.now) {
+        while let Some((id, cause)) = self.fetch_purgatory.first_due(ctx.now) {
             ctx.follow(cause);
-            self.check_fetch(base, ctx, id, true);
+            self.check_fetch(services, ctx, id, true);
         }
     }
 
     /// Discards the delayed fetch of a closed connection.
     pub(crate) fn drop_connection(&mut self, connection: ConnectionId) {
         if let Some(id) = self.parked_fetches.remove(&connection)
-            && let Some(op) = self.fetch_ops.lend(id)
+            && let Some(op) = self.fetch_purgatory.check_out(id)
         {
             self.drop_fetch(id, &op);
         }
     }
 
     /// Returns the number of delayed operations.
-    pub(crate) fn waiting(&self) -> usize {
-        self.produce_ops.len() + self.fetch_ops.len() + self.delete_ops.len() + self.markers.len()
+    pub(crate) fn delayed_operations(&self) -> usize {
+        self.produce_purgatory.len() + self.fetch_purgatory.len() + self.delete_records_purgatory.len() + self.markers.len()
     }
 }
 

@@ -14,13 +14,13 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName
 use klamm_wire::{ErrorCode, FetchPartition, Response};
 use smallvec::SmallVec;
 
-use super::Replication;
-use super::calls::{Call, Timer};
+use super::ReplicaManager;
+use super::timers::{Call, Timer};
 use super::fetch_session::{FINAL_EPOCH, INITIAL_EPOCH, INVALID_SESSION_ID};
-use super::next_fetch::{NextFetch, Told};
+use super::follower_fetch_request::{FollowerFetchRequest, ChangedPartition};
 use super::partition::fetch::PartitionFetch;
 use super::partition::{Changes, Slot};
-use crate::base::Base;
+use crate::services::BrokerServices;
 
 /// The ListOffsets version that followers use.
 const LIST_OFFSETS_VERSION: i16 = 9;
@@ -39,22 +39,22 @@ impl Fetched<'_> {
     }
 }
 
-impl Replication {
+impl ReplicaManager {
     /// Sends all fetches that are ready. Returns `true` if any was sent.
-    pub(crate) fn send_fetches(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
-        if base.control.epoch() < 0 {
+    pub(crate) fn send_fetches(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>) -> bool {
+        if services.controller_link.epoch() < 0 {
             // Fetches carry the follower's broker epoch (KIP-903), so it must be registered first.
             return false;
         }
         let mut sent = false;
         while let Some(leader) = self.fetchers.ready.pop_first() {
-            sent |= self.send_fetch(base, ctx, leader);
+            sent |= self.send_fetch(services, ctx, leader);
         }
         sent
     }
 
-    fn send_fetch(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, leader: NodeId) -> bool {
-        let Some(next) = self.next_fetch(base, ctx, leader) else { return false };
+    fn send_fetch(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, leader: NodeId) -> bool {
+        let Some(next) = self.next_fetch(services, ctx, leader) else { return false };
         self.calls.insert(next.call, Call::FollowerFetch { leader });
         ctx.effects.push(next.into_effect());
         true
@@ -63,21 +63,21 @@ impl Replication {
     /// Builds the next fetch to a leader, or returns `None` if there is nothing to send.
     pub(super) fn next_fetch(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
-    ) -> Option<NextFetch> {
+    ) -> Option<FollowerFetchRequest> {
         let fetcher = self.fetchers.by_leader.get(&leader)?;
         if fetcher.in_flight || fetcher.backoff_until.is_some() {
             return None;
         }
-        if fetcher.holding || base.quotas.replication.follower.is_set() {
-            self.hold_back(base, ctx, leader);
+        if fetcher.has_throttled || services.quotas.replication.follower.is_set() {
+            self.apply_throttle(services, ctx, leader);
         }
         let fetcher = self.fetchers.by_leader.get_mut(&leader)?;
         let full = fetcher.session_epoch == INITIAL_EPOCH;
-        let anything = !fetcher.to_tell.is_empty() || fetcher.partitions.values().any(|f| f.in_session);
-        if !anything {
+        let has_partitions = !fetcher.to_send.is_empty() || fetcher.partitions.values().any(|f| f.in_session);
+        if !has_partitions {
             if fetcher.session_id == INVALID_SESSION_ID && fetcher.partitions.is_empty() {
                 self.fetchers.by_leader.remove(&leader);
                 return None;
@@ -88,27 +88,27 @@ impl Replication {
             // No partitions remain, so close the leader's session.
             fetcher.session_epoch = FINAL_EPOCH;
         }
-        let eras = base.config.settings.eras;
-        let mut told = SmallVec::new();
-        while let Some(slot) = fetcher.to_tell.pop_first() {
-            let Some(following) = fetcher.partitions.get_mut(&slot) else { continue };
-            if following.held_back {
+        let eras = services.config.settings.eras;
+        let mut data = SmallVec::new();
+        while let Some(slot) = fetcher.to_send.pop_first() {
+            let Some(fetch_state) = fetcher.partitions.get_mut(&slot) else { continue };
+            if fetch_state.throttled {
                 continue;
             }
             let Some(partition) = self.replicas.get(slot) else { continue };
             let offset = partition.log.log_end_offset();
-            following.in_session = true;
-            following.asked = Some((offset, following.leader_epoch));
-            let tells = following.tells_epoch(eras);
+            fetch_state.in_session = true;
+            fetch_state.requested_position = Some((offset, fetch_state.leader_epoch));
+            let sends_epoch = fetch_state.sends_last_fetched_epoch(eras);
             let fetch = PartitionFetch {
                 fetch_offset: offset,
                 log_start_offset: partition.log.log_start_offset(),
-                max_bytes: base.config.hot.replica_fetch_max_bytes,
-                current_leader_epoch: Some(following.leader_epoch),
-                last_fetched_epoch: partition.log.latest_epoch().filter(|_| tells),
+                max_bytes: services.config.hot.replica_fetch_max_bytes,
+                current_leader_epoch: Some(fetch_state.leader_epoch),
+                last_fetched_epoch: partition.log.latest_epoch().filter(|_| sends_epoch),
             };
-            let dir = base.storage.dirs.id(partition.dir).unwrap_or_default();
-            told.push(Told { key: following.key, dir, fetch });
+            let dir = services.storage.dirs.id(partition.dir).unwrap_or_default();
+            data.push(ChangedPartition { key: fetch_state.key, dir, fetch });
         }
         let forgotten = match full || fetcher.to_forget.is_empty() {
             true => Vec::new(),
@@ -116,67 +116,67 @@ impl Replication {
         };
         fetcher.in_flight = true;
         let wait =
-            if fetcher.session_epoch == FINAL_EPOCH { 0 } else { base.config.hot.replica_fetch_wait_max_ms };
+            if fetcher.session_epoch == FINAL_EPOCH { 0 } else { services.config.hot.replica_fetch_wait_max_ms };
         let call = CallId(*ctx.next_call);
         *ctx.next_call += 1;
-        Some(NextFetch {
+        Some(FollowerFetchRequest {
             leader,
             call,
-            timeout_ms: base.config.hot.request_timeout_ms,
-            follower: base.config.settings.node,
-            epoch: if eras.on(Era::NoBrokerEpoch) { -1 } else { base.control.epoch() },
+            timeout_ms: services.config.hot.request_timeout_ms,
+            follower: services.config.settings.node,
+            epoch: if eras.on(Era::NoBrokerEpoch) { -1 } else { services.controller_link.epoch() },
             max_wait_ms: wait,
-            min_bytes: base.config.hot.replica_fetch_min_bytes,
-            max_bytes: base.config.hot.replica_fetch_response_max_bytes,
+            min_bytes: services.config.hot.replica_fetch_min_bytes,
+            max_bytes: services.config.hot.replica_fetch_response_max_bytes,
             session_id: fetcher.session_id,
             session_epoch: fetcher.session_epoch,
-            told,
+            changed: data,
             forgotten,
         })
     }
 
     /// Excludes throttled out-of-sync partitions from the next fetch while the quota is exceeded,
     /// and includes the others again (`RemoteLeaderEndPoint.shouldFollowerThrottle`).
-    fn hold_back(&mut self, base: &mut Base, ctx: &Ctx<'_>, leader: NodeId) {
+    fn apply_throttle(&mut self, services: &mut BrokerServices, ctx: &Ctx<'_>, leader: NodeId) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
-        let exceeded = base.quotas.replication.follower.is_exceeded(ctx.wall.millis());
+        let exceeded = services.quotas.replication.follower.is_exceeded(ctx.wall.millis());
         let mut changed = Vec::new();
-        fetcher.holding = false;
-        for (slot, following) in &mut fetcher.partitions {
-            let in_sync = following.lag.is_some_and(|lag| lag <= 0);
+        fetcher.has_throttled = false;
+        for (slot, fetch_state) in &mut fetcher.partitions {
+            let in_sync = fetch_state.lag.is_some_and(|lag| lag <= 0);
             let throttled = self.replicas.get(*slot).is_some_and(|p| p.throttled.as_follower);
-            let hold = exceeded && throttled && !in_sync;
-            fetcher.holding |= hold;
-            if hold != following.held_back {
-                following.held_back = hold;
-                changed.push((*slot, hold));
+            let throttle = exceeded && throttled && !in_sync;
+            fetcher.has_throttled |= throttle;
+            if throttle != fetch_state.throttled {
+                fetch_state.throttled = throttle;
+                changed.push((*slot, throttle));
             }
         }
-        for (slot, hold) in changed {
-            if hold {
+        for (slot, throttle) in changed {
+            if throttle {
                 fetcher.drop_from_session(slot);
             } else {
-                fetcher.take_in(slot);
+                fetcher.unthrottle(slot);
             }
         }
-        let again = ctx.now + base.config.hot.replica_fetch_backoff;
-        let timer = Timer::FollowDelay(leader);
-        if fetcher.holding && self.timers.deadline(&timer).is_none_or(|at| at > again) {
-            self.timers.set(timer, again);
+        let retry_at = ctx.now + services.config.hot.replica_fetch_backoff;
+        let timer = Timer::PartitionDelay(leader);
+        if fetcher.has_throttled && self.timers.deadline(&timer).is_none_or(|at| at > retry_at) {
+            self.timers.set(timer, retry_at);
         }
     }
 
     /// Handles a leader's fetch response, or the failure of the request.
     pub(crate) fn on_follower_fetch(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
         result: Result<Response, SendError>,
     ) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         fetcher.in_flight = false;
-        let ending = fetcher.session_epoch == FINAL_EPOCH;
+        let closing_session = fetcher.session_epoch == FINAL_EPOCH;
         let Ok(Response::Fetch(response)) = result else {
             if fetcher.partitions.is_empty() {
                 // No partitions remain, and the leader is unreachable, so skip closing the session.
@@ -187,21 +187,21 @@ impl Replication {
             // closes the old one.
             let id = fetcher.session_id;
             fetcher.restart_session(id);
-            let until = ctx.now + base.config.hot.replica_fetch_backoff;
+            let until = ctx.now + services.config.hot.replica_fetch_backoff;
             fetcher.backoff_until = Some(until);
             self.timers.set(Timer::FetcherBackoff(leader), until);
             return;
         };
-        if ending {
+        if closing_session {
             fetcher.restart_session(INVALID_SESSION_ID);
-        } else if !fetcher.follow_session(&response) {
+        } else if !fetcher.update_session(&response) {
             self.fetchers.ready.insert(leader);
             return;
         }
         for topic in response.topics {
-            for answer in topic.partitions {
-                let key = TopicIdPartition { topic_id: topic.topic_id, partition: answer.partition };
-                self.on_fetched_partition(base, ctx, leader, key, answer);
+            for partition_data in topic.partitions {
+                let key = TopicIdPartition { topic_id: topic.topic_id, partition: partition_data.partition };
+                self.on_fetched_partition(services, ctx, leader, key, partition_data);
             }
         }
         self.fetchers.ready.insert(leader);
@@ -209,40 +209,40 @@ impl Replication {
 
     fn on_fetched_partition(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
         key: TopicIdPartition,
-        answer: FetchPartition,
+        partition_data: FetchPartition,
     ) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(slot) = self.replicas.slot_by_id(key.topic_id, key.partition) else { return };
-        let Some(following) = fetcher.partitions.get_mut(&slot) else { return };
+        let Some(fetch_state) = fetcher.partitions.get_mut(&slot) else { return };
         let Some(partition) = self.replicas.get(slot) else { return };
-        let position = (partition.log.log_end_offset(), following.leader_epoch);
+        let position = (partition.log.log_end_offset(), fetch_state.leader_epoch);
         // The partition was reassigned to this fetcher or truncated while the fetch was in flight.
-        if following.asked != Some(position) || following.delayed_until.is_some() || following.resetting {
+        if fetch_state.requested_position != Some(position) || fetch_state.delayed_until.is_some() || fetch_state.resetting {
             return;
         }
-        match answer.error_code {
+        match partition_data.error_code {
             ErrorCode::None => {
-                let eras = base.config.settings.eras;
-                let (high_watermark, diverges) = (answer.high_watermark, answer.diverging_epoch.is_some());
-                let result = match &answer.diverging_epoch {
-                    Some(end) => self.truncate_to_epoch(base, ctx, slot, end.epoch, end.end_offset),
+                let eras = services.config.settings.eras;
+                let (high_watermark, diverges) = (partition_data.high_watermark, partition_data.diverging_epoch.is_some());
+                let result = match &partition_data.diverging_epoch {
+                    Some(end) => self.truncate_to_epoch(services, ctx, slot, end.epoch, end.end_offset),
                     None => {
-                        let (records, log_start_offset) = (&answer.records[..], answer.log_start_offset);
-                        let told = Fetched { records, high_watermark, log_start_offset };
-                        self.append_fetched(base, ctx, slot, told)
+                        let (records, log_start_offset) = (&partition_data.records[..], partition_data.log_start_offset);
+                        let data = Fetched { records, high_watermark, log_start_offset };
+                        self.append_fetched(services, ctx, slot, data)
                     }
                 };
                 let is_reconciled = !diverges || eras.on(Era::Kip101Only);
-                self.note_fetched(base, ctx, leader, slot, (high_watermark, is_reconciled), result);
+                self.update_fetch_state(services, ctx, leader, slot, (high_watermark, is_reconciled), result);
             }
             ErrorCode::OffsetOutOfRange => {
-                following.resetting = true;
+                fetch_state.resetting = true;
                 fetcher.drop_from_session(slot);
-                self.ask_offset(base, ctx, leader, slot, -1);
+                self.send_list_offsets(services, ctx, leader, slot, -1);
             }
             // The local leader epoch is stale. Wait for new metadata.
             error @ ErrorCode::FencedLeaderEpoch => {
@@ -257,16 +257,16 @@ impl Replication {
                     let partition = partition.name.clone();
                     ctx.trace(TraceKind::FetchRefused { partition, leader, error: error.name() });
                 }
-                self.delay_partition(base, ctx, leader, slot);
+                self.delay_partition(services, ctx, leader, slot);
             }
         }
     }
 
     /// Updates a partition's fetch state after a response, given the leader's high watermark and
     /// whether the logs are known not to diverge. A changed offset is sent in the next fetch.
-    pub(super) fn note_fetched(
+    pub(super) fn update_fetch_state(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
         slot: Slot,
@@ -275,13 +275,13 @@ impl Replication {
     ) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(partition) = self.replicas.get(slot) else { return };
-        if let Some(following) = fetcher.partitions.get_mut(&slot) {
-            following.lag = Some(high_watermark - partition.log.log_end_offset());
-            following.reconciled = is_reconciled;
+        if let Some(fetch_state) = fetcher.partitions.get_mut(&slot) {
+            fetch_state.lag = Some(high_watermark - partition.log.log_end_offset());
+            fetch_state.reconciled = is_reconciled;
         }
         let error = match result {
             Ok(true) => {
-                fetcher.to_tell.insert(slot);
+                fetcher.to_send.insert(slot);
                 return;
             }
             Ok(false) => return,
@@ -290,10 +290,10 @@ impl Replication {
         let (dir, partition, cause) = (partition.dir, partition.name.clone(), error.to_string());
         ctx.trace(TraceKind::FetchNotAppended { partition, leader, cause });
         match (&error.storage, error.code) {
-            (Some(storage), _) => self.on_log_failure(base, ctx, dir, storage),
+            (Some(storage), _) => self.on_log_failure(services, ctx, dir, storage),
             // A retry may return valid data.
             (None, ErrorCode::CorruptMessage | ErrorCode::InvalidRecord) => {
-                self.delay_partition(base, ctx, leader, slot);
+                self.delay_partition(services, ctx, leader, slot);
             }
             // A retry would fail the same way, so stop fetching the partition until its leader
             // changes (`AbstractFetcherThread.markPartitionFailed`).
@@ -301,12 +301,12 @@ impl Replication {
         }
     }
 
-    fn delay_partition(&mut self, base: &mut Base, ctx: &Ctx<'_>, leader: NodeId, slot: Slot) {
+    fn delay_partition(&mut self, services: &mut BrokerServices, ctx: &Ctx<'_>, leader: NodeId, slot: Slot) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
-        let until = ctx.now + base.config.hot.replica_fetch_backoff;
+        let until = ctx.now + services.config.hot.replica_fetch_backoff;
         fetcher.delay(slot, until);
-        if self.timers.deadline(&Timer::FollowDelay(leader)).is_none_or(|at| at > until) {
-            self.timers.set(Timer::FollowDelay(leader), until);
+        if self.timers.deadline(&Timer::PartitionDelay(leader)).is_none_or(|at| at > until) {
+            self.timers.set(Timer::PartitionDelay(leader), until);
         }
     }
 
@@ -314,40 +314,40 @@ impl Replication {
     /// leader's. Returns `true` if the next fetch must send new offsets.
     pub(super) fn append_fetched(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
-        told: Fetched<'_>,
+        data: Fetched<'_>,
     ) -> Result<bool, AppendError> {
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(false) };
         let before = (partition.log.log_end_offset(), partition.log.log_start_offset());
-        if !told.records.is_empty() {
+        if !data.records.is_empty() {
             let epoch = partition.leader_epoch;
             let result =
-                partition.append_as_follower(&mut *base.storage.disk, told.records, epoch, ctx.wall.millis());
+                partition.append_as_follower(&mut *services.storage.disk, data.records, epoch, ctx.wall.millis());
             if let Err(error) = result {
-                self.replicas.note(slot);
+                self.replicas.enqueue_if_changed(slot);
                 return Err(error);
             }
-            partition.counts.replication_bytes_in += told.len() as u64;
+            partition.metrics.replication_bytes_in += data.len() as u64;
         }
-        if partition.throttled.as_follower && base.quotas.replication.follower.is_set() {
+        if partition.throttled.as_follower && services.quotas.replication.follower.is_set() {
             // The bytes count whether or not the replica is in sync.
-            base.quotas.replication.follower.record(told.len(), ctx.wall.millis());
+            services.quotas.replication.follower.record(data.len(), ctx.wall.millis());
         }
-        partition.follow_high_watermark(told.high_watermark);
-        if told.log_start_offset > partition.log.log_start_offset() {
+        partition.update_follower_high_watermark(data.high_watermark);
+        if data.log_start_offset > partition.log.log_start_offset() {
             // This is capped at the local high watermark, which may still lag. The next fetch tries
             // again.
             let _ = partition
                 .log
-                .maybe_increment_log_start_offset(&mut *base.storage.disk, told.log_start_offset);
+                .maybe_increment_log_start_offset(&mut *services.storage.disk, data.log_start_offset);
             if partition.log.log_start_offset() != before.1 {
                 partition.changes.add(Changes::LOG_START);
             }
         }
         let after = (partition.log.log_end_offset(), partition.log.log_start_offset());
-        self.replicas.note(slot);
+        self.replicas.enqueue_if_changed(slot);
         Ok(before != after)
     }
 
@@ -356,7 +356,7 @@ impl Replication {
     /// next fetch.
     fn truncate_to_epoch(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
         leader_epoch: i32,
@@ -371,30 +371,30 @@ impl Replication {
         } else {
             match partition.log.end_offset_for_epoch(leader_epoch) {
                 None => leader_end.min(log_end),
-                Some(_) if base.config.settings.eras.on(Era::Kip101Only) => leader_end.min(log_end),
+                Some(_) if services.config.settings.eras.on(Era::Kip101Only) => leader_end.min(log_end),
                 Some(own) if own.epoch != leader_epoch => own.end_offset.min(log_end),
                 Some(own) => own.end_offset.min(leader_end).min(log_end),
             }
         };
-        self.truncate(base, ctx, slot, target, "diverged from the leader")?;
+        self.truncate(services, ctx, slot, target, "diverged from the leader")?;
         Ok(true)
     }
 
     /// Truncates to the high watermark, as a new follower did before KIP-101.
-    pub(crate) fn truncate_to_high_watermark(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, slot: Slot) {
+    pub(crate) fn truncate_to_high_watermark(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (dir, target) = (partition.dir, partition.log.high_watermark());
         if let Err(error) =
-            self.truncate(base, ctx, slot, target, "follows, and trusts its high watermark only")
+            self.truncate(services, ctx, slot, target, "follows, and trusts its high watermark only")
             && let Some(storage) = error.storage
         {
-            self.on_log_failure(base, ctx, dir, &storage);
+            self.on_log_failure(services, ctx, dir, &storage);
         }
     }
 
     fn truncate(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
         target: i64,
@@ -404,13 +404,13 @@ impl Replication {
         let from = partition.log.log_end_offset();
         // Truncate even if no records are removed: an epoch in which this replica led without
         // appending must be dropped, or the leader reports divergence forever.
-        if partition.log.truncate_to(&mut *base.storage.disk, target, ctx.wall.millis())? {
-            self.note_truncation(ctx, slot, from, cause);
+        if partition.log.truncate_to(&mut *services.storage.disk, target, ctx.wall.millis())? {
+            self.on_truncated(ctx, slot, from, cause);
         }
         Ok(())
     }
 
-    fn note_truncation(&mut self, ctx: &mut Ctx<'_>, slot: Slot, from: i64, cause: &'static str) {
+    fn on_truncated(&mut self, ctx: &mut Ctx<'_>, slot: Slot, from: i64, cause: &'static str) {
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let to = partition.log.log_end_offset();
         partition.seen_log_end = to;
@@ -419,13 +419,13 @@ impl Replication {
             partition.changes.add(Changes::HIGH_WATERMARK);
         }
         ctx.trace(TraceKind::LogTruncated { partition: partition.name.clone(), from, to, cause });
-        if !self.pauses.is_empty() {
-            self.pauses.tell(ctx, PausePoint::BetweenTruncateAndFetch, &partition.name);
+        if !self.breakpoints.is_empty() {
+            self.breakpoints.tell(ctx, PausePoint::BetweenTruncateAndFetch, &partition.name);
         }
-        self.replicas.note(slot);
+        self.replicas.enqueue_if_changed(slot);
     }
 
-    fn ask_offset(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, leader: NodeId, slot: Slot, timestamp: i64) {
+    fn send_list_offsets(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, leader: NodeId, slot: Slot, timestamp: i64) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let topic = ListOffsetsTopic::default()
             .with_name(TopicName(partition.name.topic.clone()))
@@ -436,10 +436,10 @@ impl Replication {
                     .with_timestamp(timestamp),
             ]);
         let request = ListOffsetsRequest::default()
-            .with_replica_id(BrokerId(base.config.settings.node.0))
+            .with_replica_id(BrokerId(services.config.settings.node.0))
             .with_topics(vec![topic]);
         let name = partition.name.clone();
-        let timeout = base.config.hot.request_timeout_ms;
+        let timeout = services.config.hot.request_timeout_ms;
         let id = ctx.send(leader, LIST_OFFSETS_VERSION, request.into(), timeout);
         self.calls.insert(id, Call::FollowerOffset { leader, partition: name, timestamp });
     }
@@ -448,7 +448,7 @@ impl Replication {
     /// (`fetchOffsetAndTruncate`).
     pub(crate) fn on_follower_offset(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         leader: NodeId,
         name: &TopicPartition,
@@ -459,47 +459,47 @@ impl Replication {
         if self.fetchers.leaders.get(&slot) != Some(&leader) {
             return;
         }
-        let answer = match result {
+        let partition_data = match result {
             Ok(Response::Other(kind)) => match *kind {
-                ResponseKind::ListOffsets(answer) => answer,
+                ResponseKind::ListOffsets(partition_data) => partition_data,
                 _ => return,
             },
-            _ => return self.finish_reset(base, ctx, leader, slot, false),
+            _ => return self.finish_reset(services, ctx, leader, slot, false),
         };
-        let Some(answer) = answer.topics.first().and_then(|topic| topic.partitions.first()) else { return };
-        if answer.error_code != 0 {
-            return self.finish_reset(base, ctx, leader, slot, false);
+        let Some(partition_data) = partition_data.topics.first().and_then(|topic| topic.partitions.first()) else { return };
+        if partition_data.error_code != 0 {
+            return self.finish_reset(services, ctx, leader, slot, false);
         }
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let (dir, log_end) = (partition.dir, partition.log.log_end_offset());
         let done = if timestamp == -1 {
-            if answer.offset >= log_end {
-                return self.ask_offset(base, ctx, leader, slot, -2);
+            if partition_data.offset >= log_end {
+                return self.send_list_offsets(services, ctx, leader, slot, -2);
             }
-            self.truncate(base, ctx, slot, answer.offset, "the leader's log ends before")
-        } else if answer.offset > log_end {
-            let (offset, now) = (answer.offset, ctx.wall.millis());
-            let done = partition.log.truncate_fully_and_start_at(&mut *base.storage.disk, offset, None, now);
-            self.note_truncation(ctx, slot, log_end, "the leader's log starts after");
+            self.truncate(services, ctx, slot, partition_data.offset, "the leader's log ends before")
+        } else if partition_data.offset > log_end {
+            let (offset, now) = (partition_data.offset, ctx.wall.millis());
+            let done = partition.log.truncate_fully_and_start_at(&mut *services.storage.disk, offset, None, now);
+            self.on_truncated(ctx, slot, log_end, "the leader's log starts after");
             done.map_err(AppendError::from)
         } else {
             Ok(())
         };
         match done {
-            Err(AppendError { storage: Some(error), .. }) => self.on_log_failure(base, ctx, dir, &error),
-            done => self.finish_reset(base, ctx, leader, slot, done.is_ok()),
+            Err(AppendError { storage: Some(error), .. }) => self.on_log_failure(services, ctx, dir, &error),
+            done => self.finish_reset(services, ctx, leader, slot, done.is_ok()),
         }
     }
 
-    fn finish_reset(&mut self, base: &mut Base, ctx: &Ctx<'_>, leader: NodeId, slot: Slot, done: bool) {
+    fn finish_reset(&mut self, services: &mut BrokerServices, ctx: &Ctx<'_>, leader: NodeId, slot: Slot, done: bool) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
-        let Some(following) = fetcher.partitions.get_mut(&slot) else { return };
-        following.resetting = false;
+        let Some(fetch_state) = fetcher.partitions.get_mut(&slot) else { return };
+        fetch_state.resetting = false;
         if done {
-            fetcher.to_tell.insert(slot);
+            fetcher.to_send.insert(slot);
             self.fetchers.ready.insert(leader);
         } else {
-            self.delay_partition(base, ctx, leader, slot);
+            self.delay_partition(services, ctx, leader, slot);
         }
     }
 
@@ -512,17 +512,17 @@ impl Replication {
     }
 
     /// Resumes fetching the partitions whose delay has ended.
-    pub(crate) fn end_follow_delays(&mut self, ctx: &Ctx<'_>, leader: NodeId) {
+    pub(crate) fn end_partition_delays(&mut self, ctx: &Ctx<'_>, leader: NodeId) {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
-        for (slot, following) in &mut fetcher.partitions {
-            if following.delayed_until.is_some_and(|until| until <= ctx.now) {
-                following.delayed_until = None;
-                fetcher.to_tell.insert(*slot);
-                fetcher.to_forget.remove(&following.key);
+        for (slot, fetch_state) in &mut fetcher.partitions {
+            if fetch_state.delayed_until.is_some_and(|until| until <= ctx.now) {
+                fetch_state.delayed_until = None;
+                fetcher.to_send.insert(*slot);
+                fetcher.to_forget.remove(&fetch_state.key);
             }
         }
         if let Some(next) = fetcher.next_delay() {
-            self.timers.set(Timer::FollowDelay(leader), next);
+            self.timers.set(Timer::PartitionDelay(leader), next);
         }
         self.fetchers.ready.insert(leader);
     }

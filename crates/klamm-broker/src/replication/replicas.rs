@@ -10,9 +10,9 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{StrBytes, Uuid};
 use rustc_hash::FxHashMap;
 
-use super::counts::{GoneCounts, TopicCounts};
+use super::metrics::{RemovedReplicaMetrics, TopicMetrics};
 use super::partition::{Changes, Partition, Slot};
-use super::touches::Touches;
+use super::dirty_partitions::DirtyPartitions;
 use crate::storage::Storage;
 use crate::storage::log_dirs::Dir;
 
@@ -29,13 +29,13 @@ pub(crate) struct Replicas {
     log_limits: Option<LogLimits>,
     /// Boxed, so that adding thousands of partitions does not move the existing ones.
     slots: Vec<Option<Box<Partition>>>,
-    touches: Touches,
+    modification_count: DirtyPartitions,
     free: Vec<Slot>,
     by_id: FxHashMap<TopicIdPartition, Slot>,
     by_name: FxHashMap<TopicPartition, Slot>,
     configs: SortedMap<StrBytes, Arc<LogConfig>>,
     /// The counters of removed replicas.
-    pub(crate) gone: GoneCounts,
+    pub(crate) removed_metrics: RemovedReplicaMetrics,
     changed: VecDeque<Slot>,
 }
 
@@ -55,14 +55,14 @@ impl Replicas {
     /// Returns a partition for modification. Call [`Replicas::enqueue_if_changed`] after changing
     /// it.
     pub(crate) fn get_mut(&mut self, slot: Slot) -> Option<&mut Partition> {
-        self.touches.touch(slot);
+        self.modification_count.mark(slot);
         self.slots.get_mut(slot.0 as usize)?.as_deref_mut()
     }
 
     /// Returns a partition's counters, or the catch-all counters if there is no such replica.
-    pub(crate) fn counts_at(&mut self, slot: Option<Slot>) -> &mut TopicCounts {
+    pub(crate) fn metrics_mut(&mut self, slot: Option<Slot>) -> &mut TopicMetrics {
         let partition = slot.and_then(|slot| self.slots.get_mut(slot.0 as usize)?.as_deref_mut());
-        partition.map_or(&mut self.gone.rest, |partition| &mut partition.counts)
+        partition.map_or(&mut self.removed_metrics.other, |partition| &mut partition.metrics)
     }
 
     pub(crate) fn by_name(&self, name: &TopicPartition) -> Option<&Partition> {
@@ -75,7 +75,7 @@ impl Replicas {
     }
 
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
-        self.touches.touch_all();
+        self.modification_count.mark_all();
         self.slots.iter_mut().filter_map(Option::as_deref_mut)
     }
 
@@ -95,18 +95,18 @@ impl Replicas {
 
     /// Returns a counter that changes whenever a replica does, apart from its metrics. It may also
     /// change when nothing else did.
-    pub(crate) const fn touches(&self) -> u64 {
-        self.touches.count()
+    pub(crate) const fn modification_count(&self) -> u64 {
+        self.modification_count.count()
     }
 
     /// Returns the partitions that changed since [`Replicas::modification_count`] was `since`, and
     /// possibly others, each with its index in [`Replicas::iter`]. Returns `None` if a replica was
     /// added or removed, since indexes may have shifted.
-    pub(crate) fn touched_since(&self, since: u64) -> Option<impl Iterator<Item = (usize, &Partition)>> {
-        let there = self.slots.iter().zip(self.touches.since(since)?);
-        let there = there.filter_map(|(partition, touched)| Some((partition.as_deref()?, *touched)));
-        let touched = there.enumerate().filter(move |(_, (_, touched))| *touched > since);
-        Some(touched.map(|(place, (partition, _))| (place, partition)))
+    pub(crate) fn modified_since(&self, since: u64) -> Option<impl Iterator<Item = (usize, &Partition)>> {
+        let present = self.slots.iter().zip(self.modification_count.since(since)?);
+        let present = present.filter_map(|(partition, modified)| Some((partition.as_deref()?, *modified)));
+        let modified = present.enumerate().filter(move |(_, (_, modified))| *modified > since);
+        Some(modified.map(|(index, (partition, _))| (index, partition)))
     }
 
     /// Returns all occupied slots.
@@ -116,7 +116,7 @@ impl Replicas {
 
     /// Sets whether followers verify the CRC of fetched batches.
     pub(crate) fn set_verify_crcs(&mut self, verify: bool) {
-        self.touches.touch_all();
+        self.modification_count.mark_all();
         self.verify_crcs = verify;
         for partition in self.slots.iter_mut().flatten() {
             partition.log.set_verify_crcs(verify);
@@ -125,7 +125,7 @@ impl Replicas {
 
     /// Applies the shared log settings to all current and future logs.
     pub(crate) fn set_log_limits(&mut self, limits: LogLimits) {
-        self.touches.touch_all();
+        self.modification_count.mark_all();
         self.log_limits = Some(limits);
         for partition in self.slots.iter_mut().flatten() {
             partition.log.set_limits(limits);
@@ -149,7 +149,7 @@ impl Replicas {
             self.slots.push(None);
             Slot((self.slots.len() - 1) as u32)
         });
-        self.touches.rearrange(self.slots.len());
+        self.modification_count.on_layout_change(self.slots.len());
         let id = TopicIdPartition { topic_id: partition.topic_id, partition: partition.name.partition };
         self.by_id.insert(id, slot);
         self.by_name.insert(partition.name.clone(), slot);
@@ -160,7 +160,7 @@ impl Replicas {
     /// Removes a partition. Its slot can be reused immediately, so all references to it must be
     /// cleared first.
     pub(crate) fn remove(&mut self, slot: Slot) -> Option<Partition> {
-        self.touches.rearrange(self.slots.len());
+        self.modification_count.on_layout_change(self.slots.len());
         let partition = *self.slots.get_mut(slot.0 as usize)?.take()?;
         debug_assert!(
             partition.subscribers.is_empty(),
@@ -172,7 +172,7 @@ impl Replicas {
         self.by_name.remove(&partition.name);
         self.free.push(slot);
         let by_id = &self.by_id;
-        self.gone.keep(&partition, || {
+        self.removed_metrics.add_replica(&partition, || {
             let mut topics: Vec<_> = by_id.keys().map(|id| id.topic_id).collect();
             topics.sort_unstable();
             topics
@@ -193,7 +193,7 @@ impl Replicas {
     }
 
     /// Invalidates the cached log configuration of one topic, or of all topics.
-    pub(crate) fn forget_config(&mut self, topic: Option<&StrBytes>) {
+    pub(crate) fn invalidate_config(&mut self, topic: Option<&StrBytes>) {
         match topic {
             Some(topic) => {
                 self.configs.remove(topic);
@@ -203,7 +203,7 @@ impl Replicas {
     }
 
     /// Queues a partition for change processing if it has unprocessed changes.
-    pub(crate) fn note(&mut self, slot: Slot) {
+    pub(crate) fn enqueue_if_changed(&mut self, slot: Slot) {
         if let Some(Some(partition)) = self.slots.get_mut(slot.0 as usize)
             && !partition.changes.is_empty()
             && !partition.queued

@@ -4,9 +4,9 @@
 use klamm_node::Timestamp;
 use klamm_wire::ErrorCode;
 
-use super::acquire::Span;
-use super::partition::{Limits, Refusal, SharePartition};
-use super::record_state::{InFlight, RecordState};
+use super::acquire::OffsetRange;
+use super::partition::{Limits, AcknowledgeError, SharePartition};
+use super::record_state::{InFlightState, RecordState};
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
 /// A member's acknowledgement of a range of records (`ShareAcknowledgementBatch`).
@@ -34,7 +34,7 @@ struct Effects {
     /// The state changes to persist.
     changes: Vec<StateBatch>,
     /// The offset ranges whose locks were renewed. Adjacent ranges are merged.
-    renewed: Vec<Span>,
+    renewed: Vec<OffsetRange>,
 }
 
 impl Effects {
@@ -46,29 +46,29 @@ impl Effects {
     }
 }
 
-const NOT_FOUND: Refusal =
+const NOT_FOUND: AcknowledgeError =
     invalid_state("Batch record not found. The request batch offsets are not found in the cache.");
-const PAST_FIRST: Refusal =
+const PAST_FIRST: AcknowledgeError =
     invalid_request("Batch record not found. The first offset in request is past acquired records.");
-const PAST_LAST: Refusal =
+const PAST_LAST: AcknowledgeError =
     invalid_request("Batch record not found. The last offset in request is past acquired records.");
-const WRONG_TYPE: Refusal = invalid_request("Invalid acknowledge type.");
-const BATCH_NOT_ACQUIRED: Refusal =
+const INVALID_TYPE: AcknowledgeError = invalid_request("Invalid acknowledge type.");
+const BATCH_NOT_ACQUIRED: AcknowledgeError =
     invalid_state("The batch cannot be acknowledged. The batch is not in the acquired state.");
-const OFFSET_NOT_ACQUIRED: Refusal =
+const OFFSET_NOT_ACQUIRED: AcknowledgeError =
     invalid_state("The offset cannot be acknowledged. The offset is not acquired.");
-const CHANGING: Refusal =
+const TRANSITION_ONGOING: AcknowledgeError =
     invalid_state("The record state is invalid. The acknowledgement of delivery could not be completed.");
-const NOT_BATCH_OWNER: Refusal = invalid_state("Member is not the owner of batch record");
-const NO_RENEWAL: Refusal = invalid_state("Renewing acquisition locks is not enabled for the group.");
-const NOT_OFFSET_OWNER: Refusal = invalid_state("Member is not the owner of offset");
+const NOT_BATCH_OWNER: AcknowledgeError = invalid_state("Member is not the owner of batch record");
+const RENEWAL_DISABLED: AcknowledgeError = invalid_state("Renewing acquisition locks is not enabled for the group.");
+const NOT_OFFSET_OWNER: AcknowledgeError = invalid_state("Member is not the owner of offset");
 
-const fn invalid_state(message: &'static str) -> Refusal {
-    Refusal { error: ErrorCode::InvalidRecordState, message }
+const fn invalid_state(message: &'static str) -> AcknowledgeError {
+    AcknowledgeError { error: ErrorCode::InvalidRecordState, message }
 }
 
-const fn invalid_request(message: &'static str) -> Refusal {
-    Refusal { error: ErrorCode::InvalidRequest, message }
+const fn invalid_request(message: &'static str) -> AcknowledgeError {
+    AcknowledgeError { error: ErrorCode::InvalidRequest, message }
 }
 
 impl SharePartition {
@@ -82,19 +82,19 @@ impl SharePartition {
         acknowledgements: &[Acknowledgement],
         limits: Limits,
         now: Timestamp,
-    ) -> (Vec<Span>, Result<Vec<StateBatch>, Refusal>) {
+    ) -> (Vec<OffsetRange>, Result<Vec<StateBatch>, AcknowledgeError>) {
         let mut effects = Effects::default();
         let lock = limits.lock_from(now);
         let all = acknowledgements
             .iter()
-            .try_for_each(|said| self.acknowledge_one(member, said, limits, lock, &mut effects));
+            .try_for_each(|ack| self.acknowledge_one(member, ack, limits, lock, &mut effects));
         let Effects { changes, renewed } = effects;
         if !renewed.is_empty() {
-            self.note_lock(lock);
+            self.track_lock_expiry(lock);
         }
-        if let Err(refusal) = all {
-            self.end_changes(&changes, false, now);
-            return (renewed, Err(refusal));
+        if let Err(error) = all {
+            self.complete_transitions(&changes, false, now);
+            return (renewed, Err(error));
         }
         (renewed, Ok(changes))
     }
@@ -102,84 +102,84 @@ impl SharePartition {
     fn acknowledge_one(
         &mut self,
         member: &str,
-        said: &Acknowledgement,
+        ack: &Acknowledgement,
         limits: Limits,
         lock: Timestamp,
         effects: &mut Effects,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), AcknowledgeError> {
         let is_known = |ack_type: &i8| *ack_type == RENEW || state_for(*ack_type).is_some();
-        if !said.types.iter().all(is_known) || said.types.is_empty() {
-            return Err(WRONG_TYPE);
+        if !ack.types.iter().all(is_known) || ack.types.is_empty() {
+            return Err(INVALID_TYPE);
         }
-        if said.last < self.start_offset {
+        if ack.last < self.start_offset {
             return Ok(());
         }
         let start = self.start_offset;
-        for first in self.batches_of(said)? {
+        for first in self.batches_of(ack)? {
             let Some(batch) = self.batches.get_mut(&first) else { continue };
             if batch.last < start {
                 continue;
             }
-            if let Some(state) = batch.whole() {
+            if let Some(state) = batch.batch_state() {
                 if state.member.is_empty() {
                     return Err(BATCH_NOT_ACQUIRED);
                 }
                 if state.member.as_str() != member {
                     return Err(NOT_BATCH_OWNER);
                 }
-                if state.is_changing() {
-                    return Err(CHANGING);
+                if state.has_ongoing_transition() {
+                    return Err(TRANSITION_ONGOING);
                 }
                 if state.state != RecordState::Acquired {
                     return Err(BATCH_NOT_ACQUIRED);
                 }
             }
             let start_inside = batch.first < start && batch.last >= start;
-            if !batch.is_within(said.first, said.last) || said.types.len() > 1 || start_inside {
+            if !batch.is_within(ack.first, ack.last) || ack.types.len() > 1 || start_inside {
                 batch.split();
             }
             for (at, last, state) in batch.runs_mut() {
-                if last < said.first || last < start {
+                if last < ack.first || last < start {
                     continue;
                 }
-                if at > said.last {
+                if at > ack.last {
                     break;
                 }
                 if state.state != RecordState::Acquired {
                     return Err(OFFSET_NOT_ACQUIRED);
                 }
-                if state.is_changing() {
-                    return Err(CHANGING);
+                if state.has_ongoing_transition() {
+                    return Err(TRANSITION_ONGOING);
                 }
                 if state.member.as_str() != member {
                     return Err(NOT_OFFSET_OWNER);
                 }
-                let ack_type = match said.types.as_slice() {
+                let ack_type = match ack.types.as_slice() {
                     [all] => *all,
-                    each => usize::try_from(at - said.first)
+                    each => usize::try_from(at - ack.first)
                         .ok()
                         .and_then(|i| each.get(i))
                         .copied()
-                        .ok_or(WRONG_TYPE)?,
+                        .ok_or(INVALID_TYPE)?,
                 };
                 if ack_type == RENEW {
                     if !limits.renews {
-                        return Err(NO_RENEWAL);
+                        return Err(RENEWAL_DISABLED);
                     }
                     state.lock = Some(lock);
                     effects.renew(at, last);
                     continue;
                 }
-                let next = match state_for(ack_type).ok_or(WRONG_TYPE)? {
+                let next = match state_for(ack_type).ok_or(INVALID_TYPE)? {
                     RecordState::Archived if ack_type == REJECT && limits.dead_letters => {
                         RecordState::Archiving
                     }
                     next => next,
                 };
-                if !state.begin(next, limits) {
+                if !state.start_transition(next, limits) {
                     return Err(invalid_state("Unable to acknowledge records for the batch"));
                 }
-                note(&mut effects.changes, at, last, state);
+                push_change(&mut effects.changes, at, last, state);
             }
         }
         Ok(())
@@ -187,20 +187,20 @@ impl SharePartition {
 
     /// Returns the first offsets of the batches that contain the acknowledged records
     /// (`fetchSubMapForAcknowledgementBatch`).
-    fn batches_of(&self, said: &Acknowledgement) -> Result<Vec<i64>, Refusal> {
+    fn batches_of(&self, ack: &Acknowledgement) -> Result<Vec<i64>, AcknowledgeError> {
         let floor = |offset: i64| self.batches.range(..=offset).next_back().map(|(first, _)| *first);
-        let start_inside = said.first < self.start_offset && said.last >= self.start_offset;
-        let from = floor(said.first).or_else(|| start_inside.then(|| floor(self.start_offset)).flatten());
+        let start_inside = ack.first < self.start_offset && ack.last >= self.start_offset;
+        let from = floor(ack.first).or_else(|| start_inside.then(|| floor(self.start_offset)).flatten());
         let from = from.ok_or(NOT_FOUND)?;
-        if from > said.last {
+        if from > ack.last {
             return Err(NOT_FOUND);
         }
-        let found = self.batches.range(from..=said.last);
+        let found = self.batches.range(from..=ack.last);
         let last = found.clone().next_back().map_or(i64::MIN, |(_, batch)| batch.last);
-        if last < said.first {
+        if last < ack.first {
             return Err(PAST_FIRST);
         }
-        if said.last > last {
+        if ack.last > last {
             return Err(PAST_LAST);
         }
         Ok(found.map(|(first, _)| *first).collect())
@@ -213,17 +213,17 @@ impl SharePartition {
         let mut changes = Vec::new();
         let start = self.start_offset;
         for batch in self.batches.values_mut() {
-            let held = batch.whole().is_some_and(|state| state.is_held_by(member));
-            if held && batch.first < start && batch.last >= start {
+            let is_acquired = batch.batch_state().is_some_and(|state| state.is_acquired_by(member));
+            if is_acquired && batch.first < start && batch.last >= start {
                 batch.split();
             }
             for (first, last, state) in batch.runs_mut() {
-                if !state.is_held_by(member) {
+                if !state.is_acquired_by(member) {
                     continue;
                 }
                 let next = if last < start { RecordState::Archived } else { RecordState::Available };
-                if state.begin(next, limits) {
-                    note(&mut changes, first, last, state);
+                if state.start_transition(next, limits) {
+                    push_change(&mut changes, first, last, state);
                 }
             }
         }
@@ -234,33 +234,33 @@ impl SharePartition {
     /// which are already in effect.
     pub(crate) fn expire(&mut self, limits: Limits, now: Timestamp) -> Vec<StateBatch> {
         let mut changes = Vec::new();
-        if self.first_lock.is_none_or(|lock| lock > now) {
+        if self.first_lock_expiry.is_none_or(|lock| lock > now) {
             return changes;
         }
         let start = self.start_offset;
         for batch in self.batches.values_mut() {
-            let over = |lock: Option<Timestamp>| lock.is_some_and(|lock| lock <= now);
-            if batch.whole().is_some_and(|state| over(state.lock))
+            let is_expired = |lock: Option<Timestamp>| lock.is_some_and(|lock| lock <= now);
+            if batch.batch_state().is_some_and(|state| is_expired(state.lock))
                 && batch.first < start
                 && batch.last >= start
             {
                 batch.split();
             }
             for (first, last, state) in batch.runs_mut() {
-                if !over(state.lock) || state.state != RecordState::Acquired {
+                if !is_expired(state.lock) || state.state != RecordState::Acquired {
                     continue;
                 }
                 let next = if last < start { RecordState::Archived } else { RecordState::Available };
-                if state.change(next, limits) {
-                    note(&mut changes, first, last, state);
-                    self.look_for_free |= state.state == RecordState::Available;
+                if state.transition(next, limits) {
+                    push_change(&mut changes, first, last, state);
+                    self.find_next_fetch_offset |= state.state == RecordState::Available;
                 }
             }
         }
-        self.find_first_lock();
+        self.recompute_lock_expiry();
         // A record with a transition being persisted keeps its lock, and is resolved when the write
         // completes.
-        self.first_lock = self.first_lock.filter(|lock| *lock > now).or_else(|| self.first_lock_after(now));
+        self.first_lock_expiry = self.first_lock_expiry.filter(|lock| *lock > now).or_else(|| self.first_lock_after(now));
         changes
     }
 
@@ -271,7 +271,7 @@ impl SharePartition {
 
     /// Commits or rolls back the transitions after their write. Returns `true` if the start offset
     /// advanced.
-    pub(crate) fn end_changes(&mut self, changes: &[StateBatch], written: bool, now: Timestamp) -> bool {
+    pub(crate) fn complete_transitions(&mut self, changes: &[StateBatch], written: bool, now: Timestamp) -> bool {
         for change in changes {
             let from = self.batches.range(..=change.first).next_back().map_or(change.first, |(at, _)| *at);
             for batch in self.batches.range_mut(from..=change.last.max(from)).map(|(_, batch)| batch) {
@@ -279,10 +279,10 @@ impl SharePartition {
                     if last < change.first || first > change.last {
                         continue;
                     }
-                    state.end(written, now);
-                    self.look_for_free |= state.state == RecordState::Available;
+                    state.complete_transition(written, now);
+                    self.find_next_fetch_offset |= state.state == RecordState::Available;
                     if let Some(lock) = state.lock {
-                        self.first_lock = Some(self.first_lock.map_or(lock, |known| known.min(lock)));
+                        self.first_lock_expiry = Some(self.first_lock_expiry.map_or(lock, |known| known.min(lock)));
                     }
                 }
             }
@@ -292,7 +292,7 @@ impl SharePartition {
 
     /// Called when the changes from lock expiry have been persisted. Returns `true` if the start
     /// offset advanced.
-    pub(crate) fn expiry_written(&mut self) -> bool {
+    pub(crate) fn on_expiry_persisted(&mut self) -> bool {
         self.drop_terminal()
     }
 }
@@ -308,7 +308,7 @@ const fn state_for(ack_type: i8) -> Option<RecordState> {
 }
 
 /// Adds a state change, merging it with an adjacent equal one.
-fn note(changes: &mut Vec<StateBatch>, first: i64, last: i64, state: &InFlight) {
+fn push_change(changes: &mut Vec<StateBatch>, first: i64, last: i64, state: &InFlightState) {
     let next = StateBatch { first, last, state: state.state.id(), count: state.deliveries };
     match changes.last_mut() {
         Some(before)

@@ -5,15 +5,15 @@ use std::collections::VecDeque;
 use klamm_node::Timestamp;
 use klamm_wire::StrBytes;
 
-use super::batch::Batch;
+use super::batch::InFlightBatch;
 use super::partition::{Limits, SharePartition};
-use super::record_state::{InFlight, RecordState};
+use super::record_state::{InFlightState, RecordState};
 
 /// The lowest delivery count at which delivery throttling can start.
 const MIN_THROTTLE_DELIVERIES: i16 = 2;
 
 /// An inclusive range of offsets.
-pub(crate) type Span = (i64, i64);
+pub(crate) type OffsetRange = (i64, i64);
 
 /// A member's request to acquire records that were read from the log.
 #[derive(Debug, Clone, Copy)]
@@ -29,9 +29,9 @@ pub(crate) struct Acquisition<'a> {
     /// The offset at which the log was read.
     pub(crate) fetch_offset: i64,
     /// The log batches that were read.
-    pub(crate) log: &'a [Span],
+    pub(crate) log: &'a [OffsetRange],
     /// The batches that belong to aborted transactions and must be filtered out.
-    pub(crate) aborted: &'a [Span],
+    pub(crate) aborted: &'a [OffsetRange],
 }
 
 /// A range of records acquired by a member.
@@ -60,30 +60,30 @@ impl SharePartition {
     /// Acquires records for a member, for the duration of the acquisition lock.
     pub(crate) fn acquire(
         &mut self,
-        wanted: &Acquisition<'_>,
+        request: &Acquisition<'_>,
         limits: Limits,
         now: Timestamp,
     ) -> Vec<Acquired> {
-        let (Some(first_read), Some(last_read)) = (wanted.log.first(), wanted.log.last()) else {
+        let (Some(first_read), Some(last_read)) = (request.log.first(), request.log.last()) else {
             return Vec::new();
         };
         if !self.is_active() || last_read.1 < self.start_offset {
             return Vec::new();
         }
-        let (last, max) = self.bounds(wanted, last_read.1, limits);
+        let (last, max) = self.bounds(request, last_read.1, limits);
         if max <= 0 {
             return Vec::new();
         }
         let lock = limits.lock_from(now);
         let read_from = first_read.0;
-        self.archive_stale(wanted.fetch_offset, read_from);
-        let mut base = read_from;
-        match self.batches.range(..=base).next_back() {
-            None => base = base.max(self.start_offset),
-            Some((first, batch)) if batch.last >= base => base = *first,
+        self.archive_stale(request.fetch_offset, read_from);
+        let mut base_offset = read_from;
+        match self.batches.range(..=base_offset).next_back() {
+            None => base_offset = base_offset.max(self.start_offset),
+            Some((first, batch)) if batch.last >= base_offset => base_offset = *first,
             Some(_) => {}
         }
-        let from = read_from.min(base);
+        let from = read_from.min(base_offset);
         let known: Vec<i64> = if from <= last {
             self.batches.range(from..=last).map(|(at, _)| *at).collect()
         } else {
@@ -91,48 +91,48 @@ impl SharePartition {
         };
         let mut acquired = Vec::new();
         if known.is_empty() {
-            self.acquire_new(wanted, (base, last), max, lock, &mut acquired);
+            self.acquire_new(request, (base_offset, last), max, lock, &mut acquired);
         } else {
-            self.acquire_known(wanted, &known, (read_from, base, last), max, limits, lock, &mut acquired);
+            self.acquire_cached(request, &known, (read_from, base_offset, last), max, limits, lock, &mut acquired);
         }
-        if acquired.is_empty() || wanted.aborted.is_empty() {
+        if acquired.is_empty() || request.aborted.is_empty() {
             return acquired;
         }
-        self.leave_out_aborted(wanted.aborted, acquired)
+        self.filter_aborted(request.aborted, acquired)
     }
 
     /// Returns the last offset and the maximum number of records to acquire
     /// (`lastOffsetAndMaxRecordsToAcquire`).
-    fn bounds(&self, wanted: &Acquisition<'_>, last_read: i64, limits: Limits) -> Span {
-        let max = i64::from(wanted.max_records);
+    fn bounds(&self, request: &Acquisition<'_>, last_read: i64, limits: Limits) -> OffsetRange {
+        let max = i64::from(request.max_records);
         let room = i64::from(limits.max_in_flight) - self.in_flight();
-        if max.min(room) > 0 || wanted.fetch_offset > self.end_offset {
+        if max.min(room) > 0 || request.fetch_offset > self.end_offset {
             return (last_read, max.min(room));
         }
         // The in-flight limit is reached, but these records are already within the in-flight range.
-        (last_read.min(self.end_offset), max.min(self.end_offset - wanted.fetch_offset + 1))
+        (last_read.min(self.end_offset), max.min(self.end_offset - request.fetch_offset + 1))
     }
 
     /// Archives records at the fetch offset that are no longer in the log.
     fn archive_stale(&mut self, fetch_offset: i64, read_from: i64) {
         if fetch_offset < read_from && self.archive(fetch_offset, read_from, RecordState::Available) {
-            self.look_for_free = true;
+            self.find_next_fetch_offset = true;
         }
     }
 
     #[expect(clippy::too_many_arguments, reason = "the bounds of one acquisition are passed separately")]
-    fn acquire_known(
+    fn acquire_cached(
         &mut self,
-        wanted: &Acquisition<'_>,
+        request: &Acquisition<'_>,
         known: &[i64],
-        (read_from, base, last): (i64, i64, i64),
+        (read_from, base_offset, last): (i64, i64, i64),
         mut max: i64,
         limits: Limits,
         lock: Timestamp,
         acquired: &mut Vec<Acquired>,
     ) {
-        let mut gap_start = base;
-        let mut known_end = base;
+        let mut gap_start = base_offset;
+        let mut known_end = base_offset;
         for first in known {
             let taken = count(acquired);
             if taken >= max {
@@ -142,7 +142,7 @@ impl SharePartition {
             known_end = known_end.max(batch_last);
             if self.active_gap().is_some() {
                 if gap_start < *first {
-                    self.acquire_new(wanted, (gap_start, first - 1), max - taken, lock, acquired);
+                    self.acquire_new(request, (gap_start, first - 1), max - taken, lock, acquired);
                 }
                 gap_start = batch_last + 1;
                 if count(acquired) >= max {
@@ -155,16 +155,16 @@ impl SharePartition {
                 max = 0;
                 break;
             }
-            if batch.whole().is_some_and(|state| !state.is_free()) {
+            if batch.batch_state().is_some_and(|state| !state.is_acquirable()) {
                 continue;
             }
-            let left = max - count(acquired);
-            let too_many = wanted.strict && batch.len() > left;
-            if !batch.is_within(read_from, last) || throttled || too_many || batch.whole().is_none() {
+            let remaining = max - count(acquired);
+            let too_many = request.strict && batch.len() > remaining;
+            if !batch.is_within(read_from, last) || throttled || too_many || batch.batch_state().is_none() {
                 let before = acquired.len();
-                let at_most = wanted.strict.then_some(left);
-                acquire_each(batch, wanted.member, (read_from, last), at_most, limits, lock, acquired);
-                self.note_lock(lock);
+                let at_most = request.strict.then_some(remaining);
+                acquire_per_offset(batch, request.member, (read_from, last), at_most, limits, lock, acquired);
+                self.track_lock_expiry(lock);
                 if throttled && acquired.len() > before {
                     max = 0;
                     break;
@@ -173,26 +173,26 @@ impl SharePartition {
             }
             let (first, last) = (batch.first, batch.last);
             for (.., state) in batch.runs_mut() {
-                if state.acquire(wanted.member, lock) {
+                if state.acquire(request.member, lock) {
                     acquired.push(Acquired { first, last, deliveries: state.deliveries });
                 }
             }
-            self.note_lock(lock);
+            self.track_lock_expiry(lock);
         }
         let taken = count(acquired);
         if taken < max && known_end < last {
-            self.acquire_new(wanted, (known_end + 1, last), max - taken, lock, acquired);
+            self.acquire_new(request, (known_end + 1, last), max - taken, lock, acquired);
         }
         if let Some(latest) = acquired.last() {
-            self.move_gap(latest.last + 1);
+            self.advance_gap(latest.last + 1);
         }
     }
 
     /// Acquires records that have never been delivered (`acquireNewBatchRecords`).
     fn acquire_new(
         &mut self,
-        wanted: &Acquisition<'_>,
-        (mut first, limit): Span,
+        request: &Acquisition<'_>,
+        (mut first, limit): OffsetRange,
         max: i64,
         lock: Timestamp,
         acquired: &mut Vec<Acquired>,
@@ -202,7 +202,7 @@ impl SharePartition {
         }
         let mut last = limit;
         if max < last - first + 1 {
-            last = end_of_log_batch(wanted.log, first + max - 1);
+            last = end_of_log_batch(request.log, first + max - 1);
             if self.active_gap().is_some() {
                 last = last.min(limit);
             }
@@ -210,42 +210,42 @@ impl SharePartition {
         if first > last {
             return;
         }
-        if wanted.strict {
+        if request.strict {
             // The whole log batch becomes in flight. The records beyond the limit stay available.
-            let given = last.min(first + max - 1);
-            let state = InFlight::new(RecordState::Acquired, 1, wanted.member.clone(), Some(lock));
-            let mut batch = Batch::new(first, last, state);
-            if given < last {
-                let beyond = batch.split().iter_mut().skip(usize::try_from(given - first + 1).unwrap_or(0));
+            let last_acquired = last.min(first + max - 1);
+            let state = InFlightState::new(RecordState::Acquired, 1, request.member.clone(), Some(lock));
+            let mut batch = InFlightBatch::new(first, last, state);
+            if last_acquired < last {
+                let beyond = batch.split().iter_mut().skip(usize::try_from(last_acquired - first + 1).unwrap_or(0));
                 beyond.for_each(|state| {
-                    *state = InFlight::new(RecordState::Available, 0, StrBytes::default(), None);
+                    *state = InFlightState::new(RecordState::Available, 0, StrBytes::default(), None);
                 });
-                self.look_for_free = true;
+                self.find_next_fetch_offset = true;
             }
             self.batches.insert(first, batch);
-            acquired.push(Acquired { first, last: given, deliveries: 1 });
-            return self.acquired_new((first, given), last, lock);
+            acquired.push(Acquired { first, last: last_acquired, deliveries: 1 });
+            return self.on_new_acquired((first, last_acquired), last, lock);
         }
-        for (first, last) in divide(wanted.log, (first, last), wanted.batch_size.into()) {
-            let state = InFlight::new(RecordState::Acquired, 1, wanted.member.clone(), Some(lock));
-            self.batches.insert(first, Batch::new(first, last, state));
+        for (first, last) in split_into_batches(request.log, (first, last), request.batch_size.into()) {
+            let state = InFlightState::new(RecordState::Acquired, 1, request.member.clone(), Some(lock));
+            self.batches.insert(first, InFlightBatch::new(first, last, state));
             acquired.push(Acquired { first, last, deliveries: 1 });
         }
-        self.acquired_new((first, last), last, lock);
+        self.on_new_acquired((first, last), last, lock);
     }
 
     /// Updates the offsets after new records were acquired from batches that end at `end`.
-    fn acquired_new(&mut self, (first, last): Span, end: i64, lock: Timestamp) {
-        self.note_lock(lock);
+    fn on_new_acquired(&mut self, (first, last): OffsetRange, end: i64, lock: Timestamp) {
+        self.track_lock_expiry(lock);
         if self.batches.first_key_value().is_some_and(|(at, _)| *at == first) {
             self.start_offset = first;
         }
         self.end_offset = self.end_offset.max(end);
-        self.move_gap(last + 1);
+        self.advance_gap(last + 1);
     }
 
     /// Archives the records of aborted transactions and removes them from `acquired`.
-    fn leave_out_aborted(&mut self, aborted: &[Span], acquired: Vec<Acquired>) -> Vec<Acquired> {
+    fn filter_aborted(&mut self, aborted: &[OffsetRange], acquired: Vec<Acquired>) -> Vec<Acquired> {
         for (first, last) in aborted {
             self.archive(*first, last + 1, RecordState::Acquired);
         }
@@ -269,47 +269,47 @@ impl SharePartition {
 }
 
 /// Returns the delivery count at which delivery throttling starts.
-fn throttle_from(max_deliveries: i16) -> i16 {
+fn throttle_threshold(max_deliveries: i16) -> i16 {
     MIN_THROTTLE_DELIVERIES.max((max_deliveries + 1) / 2)
 }
 
 /// Whether a batch has a record that was redelivered so often that it may be causing its consumers
 /// to fail (`shouldThrottleRecordsDelivery`).
-fn is_throttled(batch: &Batch, (first, last): Span, max_deliveries: i16) -> bool {
-    let from = throttle_from(max_deliveries);
+fn is_throttled(batch: &InFlightBatch, (first, last): OffsetRange, max_deliveries: i16) -> bool {
+    let from = throttle_threshold(max_deliveries);
     batch.runs().into_iter().any(|(at, _, state)| {
-        let asked = batch.whole().is_some() || (first <= at && at <= last);
-        asked && state.is_free() && state.deliveries >= from
+        let requested = batch.batch_state().is_some() || (first <= at && at <= last);
+        requested && state.is_acquirable() && state.deliveries >= from
     })
 }
 
 /// Acquires up to `limit` individual records of a batch. Frequently redelivered records are
 /// acquired in smaller groups, and a record's final delivery is made alone.
-fn acquire_each(
-    batch: &mut Batch,
+fn acquire_per_offset(
+    batch: &mut InFlightBatch,
     member: &StrBytes,
-    (first, last): Span,
+    (first, last): OffsetRange,
     limit: Option<i64>,
     limits: Limits,
     lock: Timestamp,
     acquired: &mut Vec<Acquired>,
 ) {
     let limit = limit.and_then(|limit| usize::try_from(limit).ok());
-    let throttle_from = throttle_from(limits.max_deliveries);
-    let goes_alone = limits.max_deliveries > 2;
+    let throttle_threshold = throttle_threshold(limits.max_deliveries);
+    let isolate_last_delivery = limits.max_deliveries > 2;
     let batch_first = batch.first;
     let each = batch.split();
     let len = each.len();
     let (mut taken, mut at_most): (Vec<Acquired>, Option<usize>) = (Vec::new(), None);
     for (offset, state) in (batch_first..).zip(each.iter_mut()) {
-        if offset < first || !state.is_free() {
+        if offset < first || !state.is_acquirable() {
             continue;
         }
-        if offset > last || goes_alone && state.deliveries == limits.max_deliveries - 1 && !taken.is_empty() {
+        if offset > last || isolate_last_delivery && state.deliveries == limits.max_deliveries - 1 && !taken.is_empty() {
             break;
         }
-        if state.deliveries >= throttle_from && at_most.is_none() {
-            let shift = u32::from((state.deliveries - throttle_from).unsigned_abs()) + 1;
+        if state.deliveries >= throttle_threshold && at_most.is_none() {
+            let shift = u32::from((state.deliveries - throttle_threshold).unsigned_abs()) + 1;
             at_most = Some(len.checked_shr(shift).unwrap_or(0).max(1));
         }
         if !state.acquire(member, lock) {
@@ -317,14 +317,14 @@ fn acquire_each(
         }
         taken.push(Acquired { first: offset, last: offset, deliveries: state.deliveries });
         let enough = [at_most, limit].contains(&Some(taken.len()));
-        if goes_alone && state.deliveries == limits.max_deliveries || enough {
+        if isolate_last_delivery && state.deliveries == limits.max_deliveries || enough {
             break;
         }
     }
     // Merge adjacent records with the same delivery count.
-    let begin = acquired.len();
+    let start = acquired.len();
     for next in taken {
-        match acquired[begin..].last_mut() {
+        match acquired[start..].last_mut() {
             Some(before) if before.last + 1 == next.first && before.deliveries == next.deliveries => {
                 before.last = next.last;
             }
@@ -335,20 +335,20 @@ fn acquire_each(
 
 /// Returns the last offset of the log batch that contains `offset`, or `offset` itself if none does
 /// (`lastOffsetFromBatchWithRequestOffset`).
-fn end_of_log_batch(log: &[Span], offset: i64) -> i64 {
-    let holds = log.iter().rev().find(|(base, _)| offset >= *base);
-    holds.map_or(offset, |(_, last)| offset.max(*last))
+fn end_of_log_batch(log: &[OffsetRange], offset: i64) -> i64 {
+    let containing = log.iter().rev().find(|(base_offset, _)| offset >= *base_offset);
+    containing.map_or(offset, |(_, last)| offset.max(*last))
 }
 
 /// Splits a range into batches of about `size` records, at log batch boundaries (`createBatches`).
-fn divide(log: &[Span], (first, last): Span, size: i64) -> Vec<Span> {
+fn split_into_batches(log: &[OffsetRange], (first, last): OffsetRange, size: i64) -> Vec<OffsetRange> {
     let mut spans = Vec::new();
     let mut from = first;
     if last - first + 1 > size {
-        for (base, _) in log.iter().take_while(|(base, _)| *base <= last) {
-            if base - from >= size && base - from > 0 {
-                spans.push((from, base - 1));
-                from = *base;
+        for (base_offset, _) in log.iter().take_while(|(base_offset, _)| *base_offset <= last) {
+            if base_offset - from >= size && base_offset - from > 0 {
+                spans.push((from, base_offset - 1));
+                from = *base_offset;
             }
         }
     }

@@ -63,14 +63,14 @@ impl ShareConfig {
         if let Some(value) = group_config(configs, group, own::SHARE_RENEW_ACKNOWLEDGE_ENABLE.name()) {
             limits.renews = !value.trim().eq_ignore_ascii_case("false");
         }
-        limits.dead_letters = image.features.level(SHARE_VERSION) >= DEAD_LETTERS_FROM
+        limits.dead_letters = image.features.level(SHARE_VERSION) >= FIRST_DLQ_SHARE_VERSION
             && dead_letter_topic(configs, group).is_some();
         limits
     }
 }
 
 /// The first `share.version` with dead-letter queues (KIP-1191).
-const DEAD_LETTERS_FROM: i16 = 2;
+const FIRST_DLQ_SHARE_VERSION: i16 = 2;
 
 /// Returns the group's dead-letter queue topic, or `None` if it has none.
 pub(super) fn dead_letter_topic(configs: &ConfigsImage, group: &StrBytes) -> Option<StrBytes> {

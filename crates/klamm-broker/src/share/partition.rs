@@ -11,8 +11,8 @@ use klamm_node::Timestamp;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::batch::Batch;
-use super::record_state::{InFlight, RecordState};
+use super::batch::InFlightBatch;
+use super::record_state::{InFlightState, RecordState};
 use klamm_coordinator::share_coordinator::ask::Ask;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
@@ -44,7 +44,7 @@ impl Limits {
 
 /// The error of a rejected acknowledgement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Refusal {
+pub(crate) struct AcknowledgeError {
     pub(crate) error: ErrorCode,
     pub(crate) message: &'static str,
 }
@@ -80,13 +80,13 @@ pub(crate) struct SharePartition {
     /// The last offset that was delivered, or the start offset if none was.
     pub(crate) end_offset: i64,
     /// The in-flight batches, by first offset.
-    pub(super) batches: SortedMap<i64, Batch>,
+    pub(super) batches: SortedMap<i64, InFlightBatch>,
     /// Whether a record before the end offset may be available.
-    pub(super) look_for_free: bool,
+    pub(super) find_next_fetch_offset: bool,
     /// Gaps in the state that was loaded.
     pub(super) gaps: Option<GapWindow>,
     /// A lower bound on the next acquisition lock expiry.
-    pub(super) first_lock: Option<Timestamp>,
+    pub(super) first_lock_expiry: Option<Timestamp>,
 }
 
 impl SharePartition {
@@ -99,9 +99,9 @@ impl SharePartition {
             start_offset: 0,
             end_offset: 0,
             batches: SortedMap::new(),
-            look_for_free: false,
+            find_next_fetch_offset: false,
             gaps: None,
-            first_lock: None,
+            first_lock_expiry: None,
         }
     }
 
@@ -129,14 +129,14 @@ impl SharePartition {
                 gap_start = gap_start.or(Some(expected));
             }
             expected = batch.last + 1;
-            let mut in_flight = InFlight::new(state, batch.count, StrBytes::default(), None);
+            let mut in_flight = InFlightState::new(state, batch.count, StrBytes::default(), None);
             in_flight.rejected = state == RecordState::Archiving && batch.count < max_deliveries;
-            batches.insert(batch.first, Batch::new(batch.first, batch.last, in_flight));
+            batches.insert(batch.first, InFlightBatch::new(batch.first, batch.last, in_flight));
         }
         self.state_epoch = state_epoch;
         self.start_offset = start_offset;
         self.end_offset = batches.last_key_value().map_or(start_offset, |(_, batch)| batch.last);
-        self.look_for_free = !batches.is_empty();
+        self.find_next_fetch_offset = !batches.is_empty();
         self.gaps = gap_start.map(|start| GapWindow { end_offset: self.end_offset, start });
         self.batches = batches;
         self.state = PartitionState::Active;
@@ -152,10 +152,10 @@ impl SharePartition {
     pub(crate) fn next_fetch_offset(&mut self) -> i64 {
         let is_empty = self.batches.last_key_value().is_none_or(|(_, batch)| self.start_offset > batch.last);
         if is_empty {
-            self.look_for_free = false;
+            self.find_next_fetch_offset = false;
             return self.end_offset;
         }
-        if !self.look_for_free {
+        if !self.find_next_fetch_offset {
             return self.end_offset + 1;
         }
         let mut gap = self.active_gap();
@@ -166,12 +166,12 @@ impl SharePartition {
                 }
                 gap = Some(start.max(batch.last + 1));
             }
-            let free = batch.runs().into_iter().find(|(_, _, state)| state.is_free());
+            let free = batch.runs().into_iter().find(|(_, _, state)| state.is_acquirable());
             if let Some((first, ..)) = free {
                 return first;
             }
         }
-        self.look_for_free = false;
+        self.find_next_fetch_offset = false;
         self.end_offset + 1
     }
 
@@ -189,12 +189,12 @@ impl SharePartition {
     /// (`deliveryCompleteCount`, KIP-1226). This includes transitions that are still being
     /// persisted, since the state written with the count includes them too.
     pub(crate) fn delivery_complete_count(&self) -> i32 {
-        let done = self.batches.values().map(|batch| batch.done_from(self.start_offset)).sum::<usize>();
+        let done = self.batches.values().map(|batch| batch.terminal_count_from(self.start_offset)).sum::<usize>();
         i32::try_from(done).unwrap_or(i32::MAX)
     }
 
     /// Builds the share coordinator write for `changes`.
-    pub(super) fn to_keep(&self, changes: &[StateBatch]) -> Ask {
+    pub(super) fn write_operation(&self, changes: &[StateBatch]) -> Ask {
         Ask::Write {
             state_epoch: self.state_epoch,
             leader_epoch: self.leader_epoch,
@@ -205,8 +205,8 @@ impl SharePartition {
     }
 
     /// Returns the time at which to call [`SharePartition::expire`].
-    pub(crate) const fn first_lock(&self) -> Option<Timestamp> {
-        self.first_lock
+    pub(crate) const fn first_lock_expiry(&self) -> Option<Timestamp> {
+        self.first_lock_expiry
     }
 
     /// Returns the start of the first gap, if the gap window is still active.
@@ -215,7 +215,7 @@ impl SharePartition {
     }
 
     /// Advances the gap window to `offset`, after the records before it were acquired.
-    pub(super) fn move_gap(&mut self, offset: i64) {
+    pub(super) fn advance_gap(&mut self, offset: i64) {
         if let Some(gaps) = &mut self.gaps {
             if gaps.end_offset == self.end_offset && offset <= gaps.end_offset {
                 gaps.start = offset;
@@ -227,7 +227,7 @@ impl SharePartition {
 
     /// Advances the start offset to a new log start offset. Earlier records can no longer be
     /// delivered (`updateCacheAndOffsets`).
-    pub(crate) fn move_start(&mut self, log_start: i64) {
+    pub(crate) fn advance_start_offset(&mut self, log_start: i64) {
         if log_start <= self.start_offset {
             return;
         }
@@ -237,7 +237,7 @@ impl SharePartition {
             return;
         }
         if self.archive(self.start_offset, log_start, RecordState::Available) {
-            self.look_for_free = true;
+            self.find_next_fetch_offset = true;
         }
         self.start_offset = log_start;
         self.end_offset = self.end_offset.max(log_start);
@@ -252,7 +252,7 @@ impl SharePartition {
                 continue;
             }
             if !batch.is_within(first, end - 1) {
-                if batch.whole().is_some_and(|state| state.state != from) {
+                if batch.batch_state().is_some_and(|state| state.state != from) {
                     continue;
                 }
                 batch.split();
@@ -273,26 +273,26 @@ impl SharePartition {
         if !self.can_move_start() {
             return false;
         }
-        let Some(last_done) = self.last_done() else { return false };
+        let Some(last_complete_offset) = self.last_complete_offset() else { return false };
         let Some(last) = self.batches.last_key_value().map(|(_, batch)| batch.last) else { return false };
-        if last_done == last {
+        if last_complete_offset == last {
             self.start_offset = last + 1;
             self.end_offset = last + 1;
             self.batches.clear();
             self.gaps = None;
             return true;
         }
-        let Some((first, batch)) = self.batches.range(..=last_done).next_back() else { return false };
-        let (first, ends_it) = (*first, batch.last == last_done);
-        let keep_from = if ends_it {
-            let next = self.batches.range(last_done + 1..).next().map_or(last_done + 1, |(next, _)| *next);
+        let Some((first, batch)) = self.batches.range(..=last_complete_offset).next_back() else { return false };
+        let (first, is_batch_end) = (*first, batch.last == last_complete_offset);
+        let keep_from = if is_batch_end {
+            let next = self.batches.range(last_complete_offset + 1..).next().map_or(last_complete_offset + 1, |(next, _)| *next);
             self.start_offset = self.start_offset.max(next);
             if let Some(gap) = self.active_gap() {
                 self.start_offset = self.start_offset.min(gap);
             }
             next
         } else {
-            self.start_offset = self.start_offset.max(last_done + 1);
+            self.start_offset = self.start_offset.max(last_complete_offset + 1);
             first
         };
         self.batches = self.batches.split_off(&keep_from);
@@ -303,19 +303,19 @@ impl SharePartition {
         let Some((_, batch)) = self.batches.range(..=self.start_offset).next_back() else { return false };
         batch
             .at(self.start_offset.min(batch.last))
-            .is_some_and(|state| !state.is_changing() && state.state.is_terminal())
+            .is_some_and(|state| !state.has_ongoing_transition() && state.state.is_terminal())
     }
 
     /// Returns the last offset of the initial run of complete records
     /// (`findLastOffsetAcknowledged`).
-    fn last_done(&self) -> Option<i64> {
+    fn last_complete_offset(&self) -> Option<i64> {
         let mut done = None;
         for batch in self.batches.values() {
             if self.active_gap().is_some_and(|gap| batch.last >= gap) {
                 return done;
             }
             for (_, last, state) in batch.runs() {
-                if state.is_changing() || !state.state.is_terminal() {
+                if state.has_ongoing_transition() || !state.state.is_terminal() {
                     return done;
                 }
                 done = Some(last);
@@ -326,18 +326,18 @@ impl SharePartition {
 
     /// Returns the state of every in-flight record, for tests.
     #[cfg(test)]
-    pub(crate) fn states(&self) -> SortedMap<i64, InFlight> {
-        let runs = self.batches.values().flat_map(Batch::runs);
+    pub(crate) fn states(&self) -> SortedMap<i64, InFlightState> {
+        let runs = self.batches.values().flat_map(InFlightBatch::runs);
         runs.flat_map(|(first, last, state)| (first..=last).map(move |at| (at, state.clone()))).collect()
     }
 
     /// Recomputes the earliest lock expiry.
-    pub(super) fn find_first_lock(&mut self) {
-        self.first_lock = self.batches.values().filter_map(Batch::first_lock).min();
+    pub(super) fn recompute_lock_expiry(&mut self) {
+        self.first_lock_expiry = self.batches.values().filter_map(InFlightBatch::first_lock_expiry).min();
     }
 
     /// Records that a lock expires at `lock`.
-    pub(super) fn note_lock(&mut self, lock: Timestamp) {
-        self.first_lock = Some(self.first_lock.map_or(lock, |first| first.min(lock)));
+    pub(super) fn track_lock_expiry(&mut self, lock: Timestamp) {
+        self.first_lock_expiry = Some(self.first_lock_expiry.map_or(lock, |first| first.min(lock)));
     }
 }

@@ -12,16 +12,16 @@ use klamm_wire::messages::{BrokerId, ResponseKind, ShareAcknowledgeResponse, Sha
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::manager::{SharePartitionManager, trace_changes, trace_renewed};
-use super::persister::Done;
+use super::persister::Callback;
 use super::session::{FINAL_EPOCH, SessionKey, TopicPartitionId, next_epoch};
-use super::waiting::{Acknowledged, Fetched, Kind, Pending, PendingId, Said};
-use crate::base::Base;
+use super::purgatory::{Acknowledged, Fetched, RequestKind, Pending, PendingId, PartitionAcknowledgements};
+use crate::services::BrokerServices;
 use klamm_coordinator::UNKNOWN_PARTITION;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 
 impl SharePartitionManager {
     /// Registers a pending request.
-    pub(crate) fn begin(&mut self, to: ReplyTo, session: SessionKey, epoch: i32, kind: Kind) -> PendingId {
+    pub(crate) fn register_request(&mut self, to: ReplyTo, session: SessionKey, epoch: i32, kind: RequestKind) -> PendingId {
         let id = PendingId(self.next_id);
         self.next_id += 1;
         self.pending.insert(id, Pending { to, session, epoch, kind, acknowledged: Vec::new() });
@@ -32,42 +32,42 @@ impl SharePartitionManager {
     /// must then call [`SharePartitionManager::maybe_respond`].
     pub(crate) fn acknowledge(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         pending: PendingId,
-        said: Vec<Said>,
+        acks: Vec<PartitionAcknowledgements>,
     ) {
         let Some((group, member)) = self.pending.get(&pending).map(|p| p.session.clone()) else { return };
-        let limits = self.config.limits(base.image(), &group);
-        for (slot, (id, said)) in said.into_iter().enumerate() {
+        let limits = self.config.limits(services.image(), &group);
+        for (slot, (id, acks)) in acks.into_iter().enumerate() {
             let key = SharePartitionKey { group: group.clone(), topic_id: id.0, partition: id.1 };
             let mut result = None;
-            let held = self.partitions.get_mut(&key);
-            match (said, held) {
+            let cached = self.partitions.get_mut(&key);
+            match (acks, cached) {
                 (Err(error), _) => result = Some((error, None)),
-                (Ok(said), _) if said.is_empty() => result = Some((ErrorCode::None, None)),
+                (Ok(acks), _) if acks.is_empty() => result = Some((ErrorCode::None, None)),
                 (Ok(_), None) => {
                     let message = StrBytes::from_static_str(UNKNOWN_PARTITION);
                     result = Some((ErrorCode::UnknownTopicOrPartition, Some(message)));
                 }
-                (Ok(said), Some(held)) => {
-                    let instance = held.instance;
-                    let (renewed, changes) = held.partition.acknowledge(&member, &said, limits, ctx.now);
+                (Ok(acks), Some(cached)) => {
+                    let instance = cached.instance;
+                    let (renewed, changes) = cached.partition.acknowledge(&member, &acks, limits, ctx.now);
                     if !renewed.is_empty() {
-                        self.watch_locks(&key);
-                        trace_renewed(base, ctx, &key, &member, &renewed);
+                        self.schedule_lock_expiry(&key);
+                        trace_renewed(services, ctx, &key, &member, &renewed);
                     }
                     match changes {
-                        Err(refusal) => {
-                            let message = StrBytes::from_static_str(refusal.message);
-                            result = Some((refusal.error, Some(message)));
+                        Err(ack_error) => {
+                            let message = StrBytes::from_static_str(ack_error.message);
+                            result = Some((ack_error.error, Some(message)));
                         }
                         Ok(changes) if changes.is_empty() => result = Some((ErrorCode::None, None)),
                         Ok(changes) => {
-                            trace_changes(base, ctx, &key, &changes, "acknowledged");
-                            let place = Some((pending, slot));
-                            let done = |changes| Done::Changes(key.clone(), instance, changes, place);
-                            self.persist(base, ctx, &key, changes, done);
+                            trace_changes(services, ctx, &key, &changes, "acknowledged");
+                            let position = Some((pending, slot));
+                            let callback = |changes| Callback::Changes(key.clone(), instance, changes, position);
+                            self.persist(services, ctx, &key, changes, callback);
                         }
                     }
                     self.wake(&key);
@@ -80,9 +80,9 @@ impl SharePartitionManager {
     }
 
     /// Records the result of persisting one partition's acknowledgements.
-    pub(super) fn acknowledged(
+    pub(super) fn on_acknowledgements_persisted(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         id: PendingId,
         slot: usize,
@@ -90,39 +90,39 @@ impl SharePartitionManager {
         message: Option<StrBytes>,
     ) {
         let Some(pending) = self.pending.get_mut(&id) else { return };
-        if let Some(place) = pending.acknowledged.get_mut(slot) {
-            place.result = Some((error, message));
+        if let Some(position) = pending.acknowledged.get_mut(slot) {
+            position.result = Some((error, message));
         }
-        self.maybe_answer(base, ctx, id);
+        self.maybe_respond(services, ctx, id);
     }
 
     /// Records the result of a request's fetch.
-    pub(crate) fn fetched(
+    pub(crate) fn on_fetch_complete(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         id: PendingId,
         fetched: Vec<Fetched>,
     ) {
-        if let Some(Pending { kind: Kind::Fetch(place), .. }) = self.pending.get_mut(&id) {
-            place.get_or_insert_default().extend(fetched);
+        if let Some(Pending { kind: RequestKind::Fetch(position), .. }) = self.pending.get_mut(&id) {
+            position.get_or_insert_default().extend(fetched);
         }
-        self.maybe_answer(base, ctx, id);
+        self.maybe_respond(services, ctx, id);
     }
 
     /// Responds with a top-level error. The request's acknowledgements are still processed.
     pub(crate) fn fail(&mut self, ctx: &mut Ctx<'_>, id: PendingId, error: ErrorCode) {
-        if let Some(Pending { to, kind: Kind::Fetch(_), .. }) = self.pending.remove(&id) {
+        if let Some(Pending { to, kind: RequestKind::Fetch(_), .. }) = self.pending.remove(&id) {
             let response = ShareFetchResponse::default().with_error_code(error.code());
             ctx.reply(to, ResponseKind::ShareFetch(response));
         }
     }
 
     /// Responds to a request if all of its parts are complete.
-    pub(crate) fn maybe_answer(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: PendingId) {
+    pub(crate) fn maybe_respond(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: PendingId) {
         let is_done = self.pending.get(&id).is_some_and(|pending| {
             pending.acknowledged.iter().all(|acknowledged| acknowledged.result.is_some())
-                && !matches!(pending.kind, Kind::Fetch(None))
+                && !matches!(pending.kind, RequestKind::Fetch(None))
         });
         if !is_done {
             return;
@@ -130,23 +130,23 @@ impl SharePartitionManager {
         let Some(Pending { to, session, epoch, kind, acknowledged }) = self.pending.remove(&id) else {
             return;
         };
-        let lock_ms = i32::try_from(self.config.limits(base.image(), &session.0).lock_ms).unwrap_or(i32::MAX);
+        let lock_ms = i32::try_from(self.config.limits(services.image(), &session.0).lock_ms).unwrap_or(i32::MAX);
         let response = match kind {
-            Kind::Acknowledge => {
-                let answer = acknowledge_answer(base, acknowledged);
-                ResponseKind::ShareAcknowledge(answer.with_acquisition_lock_timeout_ms(lock_ms))
+            RequestKind::Acknowledge => {
+                let data = build_acknowledge_response(services, acknowledged);
+                ResponseKind::ShareAcknowledge(data.with_acquisition_lock_timeout_ms(lock_ms))
             }
-            Kind::Fetch(fetched) => {
+            RequestKind::Fetch(fetched) => {
                 let fetched = self.filter(&session, epoch, fetched.unwrap_or_default());
-                let answer = match fetched {
-                    Ok(fetched) => fetch_answer(base, fetched, acknowledged),
+                let data = match fetched {
+                    Ok(fetched) => build_fetch_response(services, fetched, acknowledged),
                     Err(error) => ShareFetchResponse::default().with_error_code(error.code()),
                 };
-                ResponseKind::ShareFetch(answer.with_acquisition_lock_timeout_ms(lock_ms))
+                ResponseKind::ShareFetch(data.with_acquisition_lock_timeout_ms(lock_ms))
             }
         };
         if epoch == FINAL_EPOCH {
-            self.release_session(base, ctx, &session, "share session closed");
+            self.release_session(services, ctx, &session, "share session closed");
         }
         ctx.reply(to, response);
     }
@@ -164,9 +164,9 @@ impl SharePartitionManager {
         }
         let session = self.sessions.get_mut(key).filter(|session| session.epoch == next_epoch(epoch));
         let Some(session) = session else { return Err(ErrorCode::InvalidShareSessionEpoch) };
-        fetched.retain(|(topic, answer)| {
-            let has_records = answer.records.as_ref().is_some_and(|records| !records.is_empty());
-            session.must_answer((*topic, answer.partition_index), has_records, answer.error_code != 0)
+        fetched.retain(|(topic, data)| {
+            let has_records = data.records.as_ref().is_some_and(|records| !records.is_empty());
+            session.must_respond((*topic, data.partition_index), has_records, data.error_code != 0)
         });
         Ok(fetched)
     }
@@ -180,21 +180,21 @@ struct Leader {
 }
 
 /// Returns the current leader if the error means that leadership has moved.
-fn leader_hint(base: &Base, error: i16, id: TopicPartitionId) -> Option<Leader> {
+fn leader_hint(services: &BrokerServices, error: i16, id: TopicPartitionId) -> Option<Leader> {
     let moved = [ErrorCode::NotLeaderOrFollower, ErrorCode::FencedLeaderEpoch];
     if !moved.iter().any(|moved| moved.code() == error) {
         return None;
     }
-    let hint = base.metadata().current_leader(base.image().topics.partition(id.0, id.1));
+    let hint = services.metadata().current_leader(services.image().topics.partition(id.0, id.1));
     let endpoint = hint.endpoint.map(|node| (node.host, node.port, node.rack));
     Some(Leader { id: hint.leader, epoch: hint.epoch, endpoint })
 }
 
-fn fetch_answer(base: &Base, fetched: Vec<Fetched>, acknowledged: Vec<Acknowledged>) -> ShareFetchResponse {
+fn build_fetch_response(services: &BrokerServices, fetched: Vec<Fetched>, acknowledged: Vec<Acknowledged>) -> ShareFetchResponse {
     let mut response = ShareFetchResponse::default();
-    for (topic, mut answer) in fetched {
-        if let Some(leader) = leader_hint(base, answer.error_code, (topic, answer.partition_index)) {
-            answer.current_leader = fetch_response::LeaderIdAndEpoch::default()
+    for (topic, mut data) in fetched {
+        if let Some(leader) = leader_hint(services, data.error_code, (topic, data.partition_index)) {
+            data.current_leader = fetch_response::LeaderIdAndEpoch::default()
                 .with_leader_id(leader.id)
                 .with_leader_epoch(leader.epoch);
             if let Some((host, port, rack)) = leader.endpoint
@@ -209,46 +209,46 @@ fn fetch_answer(base: &Base, fetched: Vec<Fetched>, acknowledged: Vec<Acknowledg
                 );
             }
         }
-        partitions_of(&mut response, topic).push(answer);
+        partitions_of(&mut response, topic).push(data);
     }
     for Acknowledged { id: (topic, index), result } in acknowledged {
         let (error, message) = result.unwrap_or((ErrorCode::None, None));
         let partitions = partitions_of(&mut response, topic);
-        let place = match partitions.iter().position(|known| known.partition_index == index) {
-            Some(place) => place,
+        let position = match partitions.iter().position(|known| known.partition_index == index) {
+            Some(position) => position,
             None => {
                 let empty = PartitionData::default().with_partition_index(index);
                 partitions.push(empty.with_records(Some(bytes::Bytes::new())));
                 partitions.len() - 1
             }
         };
-        partitions[place].acknowledge_error_code = error.code();
-        partitions[place].acknowledge_error_message = message;
+        partitions[position].acknowledge_error_code = error.code();
+        partitions[position].acknowledge_error_message = message;
     }
     response
 }
 
 fn partitions_of(response: &mut ShareFetchResponse, topic: Uuid) -> &mut Vec<PartitionData> {
-    let place = match response.responses.iter().position(|known| known.topic_id == topic) {
-        Some(place) => place,
+    let position = match response.responses.iter().position(|known| known.topic_id == topic) {
+        Some(position) => position,
         None => {
             response.responses.push(ShareFetchableTopicResponse::default().with_topic_id(topic));
             response.responses.len() - 1
         }
     };
-    &mut response.responses[place].partitions
+    &mut response.responses[position].partitions
 }
 
-fn acknowledge_answer(base: &Base, acknowledged: Vec<Acknowledged>) -> ShareAcknowledgeResponse {
+fn build_acknowledge_response(services: &BrokerServices, acknowledged: Vec<Acknowledged>) -> ShareAcknowledgeResponse {
     let mut response = ShareAcknowledgeResponse::default();
     for Acknowledged { id: (topic, index), result } in acknowledged {
         let (error, message) = result.unwrap_or((ErrorCode::None, None));
-        let mut answer = acknowledge_response::PartitionData::default()
+        let mut data = acknowledge_response::PartitionData::default()
             .with_partition_index(index)
             .with_error_code(error.code())
             .with_error_message(message);
-        if let Some(leader) = leader_hint(base, error.code(), (topic, index)) {
-            answer.current_leader = acknowledge_response::LeaderIdAndEpoch::default()
+        if let Some(leader) = leader_hint(services, error.code(), (topic, index)) {
+            data.current_leader = acknowledge_response::LeaderIdAndEpoch::default()
                 .with_leader_id(leader.id)
                 .with_leader_epoch(leader.epoch);
             if let Some((host, port, rack)) = leader.endpoint
@@ -264,9 +264,9 @@ fn acknowledge_answer(base: &Base, acknowledged: Vec<Acknowledged>) -> ShareAckn
             }
         }
         match response.responses.iter_mut().find(|known| known.topic_id == topic) {
-            Some(known) => known.partitions.push(answer),
+            Some(known) => known.partitions.push(data),
             None => response.responses.push(
-                ShareAcknowledgeTopicResponse::default().with_topic_id(topic).with_partitions(vec![answer]),
+                ShareAcknowledgeTopicResponse::default().with_topic_id(topic).with_partitions(vec![data]),
             ),
         }
     }

@@ -22,8 +22,8 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use rustc_hash::FxHashMap;
 
-use super::waiting::PendingId;
-use crate::base::Base;
+use super::purgatory::PendingId;
+use crate::services::BrokerServices;
 use klamm_coordinator::group::{Answers, Asks, ShareAsked};
 use klamm_coordinator::host::SHARE_GROUP_STATE_TOPIC;
 use klamm_coordinator::share_coordinator::ask::{Answer, Ask};
@@ -40,7 +40,7 @@ const MAX_ATTEMPTS: u32 = 5;
 
 /// The action to take when the share coordinator responds.
 #[derive(Debug, Clone)]
-pub(crate) enum Done {
+pub(crate) enum Callback {
     /// Load a share-partition's state.
     Load(SharePartitionKey, u64),
     /// Complete the transitions from acknowledging or releasing records. Includes the result's
@@ -48,35 +48,35 @@ pub(crate) enum Done {
     Changes(SharePartitionKey, u64, Vec<StateBatch>, Option<(PendingId, usize)>),
     /// Follow up on lock expiry or dead-letter archiving. These changes apply whether or not they
     /// are persisted.
-    Settled(SharePartitionKey, u64, Vec<StateBatch>),
+    Applied(SharePartitionKey, u64, Vec<StateBatch>),
     /// Add the result to a batch of requests for a group.
     Group(u64),
 }
 
 /// A pending request.
 #[derive(Debug, Clone)]
-struct Op {
+struct PendingRequest {
     key: SharePartitionKey,
-    ask: Ask,
+    operation: Ask,
     attempts: u32,
-    done: Done,
+    callback: Callback,
 }
 
 /// The pending requests to share coordinators.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Persister {
     next: u64,
-    ops: SortedMap<u64, Op>,
+    ops: SortedMap<u64, PendingRequest>,
     /// The queue of requests for each share-partition. The first is in flight.
     queues: SortedMap<SharePartitionKey, VecDeque<u64>>,
     /// Requests that are waiting for `__share_group_state` to be created.
-    without_topic: Vec<u64>,
+    awaiting_topic: Vec<u64>,
     /// Results that have not been processed yet.
-    pub(crate) answered: VecDeque<(Done, Answer)>,
+    pub(crate) completed: VecDeque<(Callback, Answer)>,
     /// Batches of requests from the group coordinator that are not complete yet.
     batches: SortedMap<u64, Batch>,
     /// Completed batches that have not been delivered to the group coordinator yet.
-    pub(crate) group_answered: VecDeque<(ShareAsked, Answers)>,
+    pub(crate) completed_batches: VecDeque<(ShareAsked, Answers)>,
     /// Retry timers.
     pub(crate) timers: TimerTable<u64>,
     /// The in-flight requests.
@@ -87,8 +87,8 @@ pub(crate) struct Persister {
 #[derive(Debug, Clone)]
 struct Batch {
     missing: usize,
-    answers: Answers,
-    asked: ShareAsked,
+    results: Answers,
+    requested: ShareAsked,
 }
 
 impl Persister {
@@ -97,169 +97,169 @@ impl Persister {
         self.ops.len()
     }
 
-    fn note_group_answer(&mut self, id: u64, key: SharePartitionKey, answer: Answer) {
+    fn add_batch_result(&mut self, id: u64, key: SharePartitionKey, state_result: Answer) {
         let Some(batch) = self.batches.get_mut(&id) else { return };
-        batch.answers.push((key, answer));
+        batch.results.push((key, state_result));
         batch.missing -= 1;
         if batch.missing == 0
-            && let Some(Batch { answers, asked, .. }) = self.batches.remove(&id)
+            && let Some(Batch { results, requested, .. }) = self.batches.remove(&id)
         {
-            self.group_answered.push_back((asked, answers));
+            self.completed_batches.push_back((requested, results));
         }
     }
 
     /// Queues a request for a share-partition. The result is queued with `callback` in
     /// [`Persister::completed`].
-    pub(super) fn ask(
+    pub(super) fn enqueue(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         key: SharePartitionKey,
-        ask: Ask,
-        done: Done,
+        operation: Ask,
+        callback: Callback,
     ) {
         let id = self.next;
         self.next += 1;
         let queue = self.queues.entry(key.clone()).or_default();
         queue.push_back(id);
         let is_first = queue.len() == 1;
-        self.ops.insert(id, Op { key, ask, attempts: 0, done });
+        self.ops.insert(id, PendingRequest { key, operation, attempts: 0, callback });
         if is_first {
-            self.send(base, ctx, id);
+            self.send(services, ctx, id);
         }
     }
 
     /// Queues requests for several share-partitions of a group. Their results are queued together
     /// in [`Persister::completed_batches`].
-    pub(crate) fn ask_for_group(
+    pub(crate) fn enqueue_batch(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
-        asks: Asks,
-        asked: ShareAsked,
+        operations: Asks,
+        requested: ShareAsked,
     ) {
         let id = self.next;
         self.next += 1;
-        if asks.is_empty() {
-            return self.group_answered.push_back((asked, Answers::new()));
+        if operations.is_empty() {
+            return self.completed_batches.push_back((requested, Answers::new()));
         }
-        self.batches.insert(id, Batch { missing: asks.len(), answers: Answers::new(), asked });
-        for (key, ask) in asks {
-            self.ask(base, ctx, key, ask, Done::Group(id));
+        self.batches.insert(id, Batch { missing: operations.len(), results: Answers::new(), requested });
+        for (key, operation) in operations {
+            self.enqueue(services, ctx, key, operation, Callback::Group(id));
         }
     }
 
     /// Retries a request after its backoff.
-    pub(crate) fn retry(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64) {
-        self.without_topic.retain(|waiting| *waiting != id);
-        self.send(base, ctx, id);
+    pub(crate) fn retry(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64) {
+        self.awaiting_topic.retain(|waiting| *waiting != id);
+        self.send(services, ctx, id);
     }
 
     /// Sends the requests that were waiting for `__share_group_state`, if it now exists. Returns
     /// `true` if there were any.
-    pub(super) fn ask_with_topic(&mut self, base: &mut Base, ctx: &mut Ctx<'_>) -> bool {
-        if self.without_topic.is_empty()
-            || base.metadata().partition_count(SHARE_GROUP_STATE_TOPIC).is_none()
-            || base.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, 0).is_none()
+    pub(super) fn send_awaiting_topic(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>) -> bool {
+        if self.awaiting_topic.is_empty()
+            || services.metadata().partition_count(SHARE_GROUP_STATE_TOPIC).is_none()
+            || services.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, 0).is_none()
         {
             return false;
         }
-        for id in std::mem::take(&mut self.without_topic) {
+        for id in std::mem::take(&mut self.awaiting_topic) {
             self.timers.cancel(&id);
-            self.send(base, ctx, id);
+            self.send(services, ctx, id);
         }
         true
     }
 
-    fn send(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64) {
+    fn send(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64) {
         let Some(op) = self.ops.get(&id) else { return };
-        let Some(partitions) = base.metadata().partition_count(SHARE_GROUP_STATE_TOPIC) else {
-            base.control.ensure_internal_topic(&base.config, ctx, SHARE_GROUP_STATE_TOPIC);
-            self.without_topic.push(id);
-            return self.back_off(base, ctx, id, ErrorCode::CoordinatorNotAvailable);
+        let Some(partitions) = services.metadata().partition_count(SHARE_GROUP_STATE_TOPIC) else {
+            services.controller_link.ensure_internal_topic(&services.config, ctx, SHARE_GROUP_STATE_TOPIC);
+            self.awaiting_topic.push(id);
+            return self.back_off(services, ctx, id, ErrorCode::CoordinatorNotAvailable);
         };
-        let place = op.key.coordinator_partition(partitions);
-        let Some((node, ..)) = base.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, place) else {
-            return self.back_off(base, ctx, id, ErrorCode::CoordinatorNotAvailable);
+        let state_partition = op.key.coordinator_partition(partitions);
+        let Some((node, ..)) = services.metadata().leader_endpoint(SHARE_GROUP_STATE_TOPIC, state_partition) else {
+            return self.back_off(services, ctx, id, ErrorCode::CoordinatorNotAvailable);
         };
-        let request = request(&op.key, &op.ask);
-        let served = api_of(&request).versions_in(base.config.settings.kafka_version);
-        let version = served.map_or(0, |(_, max)| max);
-        let call = ctx.send(node, version, request, base.config.hot.request_timeout_ms);
+        let request = request(&op.key, &op.operation);
+        let versions = api_of(&request).versions_in(services.config.settings.kafka_version);
+        let version = versions.map_or(0, |(_, max)| max);
+        let call = ctx.send(node, version, request, services.config.hot.request_timeout_ms);
         self.calls.insert(call, id);
     }
 
     /// Handles a share coordinator's response, or the failure of the request.
-    pub(crate) fn on_answer(
+    pub(crate) fn on_response(
         &mut self,
-        base: &mut Base,
+        services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         id: u64,
         result: Result<Response, SendError>,
     ) {
-        let answer = match result {
-            Ok(Response::Other(kind)) => answer(*kind),
+        let state_result = match result {
+            Ok(Response::Other(kind)) => state_result(*kind),
             Ok(Response::Fetch(_)) => None,
-            Err(SendError::Disconnected) => return self.back_off(base, ctx, id, ErrorCode::NetworkException),
-            Err(SendError::TimedOut) => return self.back_off(base, ctx, id, ErrorCode::RequestTimedOut),
+            Err(SendError::Disconnected) => return self.back_off(services, ctx, id, ErrorCode::NetworkException),
+            Err(SendError::TimedOut) => return self.back_off(services, ctx, id, ErrorCode::RequestTimedOut),
         };
-        let Some(answer) = answer else {
+        let Some(state_result) = state_result else {
             let partition = self.ops.get(&id).map_or(0, |op| op.key.partition);
             let message = "The share coordinator sent an unexpected response.";
             return self.finish(
-                base,
+                services,
                 ctx,
                 id,
                 Answer::error(partition, ErrorCode::UnknownServerError, message),
             );
         };
-        match answer.error {
+        match state_result.error {
             error @ (ErrorCode::CoordinatorNotAvailable
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::NotCoordinator
-            | ErrorCode::UnknownTopicOrPartition) => self.back_off(base, ctx, id, error),
-            _ => self.finish(base, ctx, id, answer),
+            | ErrorCode::UnknownTopicOrPartition) => self.back_off(services, ctx, id, error),
+            _ => self.finish(services, ctx, id, state_result),
         }
     }
 
     /// Schedules a retry, or fails the request after the last attempt.
-    fn back_off(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64, error: ErrorCode) {
+    fn back_off(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64, error: ErrorCode) {
         let Some(op) = self.ops.get_mut(&id) else { return };
         op.attempts += 1;
         if op.attempts >= MAX_ATTEMPTS {
-            let message = format!("Exhausted max retries to complete {} RPC without success.", name(&op.ask));
+            let message = format!("Exhausted max retries to complete {} RPC without success.", name(&op.operation));
             let message = Some(StrBytes::from_string(message));
-            let answer = Answer { error, message, ..Answer::ok(op.key.partition) };
-            self.without_topic.retain(|waiting| *waiting != id);
-            return self.finish(base, ctx, id, answer);
+            let state_result = Answer { error, message, ..Answer::ok(op.key.partition) };
+            self.awaiting_topic.retain(|waiting| *waiting != id);
+            return self.finish(services, ctx, id, state_result);
         }
         let wait = (BACKOFF_MS << op.attempts).min(BACKOFF_MAX_MS);
         self.timers.set(id, ctx.now + Duration::from_millis(wait));
     }
 
-    fn finish(&mut self, base: &mut Base, ctx: &mut Ctx<'_>, id: u64, mut answer: Answer) {
+    fn finish(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, id: u64, mut state_result: Answer) {
         let Some(op) = self.ops.remove(&id) else { return };
-        if answer.error != ErrorCode::None {
-            let why = answer.message.as_deref().or_else(|| answer.error.message()).unwrap_or_default();
-            let message = format!("Error in {} RPC. {why}", name(&op.ask));
-            answer.message = Some(StrBytes::from_string(message));
+        if state_result.error != ErrorCode::None {
+            let reason = state_result.message.as_deref().or_else(|| state_result.error.message()).unwrap_or_default();
+            let message = format!("Error in {} RPC. {reason}", name(&op.operation));
+            state_result.message = Some(StrBytes::from_string(message));
         }
-        match op.done {
-            Done::Group(batch) => self.note_group_answer(batch, op.key.clone(), answer),
-            done => self.answered.push_back((done, answer)),
+        match op.callback {
+            Callback::Group(batch) => self.add_batch_result(batch, op.key.clone(), state_result),
+            callback => self.completed.push_back((callback, state_result)),
         }
         let Some(queue) = self.queues.get_mut(&op.key) else { return };
         queue.retain(|queued| *queued != id);
         match queue.front().copied() {
-            Some(next) => self.send(base, ctx, next),
+            Some(next) => self.send(services, ctx, next),
             None => drop(self.queues.remove(&op.key)),
         }
     }
 }
 
 /// Returns the name of an operation in Kafka's error messages.
-const fn name(ask: &Ask) -> &'static str {
-    match ask {
+const fn name(operation: &Ask) -> &'static str {
+    match operation {
         Ask::Initialize { .. } => "initialize state",
         Ask::Read { .. } => "read state",
         Ask::Write { .. } => "write state",
@@ -268,22 +268,22 @@ const fn name(ask: &Ask) -> &'static str {
     }
 }
 
-fn request(key: &SharePartitionKey, ask: &Ask) -> Request {
+fn request(key: &SharePartitionKey, operation: &Ask) -> Request {
     let (group, topic, partition): (StrBytes, _, _) = (key.group.clone(), key.topic_id, key.partition);
-    match ask {
+    match operation {
         Ask::Initialize { state_epoch, start_offset } => {
             use initialize_share_group_state_request::{InitializeStateData, PartitionData};
-            let asked = PartitionData::default()
+            let requested = PartitionData::default()
                 .with_partition(partition)
                 .with_state_epoch(*state_epoch)
                 .with_start_offset(*start_offset);
-            let topic = InitializeStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+            let topic = InitializeStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             InitializeShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
         Ask::Read { leader_epoch } => {
             use read_share_group_state_request::PartitionData;
-            let asked = PartitionData::default().with_partition(partition).with_leader_epoch(*leader_epoch);
-            let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+            let requested = PartitionData::default().with_partition(partition).with_leader_epoch(*leader_epoch);
+            let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             ReadShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
         Ask::Write { state_epoch, leader_epoch, start_offset, delivery_complete_count, batches } => {
@@ -295,42 +295,42 @@ fn request(key: &SharePartitionKey, ask: &Ask) -> Request {
                     .with_delivery_state(batch.state)
                     .with_delivery_count(batch.count)
             });
-            let asked = PartitionData::default()
+            let requested = PartitionData::default()
                 .with_partition(partition)
                 .with_state_epoch(*state_epoch)
                 .with_leader_epoch(*leader_epoch)
                 .with_start_offset(*start_offset)
                 .with_delivery_complete_count(*delivery_complete_count)
                 .with_state_batches(batches.collect());
-            let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+            let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             WriteShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
         Ask::Delete => {
             use delete_share_group_state_request::{DeleteStateData, PartitionData};
-            let asked = PartitionData::default().with_partition(partition);
-            let topic = DeleteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+            let requested = PartitionData::default().with_partition(partition);
+            let topic = DeleteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
             DeleteShareGroupStateRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
         Ask::Summary => {
             use read_share_group_state_summary_request::PartitionData;
-            let asked = PartitionData::default().with_partition(partition);
-            let topic = ReadStateSummaryData::default().with_topic_id(topic).with_partitions(vec![asked]);
+            let requested = PartitionData::default().with_partition(partition);
+            let topic = ReadStateSummaryData::default().with_topic_id(topic).with_partitions(vec![requested]);
             ReadShareGroupStateSummaryRequest::default().with_group_id(group).with_topics(vec![topic]).into()
         }
     }
 }
 
-fn plain(partition: i32, error: i16, message: Option<StrBytes>) -> Answer {
+fn basic_result(partition: i32, error: i16, message: Option<StrBytes>) -> Answer {
     let error = ErrorCode::from_code(error).unwrap_or(ErrorCode::UnknownServerError);
     Answer { error, message, ..Answer::ok(partition) }
 }
 
 /// Extracts the result for a single share-partition from a response.
-fn answer(kind: ResponseKind) -> Option<Answer> {
+fn state_result(kind: ResponseKind) -> Option<Answer> {
     match kind {
         ResponseKind::InitializeShareGroupState(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
-            Some(plain(found.partition, found.error_code, found.error_message))
+            Some(basic_result(found.partition, found.error_code, found.error_message))
         }
         ResponseKind::ReadShareGroupState(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
@@ -344,16 +344,16 @@ fn answer(kind: ResponseKind) -> Option<Answer> {
                 state_epoch: found.state_epoch,
                 start_offset: found.start_offset,
                 batches: batches.collect(),
-                ..plain(found.partition, found.error_code, found.error_message)
+                ..basic_result(found.partition, found.error_code, found.error_message)
             })
         }
         ResponseKind::WriteShareGroupState(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
-            Some(plain(found.partition, found.error_code, found.error_message))
+            Some(basic_result(found.partition, found.error_code, found.error_message))
         }
         ResponseKind::DeleteShareGroupState(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
-            Some(plain(found.partition, found.error_code, found.error_message))
+            Some(basic_result(found.partition, found.error_code, found.error_message))
         }
         ResponseKind::ReadShareGroupStateSummary(response) => {
             let found = response.results.into_iter().next()?.partitions.into_iter().next()?;
@@ -362,7 +362,7 @@ fn answer(kind: ResponseKind) -> Option<Answer> {
                 leader_epoch: found.leader_epoch,
                 start_offset: found.start_offset,
                 delivery_complete_count: found.delivery_complete_count,
-                ..plain(found.partition, found.error_code, found.error_message)
+                ..basic_result(found.partition, found.error_code, found.error_message)
             })
         }
         _ => None,

@@ -63,7 +63,7 @@ impl RecordState {
     }
 
     /// Whether the transition to `next` is valid (`validateTransition`).
-    const fn may_become(self, next: Self) -> bool {
+    const fn can_transition_to(self, next: Self) -> bool {
         match self {
             Self::Available => matches!(next, Self::Acquired),
             Self::Acquired => !matches!(next, Self::Acquired),
@@ -83,7 +83,7 @@ struct Rollback {
 
 /// The state of one record, or of consecutive records that share it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct InFlight {
+pub(crate) struct InFlightState {
     pub(crate) state: RecordState,
     /// The delivery count.
     pub(crate) deliveries: i16,
@@ -96,10 +96,10 @@ pub(crate) struct InFlight {
     rollback: Option<Rollback>,
     /// Whether the record was force-archived. A transition that was being persisted at the time is
     /// not rolled back.
-    settled: bool,
+    force_archived: bool,
 }
 
-impl InFlight {
+impl InFlightState {
     /// Creates a state with no ongoing transition.
     pub(crate) const fn new(
         state: RecordState,
@@ -107,27 +107,27 @@ impl InFlight {
         member: StrBytes,
         lock: Option<Timestamp>,
     ) -> Self {
-        Self { state, deliveries, member, lock, rejected: false, rollback: None, settled: false }
+        Self { state, deliveries, member, lock, rejected: false, rollback: None, force_archived: false }
     }
 
     /// Whether a transition is being persisted.
-    pub(crate) const fn is_changing(&self) -> bool {
+    pub(crate) const fn has_ongoing_transition(&self) -> bool {
         self.rollback.is_some()
     }
 
     /// Whether a member can acquire the record.
-    pub(crate) fn is_free(&self) -> bool {
-        self.state == RecordState::Available && !self.is_changing()
+    pub(crate) fn is_acquirable(&self) -> bool {
+        self.state == RecordState::Available && !self.has_ongoing_transition()
     }
 
     /// Whether `member` has acquired the record.
-    pub(crate) fn is_held_by(&self, member: &str) -> bool {
+    pub(crate) fn is_acquired_by(&self, member: &str) -> bool {
         self.state == RecordState::Acquired && self.member.as_str() == member
     }
 
     /// Acquires the record for a member. Returns `false` if it is not available.
     pub(crate) fn acquire(&mut self, member: &StrBytes, lock: Timestamp) -> bool {
-        if !self.is_free() {
+        if !self.is_acquirable() {
             return false;
         }
         self.state = RecordState::Acquired;
@@ -140,8 +140,8 @@ impl InFlight {
     /// Applies a transition that cannot be rolled back, and releases the lock. A record at the
     /// delivery limit is archived instead of becoming available, through the dead-letter queue if
     /// there is one. Returns `false` if the transition is invalid.
-    pub(crate) fn change(&mut self, next: RecordState, limits: Limits) -> bool {
-        if !self.begin(next, limits) {
+    pub(crate) fn transition(&mut self, next: RecordState, limits: Limits) -> bool {
+        if !self.start_transition(next, limits) {
             return false;
         }
         self.rollback = None;
@@ -151,8 +151,8 @@ impl InFlight {
 
     /// Starts a transition, which [`InFlightState::complete_transition`] later commits or rolls
     /// back.
-    pub(crate) fn begin(&mut self, next: RecordState, limits: Limits) -> bool {
-        if self.is_changing() {
+    pub(crate) fn start_transition(&mut self, next: RecordState, limits: Limits) -> bool {
+        if self.has_ongoing_transition() {
             return false;
         }
         let max_deliveries = limits.max_deliveries;
@@ -163,7 +163,7 @@ impl InFlight {
             RecordState::Available => RecordState::Archived,
             _ => next,
         };
-        if !self.state.may_become(next) {
+        if !self.state.can_transition_to(next) {
             return false;
         }
         let member = std::mem::take(&mut self.member);
@@ -175,9 +175,9 @@ impl InFlight {
 
     /// Commits a transition, or rolls it back if it was not persisted. If the lock has expired by
     /// then, the record is released instead.
-    pub(crate) fn end(&mut self, written: bool, now: Timestamp) {
+    pub(crate) fn complete_transition(&mut self, written: bool, now: Timestamp) {
         let Some(before) = self.rollback.take() else { return };
-        if written || self.settled {
+        if written || self.force_archived {
             self.lock = None;
             return;
         }
@@ -196,7 +196,7 @@ impl InFlight {
 
     /// Archives the record, regardless of its state.
     pub(crate) fn archive(&mut self) {
-        self.settled = true;
+        self.force_archived = true;
         self.state = RecordState::Archived;
         self.member = StrBytes::default();
         self.lock = None;

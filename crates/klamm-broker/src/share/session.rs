@@ -21,7 +21,7 @@ pub(crate) type TopicPartitionId = (Uuid, i32);
 
 /// A session's partitions in fetch order, each with whether the next response must include it even
 /// without records.
-type Cached = IndexMap<TopicPartitionId, bool, BuildHasherDefault<FxHasher>>;
+type CachedPartitions = IndexMap<TopicPartitionId, bool, BuildHasherDefault<FxHasher>>;
 
 /// One member's session.
 #[derive(Debug, Clone)]
@@ -29,12 +29,12 @@ pub(crate) struct ShareSession {
     /// The epoch of the next request.
     pub(crate) epoch: i32,
     connection: Option<ConnectionId>,
-    partitions: Cached,
+    partitions: CachedPartitions,
 }
 
 /// All share sessions of a broker.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ShareSessions {
+pub(crate) struct ShareSessionCache {
     sessions: SortedMap<SessionKey, ShareSession>,
     /// The last member that opened a session on each connection, and whether a session of that
     /// connection has been removed since (`SessionKeyAndState`).
@@ -52,7 +52,7 @@ pub(crate) const fn next_epoch(epoch: i32) -> i32 {
     }
 }
 
-impl ShareSessions {
+impl ShareSessionCache {
     pub(crate) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
         self.sessions.get_mut(key)
     }
@@ -87,7 +87,7 @@ impl ShareSessions {
     /// # Errors
     ///
     /// Returns `SHARE_SESSION_NOT_FOUND` or `INVALID_SHARE_SESSION_EPOCH`.
-    pub(crate) fn go_on(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
+    pub(crate) fn advance_epoch(&mut self, key: &SessionKey, epoch: i32) -> Result<&mut ShareSession, ErrorCode> {
         let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
         if session.epoch != epoch {
             return Err(ErrorCode::InvalidShareSessionEpoch);
@@ -148,7 +148,7 @@ impl ShareSession {
 
     /// Returns whether a response must include a partition, and records that it did. A partition
     /// that returns records moves to the end of the order, for fairness.
-    pub(crate) fn must_answer(
+    pub(crate) fn must_respond(
         &mut self,
         partition: TopicPartitionId,
         has_records: bool,

@@ -10,7 +10,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;
 
 use super::acknowledge::{Acknowledgement, RENEW};
-use super::acquire::{Acquired, Acquisition, Span, count};
+use super::acquire::{Acquired, Acquisition, OffsetRange, count};
 use super::partition::{Limits, SharePartition};
 use super::record_state::RecordState;
 use klamm_coordinator::share_coordinator::state::{StateBatch, combine};
@@ -26,9 +26,9 @@ fn member(n: u8) -> StrBytes {
 /// A share-partition with its log and persisted state.
 struct Leader {
     partition: SharePartition,
-    log: Vec<Span>,
+    log: Vec<OffsetRange>,
     /// The batches of the log that belong to aborted transactions.
-    aborted: Vec<Span>,
+    aborted: Vec<OffsetRange>,
     now: Timestamp,
     stored_start: i64,
     stored: Vec<StateBatch>,
@@ -36,7 +36,7 @@ struct Leader {
     /// transition.
     writes: VecDeque<(i64, Vec<StateBatch>, bool)>,
     /// The ranges that the last acknowledgement renewed.
-    renewed: Vec<Span>,
+    renewed: Vec<OffsetRange>,
 }
 
 impl Leader {
@@ -56,8 +56,8 @@ impl Leader {
     }
 
     fn produce(&mut self, records: i64) {
-        let base = self.end();
-        self.log.push((base, base + records - 1));
+        let base_offset = self.end();
+        self.log.push((base_offset, base_offset + records - 1));
     }
 
     fn produce_aborted(&mut self, records: i64) {
@@ -91,9 +91,9 @@ impl Leader {
         }
         let fetch_offset = self.partition.next_fetch_offset();
         let read = self.log.iter().filter(|(_, last)| *last >= fetch_offset).take(batches);
-        let read: Vec<Span> = read.copied().collect();
-        let aborted: Vec<Span> = read.iter().filter(|span| self.aborted.contains(span)).copied().collect();
-        let wanted = Acquisition {
+        let read: Vec<OffsetRange> = read.copied().collect();
+        let aborted: Vec<OffsetRange> = read.iter().filter(|span| self.aborted.contains(span)).copied().collect();
+        let request = Acquisition {
             member: &member(n),
             batch_size,
             max_records,
@@ -102,14 +102,14 @@ impl Leader {
             log: &read,
             aborted: &aborted,
         };
-        self.partition.acquire(&wanted, LIMITS, self.now)
+        self.partition.acquire(&request, LIMITS, self.now)
     }
 
     fn acknowledge(&mut self, n: u8, first: i64, last: i64, types: &[i8]) -> Result<(), ErrorCode> {
-        let said = Acknowledgement { first, last, types: types.to_vec() };
-        let (renewed, changes) = self.partition.acknowledge(&member(n), &[said], LIMITS, self.now);
+        let ack = Acknowledgement { first, last, types: types.to_vec() };
+        let (renewed, changes) = self.partition.acknowledge(&member(n), &[ack], LIMITS, self.now);
         self.renewed = renewed;
-        self.write(changes.map_err(|refusal| refusal.error)?, true);
+        self.write(changes.map_err(|error| error.error)?, true);
         Ok(())
     }
 
@@ -127,9 +127,9 @@ impl Leader {
             self.stored = combine(&self.stored, &changes, self.stored_start);
         }
         if ends {
-            self.partition.end_changes(&changes, written, self.now);
+            self.partition.complete_transitions(&changes, written, self.now);
         } else if written {
-            self.partition.expiry_written();
+            self.partition.on_expiry_persisted();
         }
     }
 
@@ -145,7 +145,7 @@ impl Leader {
 }
 
 #[test]
-fn records_are_given_to_one_member_at_a_time() {
+fn records_are_acquired_by_one_member_at_a_time() {
     let mut leader = Leader::new();
     leader.produce(10);
     assert_eq!(leader.fetch(1, 500, 500, 9), [Acquired { first: 0, last: 9, deliveries: 1 }]);
@@ -161,7 +161,7 @@ fn records_are_given_to_one_member_at_a_time() {
 }
 
 #[test]
-fn what_nobody_acknowledges_is_given_out_again_until_the_limit() {
+fn unacknowledged_records_are_redelivered_up_to_the_limit() {
     let mut leader = Leader::new();
     leader.produce(1);
     for deliveries in 1..=LIMITS.max_deliveries {
@@ -176,7 +176,7 @@ fn what_nobody_acknowledges_is_given_out_again_until_the_limit() {
 }
 
 #[test]
-fn a_renewed_lock_begins_anew_and_is_no_delivery() {
+fn renewal_restarts_the_lock_without_counting_as_a_delivery() {
     let mut leader = Leader::new();
     leader.produce(4);
     leader.fetch(1, 500, 500, 9);
@@ -204,21 +204,21 @@ fn a_renewed_lock_begins_anew_and_is_no_delivery() {
 }
 
 #[test]
-fn a_group_may_have_no_renewals() {
+fn renewal_is_rejected_when_disabled_for_the_group() {
     let mut leader = Leader::new();
     leader.produce(2);
     leader.fetch(1, 500, 500, 9);
     let none = Limits { renews: false, ..LIMITS };
-    for said in [(0, 1, RENEW), (0, 0, RENEW)] {
-        let said = Acknowledgement { first: said.0, last: said.1, types: vec![said.2] };
-        let (renewed, refused) = leader.partition.acknowledge("m1", &[said], none, leader.now);
-        assert_eq!((renewed, refused.map_err(|r| r.error)), (vec![], Err(ErrorCode::InvalidRecordState)));
+    for ack in [(0, 1, RENEW), (0, 0, RENEW)] {
+        let ack = Acknowledgement { first: ack.0, last: ack.1, types: vec![ack.2] };
+        let (renewed, result) = leader.partition.acknowledge("m1", &[ack], none, leader.now);
+        assert_eq!((renewed, result.map_err(|r| r.error)), (vec![], Err(ErrorCode::InvalidRecordState)));
     }
     leader.acknowledge(1, 0, 1, &[1]).unwrap();
 }
 
 #[test]
-fn a_strict_limit_divides_the_logs_batches() {
+fn strict_record_limit_splits_log_batches() {
     let mut leader = Leader::new();
     leader.produce(10);
     leader.produce(3);
@@ -241,7 +241,7 @@ fn a_strict_limit_divides_the_logs_batches() {
 }
 
 #[test]
-fn an_aborted_batch_is_cut_out_of_what_is_given() {
+fn aborted_batches_are_filtered_from_acquired_records() {
     let given = |spans: &[(i64, i64, i16)]| -> Vec<Acquired> {
         spans
             .iter()
@@ -274,7 +274,7 @@ fn an_aborted_batch_is_cut_out_of_what_is_given() {
 }
 
 #[test]
-fn an_aborted_batch_that_is_read_in_parts_is_left_out_in_parts() {
+fn partially_read_aborted_batch_is_archived_in_parts() {
     let mut leader = Leader::new();
     leader.produce(2);
     leader.produce_aborted(6);
@@ -288,7 +288,7 @@ fn an_aborted_batch_that_is_read_in_parts_is_left_out_in_parts() {
 }
 
 #[test]
-fn a_group_that_begins_inside_an_aborted_batch_passes_it() {
+fn start_offset_inside_an_aborted_batch_skips_it() {
     let mut leader = Leader::new();
     leader.produce_aborted(6);
     leader.produce(1);
@@ -300,7 +300,7 @@ fn a_group_that_begins_inside_an_aborted_batch_passes_it() {
 /// Kafka 4.3.1 was observed to stall this way at `group.share.partition.max.record.locks`
 /// consecutive aborted records.
 #[test]
-fn an_aborted_transaction_as_long_as_the_window_is_never_passed() {
+fn aborted_transaction_that_fills_the_in_flight_window_stalls_delivery() {
     let mut leader = Leader::new();
     leader.produce_aborted(LIMITS.max_in_flight.into());
     leader.produce(1);
@@ -311,7 +311,7 @@ fn an_aborted_transaction_as_long_as_the_window_is_never_passed() {
 }
 
 #[test]
-fn a_record_that_fails_its_readers_is_given_out_alone_in_the_end() {
+fn redelivery_is_throttled_down_to_a_single_record() {
     let mut leader = Leader::new();
     leader.produce(8);
     let mut sizes = Vec::new();
@@ -328,7 +328,7 @@ fn a_record_that_fails_its_readers_is_given_out_alone_in_the_end() {
 }
 
 #[test]
-fn a_change_that_is_not_written_down_is_undone() {
+fn transition_is_rolled_back_when_its_write_fails() {
     let mut leader = Leader::new();
     leader.produce(4);
     leader.fetch(1, 500, 500, 9);
@@ -351,7 +351,7 @@ fn a_change_that_is_not_written_down_is_undone() {
 }
 
 #[test]
-fn what_a_member_does_not_have_it_cannot_acknowledge() {
+fn acknowledging_unacquired_records_is_rejected() {
     let mut leader = Leader::new();
     leader.produce(4);
     leader.produce(4);
@@ -369,8 +369,8 @@ fn what_a_member_does_not_have_it_cannot_acknowledge() {
         (1, -5, -1, &[1], ErrorCode::None),
         (1, i64::MAX - 1, i64::MAX, &[1], ErrorCode::InvalidRequest),
     ] {
-        let answer = leader.acknowledge(n, first, last, types).err().unwrap_or(ErrorCode::None);
-        assert_eq!(answer, error, "{n} {first} {last} {types:?}");
+        let actual = leader.acknowledge(n, first, last, types).err().unwrap_or(ErrorCode::None);
+        assert_eq!(actual, error, "{n} {first} {last} {types:?}");
         assert_eq!(leader.partition, before, "{n} {first} {last} {types:?}");
     }
     // The whole request is rejected, although its first half is valid.
@@ -383,14 +383,14 @@ fn what_a_member_does_not_have_it_cannot_acknowledge() {
 }
 
 #[test]
-fn records_that_left_the_log_are_archived() {
+fn records_below_the_log_start_offset_are_archived() {
     let mut leader = Leader::new();
     leader.produce(4);
     leader.produce(4);
     leader.fetch(1, 500, 2, 9);
     leader.acknowledge(1, 0, 3, &[2]).unwrap();
     leader.finish_write(true);
-    leader.partition.move_start(6);
+    leader.partition.advance_start_offset(6);
     assert_eq!(leader.state(0), Some(RecordState::Archived));
     // The member can still acknowledge its records. Deleted ones stay acquired until their lock
     // expires.
@@ -403,16 +403,16 @@ fn records_that_left_the_log_are_archived() {
 }
 
 #[test]
-fn state_that_makes_no_sense_is_not_loaded() {
+fn inconsistent_stored_state_is_rejected() {
     let batch = |first, last, state| StateBatch { first, last, state, count: 1 };
-    for wrong in [
+    for invalid in [
         vec![batch(4, 9, 0)],
         vec![batch(9, 8, 0)],
         vec![batch(5, 9, 0), batch(8, 12, 0)],
         vec![batch(5, 9, 7)],
         vec![batch(5, i64::MAX, 0)],
     ] {
-        assert!(!SharePartition::new(0).load(0, 5, &wrong, 4), "{wrong:?}");
+        assert!(!SharePartition::new(0).load(0, 5, &invalid, 4), "{invalid:?}");
     }
     let mut partition = SharePartition::new(0);
     assert!(partition.load(3, 5, &[batch(5, 6, 2), batch(9, 9, 0)], 4));
@@ -462,7 +462,7 @@ struct Model {
 }
 
 impl Model {
-    fn kept(&mut self, now: Timestamp, renewed: &[Span]) {
+    fn record_renewed(&mut self, now: Timestamp, renewed: &[OffsetRange]) {
         for at in renewed.iter().flat_map(|(first, last)| *first..=*last) {
             if let Some((_, until)) = self.held.get_mut(&at) {
                 *until = now + Duration::from_millis(LOCK_MS);
@@ -470,7 +470,7 @@ impl Model {
         }
     }
 
-    fn took(&mut self, now: Timestamp, n: u8, acquired: &[Acquired]) -> Result<(), TestCaseError> {
+    fn record_acquired(&mut self, now: Timestamp, n: u8, acquired: &[Acquired]) -> Result<(), TestCaseError> {
         for a in acquired {
             prop_assert!(a.deliveries >= 1 && a.deliveries <= LIMITS.max_deliveries, "{a:?}");
             for offset in a.first..=a.last {
@@ -489,7 +489,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_record_is_lost_and_none_is_given_to_two(steps in prop::collection::vec(step(), 1..80)) {
+    fn no_record_is_lost_or_acquired_twice(steps in prop::collection::vec(step(), 1..80)) {
         let mut leader = Leader::new();
         let mut model = Model::default();
         // Apply each step to both the partition and the model.
@@ -508,7 +508,7 @@ proptest! {
                         let given = acquired.iter().find(|a| a.first <= *last && a.last >= *first);
                         prop_assert!(given.is_none(), "{:?} has records of an aborted transaction", given);
                     }
-                    model.took(leader.now, member, &acquired)?;
+                    model.record_acquired(leader.now, member, &acquired)?;
                 }
                 Step::Acknowledge { member, skip, take, types } => {
                     let mut mine = model.held.iter().filter(|(_, (holder, _))| *holder == member).map(|(at, _)| *at);
@@ -520,7 +520,7 @@ proptest! {
                         more => (first..=last).map(|at| more[at as usize % more.len()]).collect(),
                     };
                     let accepted = leader.acknowledge(member, first, last, &types).is_ok();
-                    model.kept(leader.now, &leader.renewed);
+                    model.record_renewed(leader.now, &leader.renewed);
                     if accepted {
                         let kept = |at| leader.renewed.iter().any(|(first, last)| (*first..=*last).contains(&at));
                         for at in (first..=last).filter(|at| !kept(*at)) {
@@ -535,7 +535,7 @@ proptest! {
                     }
                     let mut before = leader.partition.states();
                     let accepted = leader.acknowledge(member, first, first + len, &[ack_type]).is_ok();
-                    model.kept(leader.now, &leader.renewed);
+                    model.record_renewed(leader.now, &leader.renewed);
                     if !accepted || ack_type == RENEW {
                         for at in leader.renewed.iter().flat_map(|(first, last)| *first..=*last) {
                             prop_assert_eq!(model.held.get(&at).map(|(holder, _)| *holder), Some(member));
@@ -572,7 +572,7 @@ proptest! {
             // A failed write returns the records to the member that held them. The others are
             // complete or available.
             for (at, state) in leader.partition.states() {
-                if state.state == RecordState::Acquired && !state.is_changing() {
+                if state.state == RecordState::Acquired && !state.has_ongoing_transition() {
                     let holder = state.member.as_str()[1..].parse::<u8>().unwrap();
                     let until = state.lock.unwrap();
                     let known = model.held.entry(at).or_insert((holder, until));
@@ -589,8 +589,8 @@ proptest! {
             let states = leader.partition.states();
             let done = states.range(start..).filter(|(_, state)| state.state.is_terminal()).count();
             prop_assert_eq!(leader.partition.delivery_complete_count(), i32::try_from(done).unwrap());
-            prop_assert!(leader.partition.first_lock().is_none_or(|lock| lock > leader.now
-                || leader.partition.states().values().all(|s| s.lock != Some(lock) || s.is_changing())));
+            prop_assert!(leader.partition.first_lock_expiry().is_none_or(|lock| lock > leader.now
+                || leader.partition.states().values().all(|s| s.lock != Some(lock) || s.has_ongoing_transition())));
         }
 
         // Finally, one member acquires and accepts all remaining records.

@@ -41,7 +41,7 @@ pub(crate) struct LogDirs {
 }
 
 /// The logs found at startup, each with its directory.
-pub(crate) type Found = SortedMap<TopicPartition, (Dir, LoadedLog)>;
+pub(crate) type LoadedLogs = SortedMap<TopicPartition, (Dir, LoadedLog)>;
 
 impl LogDirs {
     /// Opens every directory, generates IDs for new ones, and loads their logs. A directory with a
@@ -59,9 +59,9 @@ impl LogDirs {
         defaults: &Arc<LogConfig>,
         disk: &mut dyn Disk,
         ctx: &mut Ctx<'_>,
-    ) -> Result<(Self, Found, Found), LogError> {
+    ) -> Result<(Self, LoadedLogs, LoadedLogs), LogError> {
         let mut dirs = Vec::with_capacity(paths.len());
-        let (mut found, mut futures) = (Found::new(), Found::new());
+        let (mut found, mut futures) = (LoadedLogs::new(), LoadedLogs::new());
         for (at, path) in (0..).map(Dir).zip(paths) {
             let opened = open_one(&path, limits, settings, defaults, disk, ctx);
             let (manager, id, logs) = match opened {
@@ -73,10 +73,10 @@ impl LogDirs {
                 }
                 Err(error) => return Err(error),
             };
-            if let Some(twin) = dirs.iter().find(|dir| dir.id == Some(id)) {
+            if let Some(duplicate) = dirs.iter().find(|dir| dir.id == Some(id)) {
                 return Err(LogError::Invalid(format!(
                     "the log directories /{} and /{path} have the same directory.id: one is a copy of the other",
-                    twin.path
+                    duplicate.path
                 )));
             }
             for log in logs {
@@ -100,18 +100,18 @@ impl LogDirs {
         self.dirs.get(usize::from(dir.0))
     }
 
-    fn with_places(&self) -> impl Iterator<Item = (Dir, &LogDir)> {
+    fn enumerate(&self) -> impl Iterator<Item = (Dir, &LogDir)> {
         (0..).map(Dir).zip(&self.dirs)
     }
 
     /// Returns each directory with its path as in `log.dirs`, and whether it is online.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (Dir, String, bool)> {
-        self.with_places().map(|(at, dir)| (at, format!("/{}", dir.path), dir.manager.is_some()))
+        self.enumerate().map(|(at, dir)| (at, format!("/{}", dir.path), dir.manager.is_some()))
     }
 
     /// Returns the online directories.
     pub(crate) fn online(&self) -> Vec<Dir> {
-        self.with_places().filter(|(_, dir)| dir.manager.is_some()).map(|(at, _)| at).collect()
+        self.enumerate().filter(|(_, dir)| dir.manager.is_some()).map(|(at, _)| at).collect()
     }
 
     /// Whether any directory failed.
@@ -126,12 +126,12 @@ impl LogDirs {
 
     /// Cordons exactly these directories. Returns `true` if the set changed.
     pub(crate) fn cordon(&mut self, paths: &[String]) -> bool {
-        let mut news = false;
+        let mut changed = false;
         for dir in &mut self.dirs {
             let cordoned = paths.contains(&dir.path);
-            news |= std::mem::replace(&mut dir.cordoned, cordoned) != cordoned;
+            changed |= std::mem::replace(&mut dir.cordoned, cordoned) != cordoned;
         }
-        news
+        changed
     }
 
     pub(crate) fn is_cordoned(&self, dir: Dir) -> bool {
@@ -153,7 +153,7 @@ impl LogDirs {
 
     /// Returns the online directory with this ID.
     pub(crate) fn by_id(&self, id: Uuid) -> Option<Dir> {
-        let mut dirs = self.with_places();
+        let mut dirs = self.enumerate();
         dirs.find(|(_, dir)| dir.id == Some(id) && dir.manager.is_some()).map(|(at, _)| at)
     }
 
@@ -163,9 +163,9 @@ impl LogDirs {
     }
 
     /// Returns the directory that contains a disk path.
-    pub(crate) fn holding(&self, path: &str) -> Option<Dir> {
-        let lies_in = |dir: &LogDir| path.strip_prefix(&dir.path).is_some_and(|rest| rest.starts_with('/'));
-        self.with_places().find(|(_, dir)| lies_in(dir)).map(|(at, _)| at)
+    pub(crate) fn dir_of_path(&self, path: &str) -> Option<Dir> {
+        let contains_path = |dir: &LogDir| path.strip_prefix(&dir.path).is_some_and(|rest| rest.starts_with('/'));
+        self.enumerate().find(|(_, dir)| contains_path(dir)).map(|(at, _)| at)
     }
 
     /// Returns a directory's log manager, if the directory is online.

@@ -10,7 +10,7 @@ use klamm_log::{Disk, LogError};
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
 
-use self::log_dirs::{Dir, Found, LogDirs};
+use self::log_dirs::{Dir, LoadedLogs, LogDirs};
 
 /// The broker's on-disk state.
 #[derive(Debug, Clone)]
@@ -18,9 +18,9 @@ pub(crate) struct Storage {
     pub(crate) disk: Box<dyn Disk>,
     pub(crate) dirs: LogDirs,
     /// Logs found on the disk that the metadata has not assigned to a replica yet.
-    pub(crate) unclaimed: Found,
+    pub(crate) unclaimed: LoadedLogs,
     /// Future logs found on the disk, from interrupted replica moves.
-    pub(crate) unclaimed_futures: Found,
+    pub(crate) unclaimed_futures: LoadedLogs,
     /// The directories requested for replicas that do not exist yet
     /// (`LogManager.preferredLogDirs`).
     pub(crate) preferred_dirs: SortedMap<TopicPartition, Dir>,
@@ -31,8 +31,8 @@ impl Storage {
     pub(crate) fn new(
         disk: Box<dyn Disk>,
         dirs: LogDirs,
-        unclaimed: Found,
-        unclaimed_futures: Found,
+        unclaimed: LoadedLogs,
+        unclaimed_futures: LoadedLogs,
     ) -> Self {
         Self { disk, dirs, unclaimed, unclaimed_futures, preferred_dirs: SortedMap::new() }
     }
@@ -40,11 +40,11 @@ impl Storage {
     /// Returns the candidate directories for a new log: those that are online and not cordoned,
     /// with the fewest logs first (`LogManager.nextLogDirs`). If all are cordoned, returns the
     /// first, since the replica was assigned before that happened.
-    pub(crate) fn next_dirs(&self, of_replicas: impl Iterator<Item = Dir>) -> Vec<Dir> {
+    pub(crate) fn next_dirs(&self, replica_dirs: impl Iterator<Item = Dir>) -> Vec<Dir> {
         let mut dirs = self.dirs.online();
         if dirs.len() > 1 {
             let mut counts: SortedMap<Dir, usize> = SortedMap::new();
-            for dir in of_replicas.chain(self.unclaimed.values().map(|(dir, _)| *dir)) {
+            for dir in replica_dirs.chain(self.unclaimed.values().map(|(dir, _)| *dir)) {
                 *counts.entry(dir).or_default() += 1;
             }
             let first = dirs[0];

@@ -23,7 +23,7 @@ pub(super) struct Client {
 }
 
 impl Client {
-    fn is(&self, attribute: ClientAttribute) -> Option<&str> {
+    fn attribute(&self, attribute: ClientAttribute) -> Option<&str> {
         match attribute {
             ClientAttribute::InstanceId => Some(&self.instance_id),
             ClientAttribute::ClientId => Some(&self.client_id),
@@ -37,7 +37,7 @@ impl Client {
 
 /// A client's subscription and the times of its last requests.
 #[derive(Debug, Clone)]
-pub(super) struct Instance {
+pub(super) struct ClientMetricsInstance {
     pub(super) client: Client,
     pub(super) subscription_id: i32,
     /// The version of the subscriptions that this instance was built from.
@@ -47,12 +47,12 @@ pub(super) struct Instance {
     pub(super) terminating: bool,
     pub(super) last_error: ErrorCode,
     /// The time at which the instance expires without further requests.
-    pub(super) until_ms: i64,
+    pub(super) expires_ms: i64,
     last_get_ms: i64,
     last_push_ms: i64,
 }
 
-impl Instance {
+impl ClientMetricsInstance {
     pub(super) fn new<'a>(
         id: Uuid,
         client: Client,
@@ -60,7 +60,7 @@ impl Instance {
         subscriptions: impl Iterator<Item = &'a ClientMetricsSubscription>,
     ) -> Self {
         let (mut metrics, mut interval_ms) = (SortedSet::new(), DEFAULT_INTERVAL_MS);
-        for subscription in subscriptions.filter(|one| one.matches(|attribute| client.is(attribute))) {
+        for subscription in subscriptions.filter(|one| one.matches(|attribute| client.attribute(attribute))) {
             metrics.extend(subscription.metrics.iter().cloned());
             interval_ms = interval_ms.min(subscription.interval_ms);
         }
@@ -75,43 +75,43 @@ impl Instance {
             interval_ms,
             terminating: false,
             last_error: ErrorCode::None,
-            until_ms: 0,
+            expires_ms: 0,
             last_get_ms: 0,
             last_push_ms: 0,
         }
     }
 
     #[cfg(test)]
-    pub(super) fn of_nobody(id: Uuid, until_ms: i64) -> Self {
+    pub(super) fn anonymous(id: Uuid, expires_ms: i64) -> Self {
         let client = Client {
-            instance_id: text(id),
+            instance_id: format_id(id),
             client_id: StrBytes::default(),
             software_name: StrBytes::default(),
             software_version: StrBytes::default(),
             address: StrBytes::default(),
             port: None,
         };
-        Self { until_ms, ..Self::new(id, client, 0, std::iter::empty()) }
+        Self { expires_ms, ..Self::new(id, client, 0, std::iter::empty()) }
     }
 
     /// Whether a GetTelemetrySubscriptions request is allowed now. If so, records its time.
     pub(super) fn may_get(&mut self, now_ms: i64) -> bool {
-        let may = now_ms - self.last_get_ms.max(self.last_push_ms) >= self.interval_ms.into();
-        if may {
+        let allowed = now_ms - self.last_get_ms.max(self.last_push_ms) >= self.interval_ms.into();
+        if allowed {
             self.last_get_ms = now_ms;
         }
-        may
+        allowed
     }
 
     /// Whether a push is allowed now: once after fetching the subscription, then once per interval.
     /// If so, records its time.
     pub(super) fn may_push(&mut self, now_ms: i64) -> bool {
-        let may =
+        let allowed =
             self.last_get_ms > self.last_push_ms || now_ms - self.last_push_ms >= self.interval_ms.into();
-        if may {
+        if allowed {
             self.last_push_ms = now_ms;
         }
-        may
+        allowed
     }
 }
 
@@ -126,6 +126,6 @@ fn subscription_id(id: Uuid, metrics: &SortedSet<String>, interval_ms: i32) -> i
 }
 
 /// Formats a client instance ID as Kafka does.
-pub(super) fn text(id: Uuid) -> String {
+pub(super) fn format_id(id: Uuid) -> String {
     encode_uuid(id)
 }

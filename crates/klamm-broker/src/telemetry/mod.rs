@@ -7,7 +7,7 @@
 mod instance;
 mod payload;
 mod protobuf;
-mod received;
+mod store;
 
 use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::{ConfigResourceKind, ConfigsImage};
@@ -18,50 +18,50 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{Compression, ErrorCode, StrBytes, Uuid};
 
-use self::instance::{Client, Instance};
+use self::instance::{Client, ClientMetricsInstance};
 use self::payload::Payload;
-use self::received::Received;
-pub use self::received::{ClientMetrics, SeriesName};
+use self::store::MetricsStore;
+pub use self::store::{ClientMetrics, SeriesName};
 
 /// The maximum number of cached client instances. The one that expires soonest is evicted first.
 const MAX_INSTANCES: usize = 16_384;
 /// The minimum time for which a client instance is cached after its last request, in milliseconds.
-const KNOWN_MS: i64 = 60_000;
+const MIN_INSTANCE_TTL_MS: i64 = 60_000;
 /// The software name and version of a client that does not report them (`ClientInformation`).
 const UNKNOWN: StrBytes = StrBytes::from_static_str("unknown");
 /// The maximum number of values from one push to include in the trace.
-const TRACED: usize = 10;
+const MAX_TRACED_VALUES: usize = 10;
 
 /// The broker's client telemetry state.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Telemetry {
+pub(crate) struct ClientMetricsManager {
     subscriptions: Vec<ClientMetricsSubscription>,
     /// Incremented whenever the subscriptions change.
     version: u64,
-    instances: SortedMap<Uuid, Instance>,
+    instances: SortedMap<Uuid, ClientMetricsInstance>,
     /// The client software name and version of each connection.
     software: SortedMap<ConnectionId, (StrBytes, StrBytes)>,
     /// The client instance ID of each connection.
     connections: SortedMap<ConnectionId, Uuid>,
-    received: Received,
+    received: MetricsStore,
 }
 
-impl Telemetry {
+impl ClientMetricsManager {
     /// Reloads the subscriptions from the metadata.
-    pub(crate) fn follow(&mut self, configs: &ConfigsImage) {
-        let of_clients = configs.iter().filter(|(name, _)| name.kind == ConfigResourceKind::ClientMetrics);
+    pub(crate) fn update_subscriptions(&mut self, configs: &ConfigsImage) {
+        let subscription_configs = configs.iter().filter(|(name, _)| name.kind == ConfigResourceKind::ClientMetrics);
         let read = |set: &SortedMap<StrBytes, StrBytes>| {
             let set = set.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
             ClientMetricsSubscription::read(&set).ok()
         };
-        self.subscriptions = of_clients.filter_map(|(_, set)| read(set)).collect();
+        self.subscriptions = subscription_configs.filter_map(|(_, set)| read(set)).collect();
         self.version += 1;
     }
 
     /// Records a connection's client software name and version.
-    pub(crate) fn meet(&mut self, origin: &Origin, name: &StrBytes, version: &StrBytes) {
+    pub(crate) fn record_client_software(&mut self, origin: &Origin, name: &StrBytes, version: &StrBytes) {
         if let Origin::Client { connection, .. } = origin {
-            self.software.insert(*connection, (short(name), short(version)));
+            self.software.insert(*connection, (truncated_copy(name), truncated_copy(version)));
         }
     }
 
@@ -84,9 +84,9 @@ impl Telemetry {
         let now_ms = ctx.wall.millis();
         let id =
             if request.client_instance_id.is_nil() { ctx.rng.uuid() } else { request.client_instance_id };
-        let instance = self.meet_instance(rc, id, now_ms);
-        let asks_anew = [ErrorCode::UnknownSubscriptionId, ErrorCode::UnsupportedCompressionType];
-        if !instance.may_get(now_ms) && !asks_anew.contains(&instance.last_error) {
+        let instance = self.get_or_create_instance(rc, id, now_ms);
+        let resubscribe_errors = [ErrorCode::UnknownSubscriptionId, ErrorCode::UnsupportedCompressionType];
+        if !instance.may_get(now_ms) && !resubscribe_errors.contains(&instance.last_error) {
             let error = ErrorCode::ThrottlingQuotaExceeded.code();
             return GetTelemetrySubscriptionsResponse::default().with_error_code(error);
         }
@@ -116,16 +116,16 @@ impl Telemetry {
         }
         let now_ms = ctx.wall.millis();
         let limit = usize::try_from(max_bytes).unwrap_or(0);
-        self.meet_instance(rc, id, now_ms);
+        self.get_or_create_instance(rc, id, now_ms);
         let instance = self.instances.get_mut(&id).expect("the instance was just created");
-        let checked = check(instance, request, now_ms, limit);
+        let checked = validate_push(instance, request, now_ms, limit);
         instance.terminating = request.terminating;
         let taken = checked.and_then(|codec| {
             if request.metrics.is_empty() {
                 return Ok(());
             }
             let payload = Payload::read(codec, &request.metrics, limit).ok_or(ErrorCode::InvalidRecord)?;
-            take(ctx, &instance.client, self.received.of(id, instance, now_ms), &payload);
+            store_payload(ctx, &instance.client, self.received.entry(id, instance, now_ms), &payload);
             Ok(())
         });
         instance.last_error = taken.err().unwrap_or(ErrorCode::None);
@@ -134,34 +134,34 @@ impl Telemetry {
 
     /// Returns the metrics pushed by recently active clients.
     pub(crate) fn received(&self, now_ms: i64) -> impl Iterator<Item = (String, &ClientMetrics)> {
-        self.received.shown(now_ms).map(|(id, metrics)| (instance::text(id), metrics))
+        self.received.active(now_ms).map(|(id, metrics)| (instance::format_id(id), metrics))
     }
 
     /// Returns the client instance, creating or refreshing it if needed.
-    fn meet_instance(&mut self, rc: &RequestContext, id: Uuid, now_ms: i64) -> &mut Instance {
-        let known = self.instances.get(&id).filter(|instance| instance.until_ms > now_ms);
+    fn get_or_create_instance(&mut self, rc: &RequestContext, id: Uuid, now_ms: i64) -> &mut ClientMetricsInstance {
+        let known = self.instances.get(&id).filter(|instance| instance.expires_ms > now_ms);
         if known.is_none_or(|instance| instance.version < self.version) {
             let client = known.map_or_else(|| self.client(rc, id), |instance| instance.client.clone());
             if !self.instances.contains_key(&id) {
-                self.make_room(now_ms);
+                self.evict_if_full(now_ms);
             }
-            self.instances.insert(id, Instance::new(id, client, self.version, self.subscriptions.iter()));
+            self.instances.insert(id, ClientMetricsInstance::new(id, client, self.version, self.subscriptions.iter()));
             if let Origin::Client { connection, .. } = &rc.origin {
                 self.connections.insert(*connection, id);
             }
         }
         let instance = self.instances.get_mut(&id).expect("the instance exists or was just created");
-        instance.until_ms = now_ms + KNOWN_MS.max(i64::from(instance.interval_ms) * 3);
+        instance.expires_ms = now_ms + MIN_INSTANCE_TTL_MS.max(i64::from(instance.interval_ms) * 3);
         instance
     }
 
     /// Evicts instances until there is room for one more.
-    fn make_room(&mut self, now_ms: i64) {
+    fn evict_if_full(&mut self, now_ms: i64) {
         if self.instances.len() < MAX_INSTANCES {
             return;
         }
-        self.instances.retain(|_, instance| instance.until_ms > now_ms);
-        let oldest = self.instances.iter().min_by_key(|(_, instance)| instance.until_ms);
+        self.instances.retain(|_, instance| instance.expires_ms > now_ms);
+        let oldest = self.instances.iter().min_by_key(|(_, instance)| instance.expires_ms);
         let oldest = oldest.map(|(id, _)| *id).filter(|_| self.instances.len() >= MAX_INSTANCES);
         if let Some(oldest) = oldest {
             self.instances.remove(&oldest);
@@ -176,22 +176,22 @@ impl Telemetry {
             Origin::Node(_) | Origin::Forwarded { .. } => (None, StrBytes::default(), None),
         };
         let (software_name, software_version) = software.unwrap_or((UNKNOWN, UNKNOWN));
-        let client_id = short(&rc.client_id());
-        let instance_id = instance::text(id);
+        let client_id = truncated_copy(&rc.client_id());
+        let instance_id = instance::format_id(id);
         Client { instance_id, client_id, software_name, software_version, address, port }
     }
 }
 
 /// Stores the pushed values and emits a trace event.
-fn take(ctx: &mut Ctx<'_>, client: &Client, metrics: &mut ClientMetrics, payload: &Payload) {
+fn store_payload(ctx: &mut Ctx<'_>, client: &Client, metrics: &mut ClientMetrics, payload: &Payload) {
     let (mut taken, mut full, mut first) = (0, 0, Vec::new());
-    let beyond = payload.each(|pushed| {
-        if !metrics.take(pushed) {
+    let beyond = payload.for_each(|pushed| {
+        if !metrics.record(pushed) {
             full += 1;
             return;
         }
         taken += 1;
-        if ctx.tracing() && first.len() < TRACED {
+        if ctx.tracing() && first.len() < MAX_TRACED_VALUES {
             first.push(format!("{}={}", pushed.name, pushed.value));
         }
     });
@@ -203,13 +203,13 @@ fn take(ctx: &mut Ctx<'_>, client: &Client, metrics: &mut ClientMetrics, payload
 }
 
 /// Copies at most 256 characters of a string, so that the request buffer is not retained.
-fn short(text: &str) -> StrBytes {
+fn truncated_copy(text: &str) -> StrBytes {
     StrBytes::from_string(text.chars().take(256).collect())
 }
 
 /// Validates a push and returns its compression type.
-fn check(
-    instance: &mut Instance,
+fn validate_push(
+    instance: &mut ClientMetricsInstance,
     request: &PushTelemetryRequest,
     now_ms: i64,
     limit: usize,

@@ -11,11 +11,11 @@ use super::protobuf::{Fields, Malformed, Value};
 
 /// The way in which a value is merged into its series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Joins {
+pub(super) enum Merge {
     /// The value replaces the previous one.
-    Replaces,
+    Replace,
     /// The value is added to the previous one.
-    Adds,
+    Add,
 }
 
 /// A label's name and value.
@@ -23,14 +23,14 @@ pub(super) type Label<'a> = (&'a str, Cow<'a, str>);
 
 /// One pushed value.
 #[derive(Debug)]
-pub(super) struct Pushed<'a> {
+pub(super) struct DataPoint<'a> {
     pub(super) name: &'a str,
     /// The data point's labels, followed by the client's resource labels.
     pub(super) labels: [&'a [Label<'a>]; 2],
     pub(super) value: f64,
     /// Whether the series is a monotonic counter.
-    pub(super) counts: bool,
-    pub(super) joins: Joins,
+    pub(super) monotonic: bool,
+    pub(super) merge: Merge,
 }
 
 /// The maximum number of values accepted from one push.
@@ -56,57 +56,57 @@ impl Payload {
     }
 
     /// Calls `visit` for each value. Returns the number of values skipped for exceeding the limits.
-    pub(super) fn each(&self, mut take: impl FnMut(&Pushed<'_>)) -> usize {
-        walk(&self.0, &mut take).unwrap_or(0)
+    pub(super) fn for_each(&self, mut visit: impl FnMut(&DataPoint<'_>)) -> usize {
+        walk(&self.0, &mut visit).unwrap_or(0)
     }
 }
 
 /// The callback and counters of [`walk`].
 struct Walk<'t> {
-    take: &'t mut dyn FnMut(&Pushed<'_>),
+    visit: &'t mut dyn FnMut(&DataPoint<'_>),
     taken: usize,
-    left_out: usize,
+    skipped: usize,
 }
 
 /// Traverses a `MetricsData` message.
-fn walk(data: &[u8], take: &mut dyn FnMut(&Pushed<'_>)) -> Result<usize, Malformed> {
-    let mut walk = Walk { take, taken: 0, left_out: 0 };
+fn walk(data: &[u8], visit: &mut dyn FnMut(&DataPoint<'_>)) -> Result<usize, Malformed> {
+    let mut walk = Walk { visit, taken: 0, skipped: 0 };
     for field in Fields(data) {
         if let (1, resource_metrics) = field? {
             walk.resource_metrics(resource_metrics.fields()?)?;
         }
     }
-    Ok(walk.left_out)
+    Ok(walk.skipped)
 }
 
 impl Walk<'_> {
     fn resource_metrics(&mut self, fields: Fields<'_>) -> Result<(), Malformed> {
         // Protobuf fields may appear in any order.
-        let mut of_client = Vec::new();
-        for resource in all(fields, 1) {
-            attributes(resource?.fields()?, 1, &mut of_client)?;
+        let mut resource_labels = Vec::new();
+        for resource in fields_numbered(fields, 1) {
+            attributes(resource?.fields()?, 1, &mut resource_labels)?;
         }
-        for scope_metrics in all(fields, 2) {
-            for metric in all(scope_metrics?.fields()?, 2) {
-                self.metric(metric?.fields()?, &of_client)?;
+        for scope_metrics in fields_numbered(fields, 2) {
+            for metric in fields_numbered(scope_metrics?.fields()?, 2) {
+                self.metric(metric?.fields()?, &resource_labels)?;
             }
         }
         Ok(())
     }
 
-    fn metric(&mut self, fields: Fields<'_>, of_client: &[Label<'_>]) -> Result<(), Malformed> {
-        let name = all(fields, 1).last().transpose()?.map_or(Ok(""), Value::text)?;
+    fn metric(&mut self, fields: Fields<'_>, resource_labels: &[Label<'_>]) -> Result<(), Malformed> {
+        let name = fields_numbered(fields, 1).last().transpose()?.map_or(Ok(""), Value::text)?;
         for field in fields {
             let (data, is_sum) = match field? {
                 (5, gauge) => (gauge.fields()?, false),
                 (7, sum) => (sum.fields()?, true),
                 _ => continue,
             };
-            let flag = |number| all(data, number).last().transpose()?.map_or(Ok(0), Value::varint);
-            let joins = if is_sum && flag(2)? == DELTA { Joins::Adds } else { Joins::Replaces };
-            let counts = is_sum && flag(3)? != 0;
-            for point in all(data, 1) {
-                self.point(point?.fields()?, (name, counts, joins), of_client)?;
+            let flag = |number| fields_numbered(data, number).last().transpose()?.map_or(Ok(0), Value::varint);
+            let merge = if is_sum && flag(2)? == DELTA { Merge::Add } else { Merge::Replace };
+            let monotonic = is_sum && flag(3)? != 0;
+            for point in fields_numbered(data, 1) {
+                self.point(point?.fields()?, (name, monotonic, merge), resource_labels)?;
             }
         }
         Ok(())
@@ -115,8 +115,8 @@ impl Walk<'_> {
     fn point(
         &mut self,
         fields: Fields<'_>,
-        (name, counts, joins): (&str, bool, Joins),
-        of_client: &[Label<'_>],
+        (name, monotonic, merge): (&str, bool, Merge),
+        resource_labels: &[Label<'_>],
     ) -> Result<(), Malformed> {
         let mut value = None;
         for field in fields {
@@ -129,20 +129,20 @@ impl Walk<'_> {
         let mut own = Vec::new();
         attributes(fields, 7, &mut own)?;
         let Some(value) = value else { return Ok(()) };
-        let labels = own.len() + of_client.len();
-        let short = own.iter().chain(of_client).all(|(name, value)| name.len().max(value.len()) <= MAX_TEXT);
+        let labels = own.len() + resource_labels.len();
+        let short = own.iter().chain(resource_labels).all(|(name, value)| name.len().max(value.len()) <= MAX_TEXT);
         if self.taken < MAX_VALUES && labels <= MAX_LABELS && short && name.len() <= MAX_TEXT {
-            (self.take)(&Pushed { name, labels: [&own, of_client], value, counts, joins });
+            (self.visit)(&DataPoint { name, labels: [&own, resource_labels], value, monotonic, merge });
             self.taken += 1;
         } else {
-            self.left_out += 1;
+            self.skipped += 1;
         }
         Ok(())
     }
 }
 
 /// Returns the values of all fields with this number.
-fn all(fields: Fields<'_>, number: u64) -> impl Iterator<Item = Result<Value<'_>, Malformed>> {
+fn fields_numbered(fields: Fields<'_>, number: u64) -> impl Iterator<Item = Result<Value<'_>, Malformed>> {
     fields.filter_map(move |field| match field {
         Ok((found, value)) => (found == number).then_some(Ok(value)),
         Err(malformed) => Some(Err(malformed)),
@@ -152,7 +152,7 @@ fn all(fields: Fields<'_>, number: u64) -> impl Iterator<Item = Result<Value<'_>
 /// Appends attributes as labels. At most one beyond [`MAX_LABELS`] is kept, to signal that there
 /// are too many.
 fn attributes<'a>(fields: Fields<'a>, number: u64, labels: &mut Vec<Label<'a>>) -> Result<(), Malformed> {
-    for attribute in all(fields, number) {
+    for attribute in fields_numbered(fields, number) {
         let (mut name, mut value) = ("", None);
         for field in attribute?.fields()? {
             match field? {
@@ -202,12 +202,12 @@ mod tests {
     fn seen(data: Vec<u8>) -> Option<(Vec<String>, usize)> {
         let payload = Payload::read(Compression::None, &data.into(), 1 << 20)?;
         let mut seen = Vec::new();
-        let left_out = payload.each(|pushed| seen.push(format!("{pushed:?}")));
-        Some((seen, left_out))
+        let skipped = payload.for_each(|pushed| seen.push(format!("{pushed:?}")));
+        Some((seen, skipped))
     }
 
     #[test]
-    fn the_fields_of_a_message_come_in_any_order() {
+    fn fields_are_accepted_in_any_order() {
         let point = [&[6 << 3 | 1, 3, 0, 0, 0, 0, 0, 0, 0][..], &attribute(7, "node", &[3 << 3, 2])].concat();
         let gauge = field(5, &field(1, &point));
         let resource = field(1, &attribute(1, "rack", &[2 << 3, 1]));
@@ -215,14 +215,14 @@ mod tests {
         let name = field(1, b"m");
         let one = field(1, &[resource.clone(), metrics(&[name.clone(), gauge.clone()].concat())].concat());
         let other = field(1, &[metrics(&[gauge, name].concat()), resource].concat());
-        let said = "DataPoint { name: \"m\", labels: [[(\"node\", \"2\")], [(\"rack\", \"true\")]], value: \
+        let expected = "DataPoint { name: \"m\", labels: [[(\"node\", \"2\")], [(\"rack\", \"true\")]], value: \
              3.0, monotonic: false, merge: Replace }";
-        assert_eq!(seen(one.clone()), Some((vec![said.to_owned()], 0)));
+        assert_eq!(seen(one.clone()), Some((vec![expected.to_owned()], 0)));
         assert_eq!(seen(other), seen(one));
     }
 
     #[test]
-    fn text_and_json_are_no_push() {
+    fn non_protobuf_payload_is_rejected() {
         for text in ["hello", "{\"resourceMetrics\":[]}", "org.apache.kafka.producer 1\n", "\n"] {
             assert_eq!(seen(text.as_bytes().to_vec()), None, "{text}");
         }
@@ -231,7 +231,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_bytes_make_it_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+        fn arbitrary_bytes_do_not_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
             seen(bytes.clone());
             // The same bytes nested in a metric, which exercises more of the parser.
             for number in [1, 5, 7] {

@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_kind_of_field_is_read() {
+    fn parses_every_wire_type() {
         let bytes = [
             &[1 << 3, 0xac, 0x02][..],
             &[2 << 3 | 1, 1, 0, 0, 0, 0, 0, 0, 0],
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_field_is_malformed() {
+    fn invalid_fields_are_malformed() {
         for bytes in [
             &[0x80][..],
             &[0xff; 11],

@@ -33,56 +33,56 @@ use klamm_world::{Command, WorldSettings};
 use crate::cluster::{Cluster, topic_name};
 
 const ADMIN: &str = "10.0.0.1";
-const GUEST: &str = "10.0.0.2";
+const USER: &str = "10.0.0.2";
 
 /// A cluster with a connection from each of the two hosts.
-struct Guarded {
+struct SecuredCluster {
     c: Cluster,
     admin: ConnectionId,
-    guest: ConnectionId,
+    user: ConnectionId,
 }
 
-impl Guarded {
+impl SecuredCluster {
     /// Starts a cluster where the administrator may do everything and the other user nothing.
     fn start() -> Self {
         let config =
             [("authorizer.class.name", STANDARD_AUTHORIZER), ("allow.everyone.if.no.acl.found", "true")];
         let mut c = Cluster::start(1, &config);
         // The cluster helper uses the most recent connection by default.
-        let guest = c.connect_from(1, GUEST);
+        let user = c.connect_from(1, USER);
         let admin = c.connect_from(1, ADMIN);
-        let mut guarded = Self { c, admin, guest };
+        let mut secured = Self { c, admin, user };
         let all = [ResourceType::Topic, ResourceType::Group, ResourceType::Cluster]
             .map(|resource| acl(ADMIN, AclOperation::All, resource, "*"))
             .map(|acl| if acl.resource_type == 4 { acl.with_resource_name(text(CLUSTER_NAME)) } else { acl });
-        guarded.create(&all);
-        guarded
+        secured.create(&all);
+        secured
     }
 
-    fn ask(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
+    fn call(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.c.send_over(connection, version, request);
         self.c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        self.c.answer(sent).clone()
+        self.c.response(sent).clone()
     }
 
     /// Creates ACLs and waits until the broker has them.
     fn create(&mut self, acls: &[AclCreation]) {
         let request = CreateAclsRequest::default().with_creations(acls.to_vec());
-        let ResponseKind::CreateAcls(answer) = self.ask(self.admin, 3, request) else {
+        let ResponseKind::CreateAcls(response) = self.call(self.admin, 3, request) else {
             panic!("unexpected response type")
         };
-        assert!(answer.results.iter().all(|result| result.error_code == 0), "{answer:?}");
+        assert!(response.results.iter().all(|result| result.error_code == 0), "{response:?}");
         self.c.run(Duration::from_millis(100));
     }
 
     /// Deletes the unprivileged user's ACL.
-    fn forget_guest(&mut self) {
-        let filter = filter().with_host_filter(Some(text(GUEST)));
+    fn revoke_user_acl(&mut self) {
+        let filter = filter().with_host_filter(Some(text(USER)));
         let request = DeleteAclsRequest::default().with_filters(vec![filter]);
-        let ResponseKind::DeleteAcls(answer) = self.ask(self.admin, 3, request) else {
+        let ResponseKind::DeleteAcls(response) = self.call(self.admin, 3, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.filter_results[0].matching_acls.len(), 1);
+        assert_eq!(response.filter_results[0].matching_acls.len(), 1);
         self.c.run(Duration::from_millis(100));
     }
 
@@ -96,11 +96,11 @@ impl Guarded {
             .with_host_filter(None)
             .with_operation(1)
             .with_permission_type(1);
-        let ResponseKind::DescribeAcls(answer) = self.ask(self.admin, 3, request) else {
+        let ResponseKind::DescribeAcls(response) = self.call(self.admin, 3, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.error_code, 0);
-        let lines = answer.resources.iter().flat_map(|resource| {
+        assert_eq!(response.error_code, 0);
+        let lines = response.resources.iter().flat_map(|resource| {
             resource.acls.iter().map(|acl| {
                 format!("{} {} {} {}", resource.pattern_type, resource.resource_name, acl.host, acl.operation)
             })
@@ -136,40 +136,40 @@ fn filter() -> DeleteAclsFilter {
 }
 
 /// Whether the response contains this error code anywhere.
-fn says(answer: &ResponseKind, error: ErrorCode) -> bool {
-    format!("{answer:?}").contains(&format!(" error_code: {},", error.code()))
+fn has_error(response: &ResponseKind, error: ErrorCode) -> bool {
+    format!("{response:?}").contains(&format!(" error_code: {},", error.code()))
 }
 
 /// A version and request, the operation and resource that it needs, and the error without them.
-type Row = (i16, Request, AclOperation, ResourceType, &'static str, ErrorCode);
+type Case = (i16, Request, AclOperation, ResourceType, &'static str, ErrorCode);
 
 /// Sends each request without permission, and then with only the required permission.
-fn check(guarded: &mut Guarded, guest: ConnectionId, rows: Vec<Row>) {
-    for (version, request, operation, resource, name, error) in rows {
-        let what = format!("{request:?}");
-        let answer = guarded.ask(guest, version, request.clone());
-        assert!(says(&answer, error), "not rejected: {what}: {answer:?}");
-        guarded.create(&[acl(GUEST, operation, resource, name)]);
-        let answer = guarded.ask(guest, version, request);
-        assert!(!says(&answer, error), "rejected: {what}: {answer:?}");
-        guarded.forget_guest();
+fn check(secured: &mut SecuredCluster, user: ConnectionId, cases: Vec<Case>) {
+    for (version, request, operation, resource, name, error) in cases {
+        let description = format!("{request:?}");
+        let response = secured.call(user, version, request.clone());
+        assert!(has_error(&response, error), "not rejected: {description}: {response:?}");
+        secured.create(&[acl(USER, operation, resource, name)]);
+        let response = secured.call(user, version, request);
+        assert!(!has_error(&response, error), "rejected: {description}: {response:?}");
+        secured.revoke_user_acl();
     }
 }
 
-fn on_cluster(version: i16, request: impl Into<Request>, operation: AclOperation) -> Row {
+fn on_cluster(version: i16, request: impl Into<Request>, operation: AclOperation) -> Case {
     let error = ErrorCode::ClusterAuthorizationFailed;
     (version, request.into(), operation, ResourceType::Cluster, CLUSTER_NAME, error)
 }
 
-fn on_topic(version: i16, request: impl Into<Request>, operation: AclOperation, name: &'static str) -> Row {
+fn on_topic(version: i16, request: impl Into<Request>, operation: AclOperation, name: &'static str) -> Case {
     (version, request.into(), operation, ResourceType::Topic, name, ErrorCode::TopicAuthorizationFailed)
 }
 
 #[test]
-fn what_is_passed_on_is_asked_for_the_client() {
-    let mut guarded = Guarded::start();
-    guarded.c.create_topic("t", 1, 1, &[]);
-    guarded.c.create_topic("gone", 1, 1, &[]);
+fn forwarded_requests_are_authorized_for_the_client() {
+    let mut secured = SecuredCluster::start();
+    secured.c.create_topic("t", 1, 1, &[]);
+    secured.c.create_topic("gone", 1, 1, &[]);
     let create = |name| {
         let topic = CreatableTopic::default().with_num_partitions(1).with_replication_factor(1);
         let topic = topic.with_name(topic_name(name));
@@ -188,7 +188,7 @@ fn what_is_passed_on_is_asked_for_the_client() {
         .with_pattern_type_filter(1)
         .with_operation(1)
         .with_permission_type(1);
-    let mut rows = vec![
+    let mut cases = vec![
         on_cluster(3, describe, AclOperation::Describe),
         on_cluster(
             3,
@@ -255,7 +255,7 @@ fn what_is_passed_on_is_asked_for_the_client() {
     ];
     // `Create` permission on the cluster allows creating any topic.
     let (version, request, ..) = on_cluster(4, create("by-cluster"), AclOperation::Create);
-    rows.push((
+    cases.push((
         version,
         request,
         AclOperation::Create,
@@ -263,20 +263,20 @@ fn what_is_passed_on_is_asked_for_the_client() {
         CLUSTER_NAME,
         ErrorCode::TopicAuthorizationFailed,
     ));
-    rows.push(on_topic(4, create("by-name"), AclOperation::Create, "by-name"));
+    cases.push(on_topic(4, create("by-name"), AclOperation::Create, "by-name"));
     let delete = DeleteTopicsRequest::default().with_topic_names(vec![topic_name("gone")]);
-    rows.push(on_topic(5, delete.with_timeout_ms(1_000), AclOperation::Delete, "gone"));
-    let guest = guarded.guest;
-    check(&mut guarded, guest, rows);
+    cases.push(on_topic(5, delete.with_timeout_ms(1_000), AclOperation::Delete, "gone"));
+    let user = secured.user;
+    check(&mut secured, user, cases);
 }
 
 #[test]
-fn controllers_ask_whoever_comes_to_them() {
-    let mut guarded = Guarded::start();
-    let guest = guarded.c.connect_from(WorldSettings::FIRST_CONTROLLER, GUEST);
+fn controller_authorizes_direct_requests() {
+    let mut secured = SecuredCluster::start();
+    let user = secured.c.connect_from(WorldSettings::FIRST_CONTROLLER, USER);
     let broker = DescribeConfigsResource::default().with_resource_type(4);
     let topic = DescribeConfigsResource::default().with_resource_type(2).with_resource_name(text("t"));
-    let rows = vec![
+    let cases = vec![
         on_cluster(2, DescribeClusterRequest::default().with_endpoint_type(2), AclOperation::Alter),
         on_cluster(
             1,
@@ -296,51 +296,51 @@ fn controllers_ask_whoever_comes_to_them() {
         ),
         on_cluster(2, DescribeQuorumRequest::default(), AclOperation::Describe),
     ];
-    check(&mut guarded, guest, rows);
+    check(&mut secured, user, cases);
 }
 
 #[test]
-fn a_hidden_topic_is_not_told_by_what_is_refused() {
-    let mut guarded = Guarded::start();
-    guarded.c.create_topic("t", 1, 1, &[]);
-    let id = guarded.c.world.metadata().unwrap().topics.id("t").unwrap();
+fn authorization_error_does_not_reveal_whether_a_topic_exists() {
+    let mut secured = SecuredCluster::start();
+    secured.c.create_topic("t", 1, 1, &[]);
+    let id = secured.c.world.metadata().unwrap().topics.id("t").unwrap();
     let mut delete = |name: Option<&'static str>, id: Uuid| {
         let topic = DeleteTopicState::default().with_name(name.map(topic_name)).with_topic_id(id);
         let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(1_000);
-        let ResponseKind::DeleteTopics(answer) = guarded.ask(guarded.guest, 6, request) else {
+        let ResponseKind::DeleteTopics(response) = secured.call(secured.user, 6, request) else {
             panic!("unexpected response type")
         };
-        let result = &answer.responses[0];
+        let result = &response.responses[0];
         (result.name.as_ref().map(|name| name.to_string()), ErrorCode::from_code(result.error_code).unwrap())
     };
-    let refused = ErrorCode::TopicAuthorizationFailed;
-    assert_eq!(delete(Some("t"), Uuid::nil()), (Some("t".to_owned()), refused));
-    assert_eq!(delete(Some("none"), Uuid::nil()), (Some("none".to_owned()), refused));
-    assert_eq!(delete(None, id), (None, refused));
-    guarded.create(&[acl(GUEST, AclOperation::Describe, ResourceType::Topic, "t")]);
+    let unauthorized = ErrorCode::TopicAuthorizationFailed;
+    assert_eq!(delete(Some("t"), Uuid::nil()), (Some("t".to_owned()), unauthorized));
+    assert_eq!(delete(Some("none"), Uuid::nil()), (Some("none".to_owned()), unauthorized));
+    assert_eq!(delete(None, id), (None, unauthorized));
+    secured.create(&[acl(USER, AclOperation::Describe, ResourceType::Topic, "t")]);
     let mut delete = |id: Uuid| {
         let topic = DeleteTopicState::default().with_name(None).with_topic_id(id);
         let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(1_000);
-        guarded.ask(guarded.guest, 6, request)
+        secured.call(secured.user, 6, request)
     };
-    let ResponseKind::DeleteTopics(answer) = delete(id) else { panic!("unexpected response type") };
-    assert_eq!(answer.responses[0].name, Some(topic_name("t")));
-    assert_eq!(answer.responses[0].error_code, refused.code());
+    let ResponseKind::DeleteTopics(response) = delete(id) else { panic!("unexpected response type") };
+    assert_eq!(response.responses[0].name, Some(topic_name("t")));
+    assert_eq!(response.responses[0].error_code, unauthorized.code());
 }
 
 #[test]
-fn acls_are_kept_through_a_restart_of_every_node() {
-    let mut guarded = Guarded::start();
-    guarded.create(&[acl(GUEST, AclOperation::Read, ResourceType::Topic, "t")]);
-    let expected = [format!("3 * {ADMIN} 2"), format!("3 t {GUEST} 3")];
-    assert_eq!(guarded.describe(2, "t"), expected);
+fn acls_survive_a_restart_of_every_node() {
+    let mut secured = SecuredCluster::start();
+    secured.create(&[acl(USER, AclOperation::Read, ResourceType::Topic, "t")]);
+    let expected = [format!("3 * {ADMIN} 2"), format!("3 t {USER} 3")];
+    assert_eq!(secured.describe(2, "t"), expected);
     for node in [1, WorldSettings::FIRST_CONTROLLER] {
-        guarded.c.command(Command::Crash(NodeId(node)));
+        secured.c.command(Command::Crash(NodeId(node)));
     }
     for node in [WorldSettings::FIRST_CONTROLLER, 1] {
-        guarded.c.command(Command::Start(NodeId(node)));
+        secured.c.command(Command::Start(NodeId(node)));
     }
-    guarded.c.wait_for("the cluster", Duration::from_secs(20), |c| c.world.is_ready());
-    guarded.admin = guarded.c.connect_from(1, ADMIN);
-    assert_eq!(guarded.describe(2, "t"), expected);
+    secured.c.wait_for("the cluster", Duration::from_secs(20), |c| c.world.is_ready());
+    secured.admin = secured.c.connect_from(1, ADMIN);
+    assert_eq!(secured.describe(2, "t"), expected);
 }

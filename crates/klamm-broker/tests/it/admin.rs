@@ -29,26 +29,26 @@ fn metadata(c: &mut Cluster, names: &[&'static str], create: bool) -> MetadataRe
     let topics = names.iter().map(|name| MetadataRequestTopic::default().with_name(Some(topic_name(name))));
     let request =
         MetadataRequest::default().with_topics(Some(topics.collect())).with_allow_auto_topic_creation(create);
-    match c.ask(1, 12, request) {
-        ResponseKind::Metadata(answer) => answer,
+    match c.call(1, 12, request) {
+        ResponseKind::Metadata(response) => response,
         other => panic!("unexpected response: {other:?}"),
     }
 }
 
 #[test]
-fn metadata_creates_topics_that_it_may() {
+fn metadata_auto_creates_topics_when_allowed() {
     let mut c = Cluster::start(3, &[("num.partitions", "4"), ("default.replication.factor", "3")]);
-    let answer = metadata(&mut c, &["wanted"], false);
-    assert_eq!(error(answer.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
-    let answer = metadata(&mut c, &["no/name"], true);
-    assert_eq!(error(answer.topics[0].error_code), ErrorCode::InvalidTopicException);
-    let answer = metadata(&mut c, &["wanted"], true);
-    assert_eq!(error(answer.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
-    let answer = metadata(&mut c, &["wanted"], true);
-    assert_eq!(error(answer.topics[0].error_code), ErrorCode::None);
-    assert_eq!(answer.topics[0].partitions.len(), 4);
-    assert_eq!(answer.topics[0].partitions[0].replica_nodes.len(), 3);
-    assert_eq!(answer.brokers.len(), 3);
+    let response = metadata(&mut c, &["wanted"], false);
+    assert_eq!(error(response.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
+    let response = metadata(&mut c, &["no/name"], true);
+    assert_eq!(error(response.topics[0].error_code), ErrorCode::InvalidTopicException);
+    let response = metadata(&mut c, &["wanted"], true);
+    assert_eq!(error(response.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
+    let response = metadata(&mut c, &["wanted"], true);
+    assert_eq!(error(response.topics[0].error_code), ErrorCode::None);
+    assert_eq!(response.topics[0].partitions.len(), 4);
+    assert_eq!(response.topics[0].partitions[0].replica_nodes.len(), 3);
+    assert_eq!(response.brokers.len(), 3);
     c.produce("wanted", 3, "a");
 }
 
@@ -59,21 +59,21 @@ fn metadata_finds_topics_by_id() {
     let topics = [c.topic_id("t"), Uuid::from_u128(99)]
         .map(|id| MetadataRequestTopic::default().with_topic_id(id).with_name(None));
     let request = MetadataRequest::default().with_topics(Some(topics.to_vec()));
-    let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else { panic!("unexpected response type") };
-    let mut found: Vec<_> = answer.topics.iter().map(|t| (error(t.error_code), t.name.clone())).collect();
+    let ResponseKind::Metadata(response) = c.call(1, 12, request) else { panic!("unexpected response type") };
+    let mut found: Vec<_> = response.topics.iter().map(|t| (error(t.error_code), t.name.clone())).collect();
     found.sort();
     assert_eq!(found, [(ErrorCode::None, Some(topic_name("t"))), (ErrorCode::UnknownTopicId, None)]);
 }
 
 #[test]
-fn metadata_says_who_is_down() {
+fn metadata_reports_offline_brokers_and_replicas() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.command(Command::Crash(NodeId(3)));
     c.wait_for("the broker to be fenced", Duration::from_secs(30), |c| c.status("t", 0).isr.len() == 2);
-    let answer = metadata(&mut c, &["t"], false);
-    assert_eq!(answer.brokers.iter().map(|b| b.node_id.0).collect::<Vec<_>>(), [1, 2]);
-    assert_eq!(answer.topics[0].partitions[0].offline_replicas.iter().map(|b| b.0).collect::<Vec<_>>(), [3]);
+    let response = metadata(&mut c, &["t"], false);
+    assert_eq!(response.brokers.iter().map(|b| b.node_id.0).collect::<Vec<_>>(), [1, 2]);
+    assert_eq!(response.topics[0].partitions[0].offline_replicas.iter().map(|b| b.0).collect::<Vec<_>>(), [3]);
 }
 
 fn list_offset(c: &mut Cluster, version: i16, timestamp: i64) -> ListOffsetsPartitionResponse {
@@ -84,8 +84,8 @@ fn list_offset(c: &mut Cluster, version: i16, timestamp: i64) -> ListOffsetsPart
     let request = ListOffsetsRequest::default().with_replica_id((-1).into()).with_topics(vec![
         ListOffsetsTopic::default().with_name(topic_name("t")).with_partitions(vec![partition]),
     ]);
-    match c.ask(1, version, request) {
-        ResponseKind::ListOffsets(answer) => answer.topics[0].partitions[0].clone(),
+    match c.call(1, version, request) {
+        ResponseKind::ListOffsets(response) => response.topics[0].partitions[0].clone(),
         other => panic!("unexpected response: {other:?}"),
     }
 }
@@ -113,35 +113,35 @@ fn offsets_are_found_by_timestamp() {
 }
 
 #[test]
-fn a_client_hears_that_it_is_at_another_broker_than_it_means() {
+fn api_versions_detects_a_mismatched_cluster_or_node() {
     let mut c = Cluster::start(2, &[]);
-    let ResponseKind::DescribeCluster(answer) = c.ask(1, 1, DescribeClusterRequest::default()) else {
+    let ResponseKind::DescribeCluster(response) = c.call(1, 1, DescribeClusterRequest::default()) else {
         panic!("unexpected response type")
     };
-    let this = answer.cluster_id.to_string();
-    let mut means = |version: i16, cluster: Option<&str>, node: i32| {
+    let cluster_id = response.cluster_id.to_string();
+    let mut error_for = |version: i16, cluster: Option<&str>, node: i32| {
         let request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("test"))
             .with_client_software_version(StrBytes::from_static_str("1"))
             .with_cluster_id(cluster.map(|id| StrBytes::from(id.to_owned())))
             .with_node_id(node);
-        let ResponseKind::ApiVersions(answer) = c.ask(2, version, request) else {
+        let ResponseKind::ApiVersions(response) = c.call(2, version, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.api_keys.is_empty(), answer.error_code != 0);
-        error(answer.error_code)
+        assert_eq!(response.api_keys.is_empty(), response.error_code != 0);
+        error(response.error_code)
     };
-    assert_eq!(means(5, None, -1), ErrorCode::None);
-    assert_eq!(means(5, Some(&this), 2), ErrorCode::None);
-    assert_eq!(means(5, Some(&this), 1), ErrorCode::RebootstrapRequired);
-    assert_eq!(means(5, Some("another"), 2), ErrorCode::RebootstrapRequired);
+    assert_eq!(error_for(5, None, -1), ErrorCode::None);
+    assert_eq!(error_for(5, Some(&cluster_id), 2), ErrorCode::None);
+    assert_eq!(error_for(5, Some(&cluster_id), 1), ErrorCode::RebootstrapRequired);
+    assert_eq!(error_for(5, Some("another"), 2), ErrorCode::RebootstrapRequired);
     // The cluster ID and node ID must be both set or both unset.
-    assert_eq!(means(5, Some(&this), -1), ErrorCode::InvalidRequest);
-    assert_eq!(means(5, None, 2), ErrorCode::InvalidRequest);
+    assert_eq!(error_for(5, Some(&cluster_id), -1), ErrorCode::InvalidRequest);
+    assert_eq!(error_for(5, None, 2), ErrorCode::InvalidRequest);
 }
 
 #[test]
-fn deleted_records_are_out_of_range_everywhere() {
+fn delete_records_advances_the_log_start_on_all_replicas() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     for _ in 0..3 {
@@ -154,25 +154,25 @@ fn deleted_records_are_out_of_range_everywhere() {
             DeleteRecordsTopic::default().with_name(topic_name("t")).with_partitions(vec![partition]),
         ])
     };
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(2)) else {
+    let ResponseKind::DeleteRecords(response) = c.call(leader, 2, delete(2)) else {
         panic!("unexpected response type")
     };
-    let result = &answer.topics[0].partitions[0];
+    let result = &response.topics[0].partitions[0];
     assert_eq!((error(result.error_code), result.low_watermark), (ErrorCode::None, 2));
     assert!(
         c.status("t", 0).logs.values().all(|log| log.log_start == 2),
         "the response waits for all replicas"
     );
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(9)) else {
+    let ResponseKind::DeleteRecords(response) = c.call(leader, 2, delete(9)) else {
         panic!("unexpected response type")
     };
-    assert_eq!(error(answer.topics[0].partitions[0].error_code), ErrorCode::OffsetOutOfRange);
+    assert_eq!(error(response.topics[0].partitions[0].error_code), ErrorCode::OffsetOutOfRange);
     let sent = c.send(leader, 12, fetch("t", 0, 1, 0));
     assert_eq!(c.fetched(sent).topics[0].partitions[0].error_code, ErrorCode::OffsetOutOfRange);
-    let ResponseKind::DeleteRecords(answer) = c.ask(leader, 2, delete(-1)) else {
+    let ResponseKind::DeleteRecords(response) = c.call(leader, 2, delete(-1)) else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.topics[0].partitions[0].low_watermark, 3);
+    assert_eq!(response.topics[0].partitions[0].low_watermark, 3);
 }
 
 fn describe(c: &mut Cluster, kind: i8, name: &'static str, keys: &[&'static str]) -> DescribeConfigsResult {
@@ -182,8 +182,8 @@ fn describe(c: &mut Cluster, kind: i8, name: &'static str, keys: &[&'static str]
         .with_configuration_keys(Some(keys.iter().map(|key| StrBytes::from_static_str(key)).collect()));
     let request =
         DescribeConfigsRequest::default().with_resources(vec![resource]).with_include_synonyms(true);
-    match c.ask(1, 4, request) {
-        ResponseKind::DescribeConfigs(mut answer) => answer.results.remove(0),
+    match c.call(1, 4, request) {
+        ResponseKind::DescribeConfigs(mut response) => response.results.remove(0),
         other => panic!("unexpected response: {other:?}"),
     }
 }
@@ -197,14 +197,14 @@ fn alter(c: &mut Cluster, kind: i8, name: &'static str, key: &'static str, value
         .with_resource_name(StrBytes::from_static_str(name))
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
+    let ResponseKind::IncrementalAlterConfigs(response) = c.call(1, 1, request) else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
+    assert_eq!(response.responses[0].error_code, 0, "{:?}", response.responses[0].error_message);
 }
 
 #[test]
-fn configurations_are_described_with_where_they_come_from_and_take_effect() {
+fn configs_are_described_with_their_source_and_take_effect() {
     let mut c = Cluster::start(3, &[("log.retention.bytes", "7000")]);
     c.create_topic("t", 1, 3, &[("retention.ms", "1000")]);
     let result = describe(&mut c, 2, "t", &["retention.ms", "retention.bytes"]);
@@ -230,7 +230,7 @@ fn configurations_are_described_with_where_they_come_from_and_take_effect() {
 }
 
 #[test]
-fn topic_partitions_come_in_pages() {
+fn describe_topic_partitions_paginates() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("a", 3, 1, &[]);
     c.create_topic("b", 3, 1, &[]);
@@ -240,14 +240,14 @@ fn topic_partitions_come_in_pages() {
         let request = DescribeTopicPartitionsRequest::default()
             .with_response_partition_limit(2)
             .with_cursor(cursor.clone());
-        let ResponseKind::DescribeTopicPartitions(answer) = c.ask(1, 0, request) else {
+        let ResponseKind::DescribeTopicPartitions(response) = c.call(1, 0, request) else {
             panic!("unexpected response type")
         };
-        let page = answer.topics.iter().flat_map(|t| {
+        let page = response.topics.iter().flat_map(|t| {
             t.partitions.iter().map(|p| format!("{}-{}", &*t.name.as_ref().unwrap().0, p.partition_index))
         });
         pages.push(page.collect::<Vec<_>>().join(" "));
-        let Some(next) = answer.next_cursor else { break };
+        let Some(next) = response.next_cursor else { break };
         cursor = Some(
             Cursor::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index),
         );
@@ -256,23 +256,23 @@ fn topic_partitions_come_in_pages() {
 }
 
 #[test]
-fn api_versions_checks_the_clients_name() {
+fn api_versions_validates_the_client_software_name() {
     let mut c = Cluster::start(1, &[]);
     let request = |name: &'static str| {
         ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str(name))
             .with_client_software_version(StrBytes::from_static_str("1.0"))
     };
-    let ResponseKind::ApiVersions(answer) = c.ask(1, 4, request("test-client")) else {
+    let ResponseKind::ApiVersions(response) = c.call(1, 4, request("test-client")) else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.error_code, 0);
-    assert!(answer.api_keys.iter().any(|key| key.api_key == 0 && key.min_version == 0));
-    assert!(answer.finalized_features.iter().any(|f| &*f.name == "metadata.version"));
-    let ResponseKind::ApiVersions(answer) = c.ask(1, 4, request("-bad-")) else {
+    assert_eq!(response.error_code, 0);
+    assert!(response.api_keys.iter().any(|key| key.api_key == 0 && key.min_version == 0));
+    assert!(response.finalized_features.iter().any(|f| &*f.name == "metadata.version"));
+    let ResponseKind::ApiVersions(response) = c.call(1, 4, request("-bad-")) else {
         panic!("unexpected response type")
     };
-    assert_eq!(error(answer.error_code), ErrorCode::InvalidRequest);
+    assert_eq!(error(response.error_code), ErrorCode::InvalidRequest);
 }
 
 #[test]
@@ -285,39 +285,39 @@ fn producer_ids_are_unique_across_brokers() {
                 .with_transactional_id(None)
                 .with_producer_id((-1).into())
                 .with_producer_epoch(-1);
-            let ResponseKind::InitProducerId(answer) = c.ask(broker, 4, request) else {
+            let ResponseKind::InitProducerId(response) = c.call(broker, 4, request) else {
                 panic!("unexpected response type")
             };
-            assert_eq!((answer.error_code, answer.producer_epoch), (0, 0));
-            assert!(ids.insert(answer.producer_id.0));
+            assert_eq!((response.error_code, response.producer_epoch), (0, 0));
+            assert!(ids.insert(response.producer_id.0));
         }
     }
 }
 
 #[test]
-fn the_cluster_and_its_log_directories_are_described() {
+fn describe_cluster_and_describe_log_dirs() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 2, 3, &[]);
     c.produce("t", 0, "a");
-    let ResponseKind::DescribeCluster(answer) =
-        c.ask(1, 1, DescribeClusterRequest::default().with_endpoint_type(1))
+    let ResponseKind::DescribeCluster(response) =
+        c.call(1, 1, DescribeClusterRequest::default().with_endpoint_type(1))
     else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.brokers.len(), 3);
-    assert!((1..=3).contains(&answer.controller_id.0));
-    let ResponseKind::DescribeCluster(answer) =
-        c.ask(1, 1, DescribeClusterRequest::default().with_endpoint_type(2))
+    assert_eq!(response.brokers.len(), 3);
+    assert!((1..=3).contains(&response.controller_id.0));
+    let ResponseKind::DescribeCluster(response) =
+        c.call(1, 1, DescribeClusterRequest::default().with_endpoint_type(2))
     else {
         panic!("unexpected response type")
     };
-    assert_eq!(error(answer.error_code), ErrorCode::MismatchedEndpointType);
-    let ResponseKind::DescribeLogDirs(answer) =
-        c.ask(1, 4, DescribeLogDirsRequest::default().with_topics(None))
+    assert_eq!(error(response.error_code), ErrorCode::MismatchedEndpointType);
+    let ResponseKind::DescribeLogDirs(response) =
+        c.call(1, 4, DescribeLogDirsRequest::default().with_topics(None))
     else {
         panic!("unexpected response type")
     };
-    let sizes: Vec<i64> = answer.results[0].topics[0].partitions.iter().map(|p| p.partition_size).collect();
+    let sizes: Vec<i64> = response.results[0].topics[0].partitions.iter().map(|p| p.partition_size).collect();
     assert_eq!(sizes.len(), 2);
     assert!(sizes[0] > 0 && sizes[1] == 0, "{sizes:?}");
 }

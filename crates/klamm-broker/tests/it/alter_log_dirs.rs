@@ -11,24 +11,24 @@ use klamm_wire::{ErrorCode, StrBytes};
 use klamm_world::Command;
 
 use crate::cluster::{Cluster, fetch, topic_name};
-use crate::failing_disk::{Breaker, Failing, FailingDisk};
+use crate::failing_disk::{DiskFaults, Failing, FailingDisk};
 
 const THROTTLE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 /// Starts three brokers, each with the directories /d0, /d1 and /d2. The metadata log is in /d0.
-fn three_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>) {
-    let (mut disks, mut breakers) = (SortedMap::new(), SortedMap::new());
+fn three_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, DiskFaults>) {
+    let (mut disks, mut disk_faults) = (SortedMap::new(), SortedMap::new());
     for id in 1..=3 {
-        let (disk, breaker) = FailingDisk::new();
+        let (disk, faults) = FailingDisk::new();
         disks.insert(NodeId(id), Box::new(disk) as Box<dyn Disk>);
-        breakers.insert(id, breaker);
+        disk_faults.insert(id, faults);
     }
     let config = [
         &[("log.dirs", "/d0,/d1,/d2"), ("min.insync.replicas", "2"), ("replica.fetch.max.bytes", "1000")],
         config,
     ]
     .concat();
-    (Cluster::with_disks(3, &config, disks), breakers)
+    (Cluster::with_disks(3, &config, disks), disk_faults)
 }
 
 fn alter(c: &mut Cluster, broker: i32, topic: &'static str, partition: i32, path: &str) -> ErrorCode {
@@ -37,29 +37,29 @@ fn alter(c: &mut Cluster, broker: i32, topic: &'static str, partition: i32, path
     let dir =
         AlterReplicaLogDir::default().with_path(StrBytes::from(path.to_owned())).with_topics(vec![topic]);
     let request = AlterReplicaLogDirsRequest::default().with_dirs(vec![dir]);
-    let ResponseKind::AlterReplicaLogDirs(answer) = c.ask(broker, 2, request) else {
+    let ResponseKind::AlterReplicaLogDirs(response) = c.call(broker, 2, request) else {
         panic!("unexpected response type")
     };
-    ErrorCode::from_code(answer.results[0].partitions[0].error_code).expect("a known error")
+    ErrorCode::from_code(response.results[0].partitions[0].error_code).expect("a known error")
 }
 
 /// Returns a broker's logs of a partition as (directory, size, lag, is future log).
-fn places(c: &mut Cluster, broker: i32, topic: &str, partition: i32) -> Vec<(String, i64, i64, bool)> {
+fn locations(c: &mut Cluster, broker: i32, topic: &str, partition: i32) -> Vec<(String, i64, i64, bool)> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(broker, 4, request) else {
         panic!("unexpected response type")
     };
-    let mut places = Vec::new();
-    for dir in &answer.results {
+    let mut locations = Vec::new();
+    for dir in &response.results {
         for found in dir.topics.iter().filter(|t| &*t.name.0 == topic).flat_map(|t| &t.partitions) {
             if found.partition_index == partition {
                 let path = dir.log_dir.to_string();
-                places.push((path, found.partition_size, found.offset_lag, found.is_future_key));
+                locations.push((path, found.partition_size, found.offset_lag, found.is_future_key));
             }
         }
     }
-    places.sort_by_key(|place| place.3);
-    places
+    locations.sort_by_key(|location| location.3);
+    locations
 }
 
 /// Creates a topic with records whose leader replica is in /d1. Returns the leader.
@@ -67,11 +67,11 @@ fn in_d1(c: &mut Cluster, records: usize) -> i32 {
     c.create_topic("t", 1, 3, &[]);
     let leader = c.leader("t", 0);
     c.run(Duration::from_secs(1));
-    if places(c, leader, "t", 0)[0].0 != "/d1" {
+    if locations(c, leader, "t", 0)[0].0 != "/d1" {
         assert_eq!(alter(c, leader, "t", 0, "/d1"), ErrorCode::None);
         c.run(Duration::from_secs(2));
     }
-    assert_eq!(places(c, leader, "t", 0)[0].0, "/d1");
+    assert_eq!(locations(c, leader, "t", 0)[0].0, "/d1");
     for _ in 0..records {
         c.produce("t", 0, &"x".repeat(500));
     }
@@ -84,7 +84,7 @@ fn throttle(c: &mut Cluster, rate: &str) {
 }
 
 fn assert_moved(c: &mut Cluster, broker: i32, to: &str, records: i64) {
-    let found = places(c, broker, "t", 0);
+    let found = locations(c, broker, "t", 0);
     assert!(matches!(&found[..], [(path, _, 0, false)] if path == to), "{found:?}");
     let image = c.world.metadata().expect("a controller");
     let dirs = &image.cluster.broker(NodeId(broker)).expect("registered").log_dirs;
@@ -95,7 +95,7 @@ fn assert_moved(c: &mut Cluster, broker: i32, to: &str, records: i64) {
 }
 
 #[test]
-fn a_replica_moves_and_serves_on() {
+fn replica_keeps_serving_while_it_moves() {
     let (mut c, _) = three_directories(&[]);
     let leader = in_d1(&mut c, 20);
     throttle(&mut c, "0");
@@ -104,7 +104,7 @@ fn a_replica_moves_and_serves_on() {
     // One chunk was copied before there was a rate to exceed the quota. The rest is throttled.
     c.produce("t", 0, "while it moves");
     c.run(Duration::from_secs(3));
-    let found = places(&mut c, leader, "t", 0);
+    let found = locations(&mut c, leader, "t", 0);
     assert!(
         matches!(&found[..], [(a, _, 0, false), (b, _, lag, true)] if a == "/d1" && b == "/d2" && *lag >= 1),
         "{found:?}"
@@ -130,11 +130,11 @@ fn a_replica_moves_and_serves_on() {
 }
 
 #[test]
-fn a_follower_moves_too_and_the_records_of_the_meantime_with_it() {
+fn follower_moves_with_records_appended_during_the_move() {
     let (mut c, _) = three_directories(&[]);
     let leader = in_d1(&mut c, 10);
     let follower = (1..=3).find(|id| *id != leader).unwrap();
-    let from = places(&mut c, follower, "t", 0)[0].0.clone();
+    let from = locations(&mut c, follower, "t", 0)[0].0.clone();
     let to = if from == "/d2" { "/d0" } else { "/d2" };
     assert_eq!(alter(&mut c, follower, "t", 0, to), ErrorCode::None);
     for n in 10..20 {
@@ -154,27 +154,27 @@ fn a_follower_moves_too_and_the_records_of_the_meantime_with_it() {
 }
 
 #[test]
-fn what_cannot_be_is_refused_and_the_way_back_ends_a_move() {
-    let (mut c, breakers) = three_directories(&[]);
+fn invalid_moves_are_rejected_and_moving_back_cancels_a_move() {
+    let (mut c, disk_faults) = three_directories(&[]);
     let leader = in_d1(&mut c, 5);
     assert_eq!(alter(&mut c, leader, "t", 0, "/nowhere"), ErrorCode::LogDirNotFound);
     assert_eq!(alter(&mut c, leader, "t", 7, "/d2"), ErrorCode::ReplicaNotAvailable);
     assert_eq!(alter(&mut c, leader, "t", 0, "/d1"), ErrorCode::None, "the replica is already there");
-    assert_eq!(places(&mut c, leader, "t", 0).len(), 1);
+    assert_eq!(locations(&mut c, leader, "t", 0).len(), 1);
     throttle(&mut c, "0");
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::None);
     c.run(Duration::from_secs(1));
     c.produce("t", 0, "y");
-    assert_eq!(places(&mut c, leader, "t", 0).len(), 2);
+    assert_eq!(locations(&mut c, leader, "t", 0).len(), 2);
     // Redirect the move to another directory, then back to the current one.
     assert_eq!(alter(&mut c, leader, "t", 0, "/d0"), ErrorCode::None);
-    let found = places(&mut c, leader, "t", 0);
+    let found = locations(&mut c, leader, "t", 0);
     assert!(matches!(&found[..], [_, (path, .., true)] if path == "/d0"), "{found:?}");
     assert_eq!(alter(&mut c, leader, "t", 0, "/d1"), ErrorCode::None);
-    assert_eq!(places(&mut c, leader, "t", 0).len(), 1);
+    assert_eq!(locations(&mut c, leader, "t", 0).len(), 1);
     c.run(Duration::from_secs(5));
     assert_moved(&mut c, leader, "/d1", 6);
-    breakers[&leader].fail("d2/", Failing::Writes);
+    disk_faults[&leader].fail("d2/", Failing::Writes);
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::KafkaStorageError);
     assert_eq!(
         alter(&mut c, leader, "t", 0, "/d2"),
@@ -185,38 +185,38 @@ fn what_cannot_be_is_refused_and_the_way_back_ends_a_move() {
 }
 
 #[test]
-fn a_move_ends_with_its_target_and_a_replica_with_its_source() {
-    let (mut c, breakers) = three_directories(&[]);
+fn target_failure_cancels_the_move_and_source_failure_drops_the_replica() {
+    let (mut c, disk_faults) = three_directories(&[]);
     let leader = in_d1(&mut c, 5);
     throttle(&mut c, "0");
     assert_eq!(alter(&mut c, leader, "t", 0, "/d2"), ErrorCode::None);
     c.run(Duration::from_secs(1));
     c.produce("t", 0, "y");
-    breakers[&leader].fail("d2/", Failing::Writes);
+    disk_faults[&leader].fail("d2/", Failing::Writes);
     throttle(&mut c, "1000000");
     c.run(Duration::from_secs(20));
-    let found = places(&mut c, leader, "t", 0);
+    let found = locations(&mut c, leader, "t", 0);
     assert!(matches!(&found[..], [(path, .., false)] if path == "/d1"), "{found:?}");
     assert_eq!((c.leader("t", 0), c.produce("t", 0, "z")), (leader, 6));
 
     let other = (1..=3).find(|id| *id != leader).unwrap();
-    let from = places(&mut c, other, "t", 0)[0].0.clone();
+    let from = locations(&mut c, other, "t", 0)[0].0.clone();
     let (from, to) = if from == "/d0" { ("/d1", "/d2") } else { (from.as_str(), "/d0") };
     assert_eq!(alter(&mut c, other, "t", 0, from), ErrorCode::None);
     c.run(Duration::from_secs(2));
     throttle(&mut c, "0");
     assert_eq!(alter(&mut c, other, "t", 0, to), ErrorCode::None);
     c.run(Duration::from_secs(1));
-    breakers[&other].fail(&format!("{}/", &from[1..]), Failing::Writes);
+    disk_faults[&other].fail(&format!("{}/", &from[1..]), Failing::Writes);
     c.send_produce(leader, "t", 0, -1, "lost there");
     c.wait_for("the follower to leave the ISR", Duration::from_secs(60), |c| {
         !c.status("t", 0).isr.contains(&NodeId(other))
     });
-    assert!(places(&mut c, other, "t", 0).iter().all(|place| !place.3), "the future log is dropped too");
+    assert!(locations(&mut c, other, "t", 0).iter().all(|location| !location.3), "the future log is dropped too");
 }
 
 #[test]
-fn a_crash_interrupts_a_move_and_the_next_life_ends_it() {
+fn move_resumes_after_a_crash() {
     let (mut c, _) = three_directories(&[]);
     let leader = in_d1(&mut c, 10);
     throttle(&mut c, "0");
@@ -231,7 +231,7 @@ fn a_crash_interrupts_a_move_and_the_next_life_ends_it() {
 }
 
 #[test]
-fn records_that_are_deleted_meanwhile_are_deleted_there_too() {
+fn delete_records_during_a_move_applies_to_the_future_log() {
     let (mut c, _) = three_directories(&[]);
     let leader = in_d1(&mut c, 10);
     throttle(&mut c, "0");
@@ -249,12 +249,12 @@ fn records_that_are_deleted_meanwhile_are_deleted_there_too() {
 }
 
 #[test]
-fn a_replica_that_is_not_there_yet_is_made_where_it_was_asked_for() {
+fn new_replica_is_created_in_the_requested_directory() {
     let (mut c, _) = three_directories(&[]);
     for to in ["/d2", "/d2"] {
         assert_eq!(alter(&mut c, 1, "t", 0, to), ErrorCode::ReplicaNotAvailable);
     }
     c.create_topic("t", 1, 3, &[]);
     c.run(Duration::from_secs(1));
-    assert_eq!(places(&mut c, 1, "t", 0)[0].0, "/d2");
+    assert_eq!(locations(&mut c, 1, "t", 0)[0].0, "/d2");
 }

@@ -8,7 +8,7 @@ use klamm_world::Input;
 use crate::cluster::Cluster;
 
 #[test]
-fn rights_are_those_of_whom_the_certificate_names() {
+fn certificate_principal_determines_permissions() {
     let mut c = Cluster::start(
         1,
         &[
@@ -21,7 +21,7 @@ fn rights_are_those_of_whom_the_certificate_names() {
             ),
         ],
     );
-    let mut asked = |name: &'static str| {
+    let mut describe_acls_as = |name: &'static str| {
         let connection = c.connect(1);
         c.input(Input::Certificate { connection, listener: "OUT".into(), name: name.into() });
         if c.world.connections() == 0 {
@@ -33,12 +33,12 @@ fn rights_are_those_of_whom_the_certificate_names() {
             .with_operation(1)
             .with_permission_type(1);
         let sent = c.send_over(connection, 3, request);
-        let ResponseKind::DescribeAcls(answer) = c.answer(sent) else { panic!("unexpected response type") };
-        let code = ErrorCode::from_code(answer.error_code);
+        let ResponseKind::DescribeAcls(response) = c.response(sent) else { panic!("unexpected response type") };
+        let code = ErrorCode::from_code(response.error_code);
         c.input(Input::Disconnect { connection });
         code
     };
-    assert_eq!(asked("CN=Alice,OU=Ops"), Some(ErrorCode::None));
-    assert_eq!(asked("CN=bob"), Some(ErrorCode::ClusterAuthorizationFailed));
-    assert_eq!(asked("CN=nobody"), None, "no rule of the listener matches");
+    assert_eq!(describe_acls_as("CN=Alice,OU=Ops"), Some(ErrorCode::None));
+    assert_eq!(describe_acls_as("CN=bob"), Some(ErrorCode::ClusterAuthorizationFailed));
+    assert_eq!(describe_acls_as("CN=nobody"), None, "no rule of the listener matches");
 }

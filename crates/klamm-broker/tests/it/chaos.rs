@@ -22,10 +22,10 @@ fn read_all(c: &mut Cluster, partition: i32) -> SortedMap<String, Vec<i64>> {
         let leader = c.leader("t", partition);
         let sent = c.send(leader, 12, fetch("t", partition, offset, 0));
         c.wait_for("a read", Duration::from_secs(5), |c| c.outcome(sent).is_some());
-        let answer = &c.fetched(sent).topics[0].partitions[0];
-        assert_eq!(answer.error_code, ErrorCode::None);
+        let result = &c.fetched(sent).topics[0].partitions[0];
+        assert_eq!(result.error_code, ErrorCode::None);
         let mut bytes = BytesMut::new();
-        answer.records.iter().for_each(|slice| bytes.extend_from_slice(slice));
+        result.records.iter().for_each(|slice| bytes.extend_from_slice(slice));
         for batch in BatchIter::new(bytes.freeze()) {
             let batch = batch.expect("a complete batch");
             let records = batch.records(1 << 20).expect("records");
@@ -113,17 +113,17 @@ fn history(seed: u64) {
     c.run(Duration::from_secs(10));
     let stored: Vec<_> = (0..PARTITIONS).map(|partition| read_all(&mut c, partition)).collect();
     for (request, partition, value, acks) in sent {
-        let Some(Outcome::Answered(_)) = c.outcome(request) else { continue };
-        let answer = c.produced(request);
-        if acks == -1 && answer.error_code == 0 {
+        let Some(Outcome::Responded(_)) = c.outcome(request) else { continue };
+        let result = c.produced(request);
+        if acks == -1 && result.error_code == 0 {
             let at = stored[partition as usize].get(&value);
-            assert_eq!(at, Some(&vec![answer.base_offset]), "seed {seed}: {value} was acknowledged");
+            assert_eq!(at, Some(&vec![result.base_offset]), "seed {seed}: {value} was acknowledged");
         }
     }
 }
 
 #[test]
-fn what_was_acknowledged_by_all_stays_whatever_happens() {
+fn acks_all_writes_survive_random_faults() {
     for seed in 0..25 {
         history(seed);
     }

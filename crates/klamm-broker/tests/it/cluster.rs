@@ -37,7 +37,7 @@ pub(crate) struct Sent {
 /// The outcome of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Outcome {
-    Answered(Response),
+    Responded(Response),
     NoResponse,
     Closed,
 }
@@ -67,7 +67,7 @@ impl Cluster {
         Self::build(brokers, config, Eras::NEWEST, link, SortedMap::new())
     }
 
-    pub(crate) fn with_eras(brokers: i32, config: &[(&str, &str)], eras: Eras) -> Self {
+    pub(crate) fn with_legacy_behavior(brokers: i32, config: &[(&str, &str)], eras: Eras) -> Self {
         Self::build(brokers, config, eras, LinkSettings::default(), SortedMap::new())
     }
 
@@ -127,14 +127,14 @@ impl Cluster {
         let mut out = Vec::new();
         self.world.handle(self.now, input, &mut out);
         for output in out {
-            self.note(output);
+            self.record_output(output);
         }
     }
 
-    fn note(&mut self, output: Output) {
+    fn record_output(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, response, .. } => {
-                self.outcomes.insert(Sent { connection, correlation_id }, Outcome::Answered(response));
+                self.outcomes.insert(Sent { connection, correlation_id }, Outcome::Responded(response));
             }
             Output::NoResponse { connection, correlation_id } => {
                 self.outcomes.insert(Sent { connection, correlation_id }, Outcome::NoResponse);
@@ -217,15 +217,15 @@ impl Cluster {
     }
 
     /// Opens a connection on a SASL listener.
-    pub(crate) fn connect_by(&mut self, broker: i32, login: Option<StrBytes>) -> ConnectionId {
-        self.connect_as(broker, "127.0.0.1", login)
+    pub(crate) fn connect_sasl(&mut self, broker: i32, listener: Option<StrBytes>) -> ConnectionId {
+        self.connect_as(broker, "127.0.0.1", listener)
     }
 
-    fn connect_as(&mut self, broker: i32, host: impl Into<Source>, login: Option<StrBytes>) -> ConnectionId {
+    fn connect_as(&mut self, broker: i32, host: impl Into<Source>, listener: Option<StrBytes>) -> ConnectionId {
         let connection = ConnectionId(self.next_connection);
         self.next_connection += 1;
         self.connections.insert(broker, connection);
-        self.input(Input::Connect { connection, broker: NodeId(broker), host: host.into(), login });
+        self.input(Input::Connect { connection, broker: NodeId(broker), host: host.into(), login: listener });
         connection
     }
 
@@ -258,28 +258,28 @@ impl Cluster {
     }
 
     /// Returns the response to a request. Panics if there is none.
-    pub(crate) fn answer(&self, sent: Sent) -> &ResponseKind {
+    pub(crate) fn response(&self, sent: Sent) -> &ResponseKind {
         match self.outcome(sent) {
-            Some(Outcome::Answered(Response::Other(kind))) => kind,
+            Some(Outcome::Responded(Response::Other(kind))) => kind,
             other => panic!("no response: {other:?}"),
         }
     }
 
     /// Sends a request and advances time until its response arrives.
-    pub(crate) fn ask(&mut self, broker: i32, version: i16, request: impl Into<Request>) -> ResponseKind {
+    pub(crate) fn call(&mut self, broker: i32, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.send(broker, version, request);
         self.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        self.answer(sent).clone()
+        self.response(sent).clone()
     }
 
     pub(crate) fn create_topic(
         &mut self,
         name: &'static str,
         partitions: i32,
-        replication: i16,
+        replication_factor: i16,
         configs: &[(&'static str, &'static str)],
     ) {
-        self.create_topic_through(1, name, partitions, replication, configs);
+        self.create_topic_through(1, name, partitions, replication_factor, configs);
     }
 
     pub(crate) fn create_topic_through(
@@ -287,7 +287,7 @@ impl Cluster {
         broker: i32,
         name: &'static str,
         partitions: i32,
-        replication: i16,
+        replication_factor: i16,
         configs: &[(&'static str, &'static str)],
     ) {
         let configs = configs.iter().map(|(name, value)| {
@@ -298,13 +298,13 @@ impl Cluster {
         let topic = CreatableTopic::default()
             .with_name(topic_name(name))
             .with_num_partitions(partitions)
-            .with_replication_factor(replication)
+            .with_replication_factor(replication_factor)
             .with_configs(configs.collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-        let ResponseKind::CreateTopics(answer) = self.ask(broker, 7, request) else {
+        let ResponseKind::CreateTopics(response) = self.call(broker, 7, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.topics[0].error_code, 0, "{:?}", answer.topics[0].error_message);
+        assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
         self.wait_for("the topic", Duration::from_secs(10), |c| c.world.is_topic_ready(name));
     }
 
@@ -330,10 +330,10 @@ impl Cluster {
             .with_assignments(vec![assignment])
             .with_configs(configs.collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-        let ResponseKind::CreateTopics(answer) = self.ask(replicas[0], 7, request) else {
+        let ResponseKind::CreateTopics(response) = self.call(replicas[0], 7, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.topics[0].error_code, 0, "{:?}", answer.topics[0].error_message);
+        assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
         self.wait_for("the topic", Duration::from_secs(10), |c| c.world.is_topic_ready(name));
     }
 
@@ -358,24 +358,24 @@ impl Cluster {
         // Per-broker configuration must be sent to that broker.
         let any = || (1..).find(|id| self.world.is_up(NodeId(*id))).expect("a broker is up");
         let to = name.parse().ok().filter(|_| kind == 4).unwrap_or_else(any);
-        let ResponseKind::IncrementalAlterConfigs(answer) = self.ask(to, 1, request) else {
+        let ResponseKind::IncrementalAlterConfigs(response) = self.call(to, 1, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
+        assert_eq!(response.responses[0].error_code, 0, "{:?}", response.responses[0].error_message);
     }
 
     /// Requests an election for partition 0 of a topic: 0 for preferred, 1 for unclean.
     pub(crate) fn elect(&mut self, broker: i32, topic: &'static str, election_type: i8) -> ErrorCode {
-        let asked = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(vec![0]);
+        let requested = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(vec![0]);
         let request = ElectLeadersRequest::default()
             .with_election_type(election_type)
-            .with_topic_partitions(Some(vec![asked]))
+            .with_topic_partitions(Some(vec![requested]))
             .with_timeout_ms(10_000);
-        let ResponseKind::ElectLeaders(answer) = self.ask(broker, 2, request) else {
+        let ResponseKind::ElectLeaders(response) = self.call(broker, 2, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.error_code, 0);
-        let code = answer.replica_election_results[0].partition_result[0].error_code;
+        assert_eq!(response.error_code, 0);
+        let code = response.replica_election_results[0].partition_result[0].error_code;
         ErrorCode::from_code(code).expect("a known error code")
     }
 
@@ -392,16 +392,16 @@ impl Cluster {
         let topic = ReassignableTopic::default().with_name(topic_name(topic)).with_partitions(vec![target]);
         let request =
             AlterPartitionReassignmentsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-        let ResponseKind::AlterPartitionReassignments(answer) = self.ask(broker, 1, request) else {
+        let ResponseKind::AlterPartitionReassignments(response) = self.call(broker, 1, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.error_code, 0);
-        ErrorCode::from_code(answer.responses[0].partitions[0].error_code).expect("a known error code")
+        assert_eq!(response.error_code, 0);
+        ErrorCode::from_code(response.responses[0].partitions[0].error_code).expect("a known error code")
     }
 
     /// Formats partition 0 of a topic as one line: leader, epochs, ISR, ELR, replicas and any
     /// optional fields.
-    pub(crate) fn tuple(&self, topic: &str) -> String {
+    pub(crate) fn summary(&self, topic: &str) -> String {
         let p = self.status(topic, 0);
         let ids = |list: &[NodeId]| -> Vec<i32> { list.iter().map(|id| id.0).collect() };
         let mut line = format!(
@@ -427,8 +427,8 @@ impl Cluster {
     }
 
     /// Advances time until [`summary`](Self::summary) of partition 0 equals the given line.
-    pub(crate) fn wait_for_tuple(&mut self, topic: &str, seconds: u64, tuple: &str) {
-        self.wait_for(tuple, Duration::from_secs(seconds), |c| c.tuple(topic) == tuple);
+    pub(crate) fn wait_for_summary(&mut self, topic: &str, seconds: u64, summary: &str) {
+        self.wait_for(summary, Duration::from_secs(seconds), |c| c.summary(topic) == summary);
     }
 
     /// Returns a replica's log start offset, log end offset and high watermark.
@@ -446,18 +446,18 @@ impl Cluster {
 
     pub(crate) fn send_delete_records(&mut self, topic: &'static str, partition: i32, offset: i64) -> Sent {
         let leader = self.leader(topic, partition);
-        let asked = DeleteRecordsPartition::default().with_partition_index(partition).with_offset(offset);
-        let topic = DeleteRecordsTopic::default().with_name(topic_name(topic)).with_partitions(vec![asked]);
+        let requested = DeleteRecordsPartition::default().with_partition_index(partition).with_offset(offset);
+        let topic = DeleteRecordsTopic::default().with_name(topic_name(topic)).with_partitions(vec![requested]);
         let request = DeleteRecordsRequest::default().with_timeout_ms(5_000).with_topics(vec![topic]);
         self.send(leader, 2, request)
     }
 
     /// Returns the low watermark and error code of a DeleteRecords response.
     pub(crate) fn deleted(&self, sent: Sent) -> (i64, i16) {
-        let ResponseKind::DeleteRecords(answer) = self.answer(sent) else {
+        let ResponseKind::DeleteRecords(response) = self.response(sent) else {
             panic!("unexpected response type")
         };
-        let partition = &answer.topics[0].partitions[0];
+        let partition = &response.topics[0].partitions[0];
         (partition.low_watermark, partition.error_code)
     }
 
@@ -468,10 +468,10 @@ impl Cluster {
     pub(crate) fn delete_topic_through(&mut self, broker: i32, name: &'static str) {
         let request =
             DeleteTopicsRequest::default().with_topic_names(vec![topic_name(name)]).with_timeout_ms(10_000);
-        let ResponseKind::DeleteTopics(answer) = self.ask(broker, 5, request) else {
+        let ResponseKind::DeleteTopics(response) = self.call(broker, 5, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.responses[0].error_code, 0, "{:?}", answer.responses[0].error_message);
+        assert_eq!(response.responses[0].error_code, 0, "{:?}", response.responses[0].error_message);
     }
 
     pub(crate) fn status(&self, topic: &str, partition: i32) -> PartitionStatus {
@@ -518,7 +518,7 @@ impl Cluster {
     }
 
     /// Produces several values to one topic in one request, with acks=all.
-    pub(crate) fn send_produce_of(
+    pub(crate) fn send_produce_multi(
         &mut self,
         broker: i32,
         topic: &'static str,
@@ -541,8 +541,8 @@ impl Cluster {
     }
 
     pub(crate) fn produced(&self, sent: Sent) -> PartitionProduceResponse {
-        let ResponseKind::Produce(answer) = self.answer(sent) else { panic!("unexpected response type") };
-        answer.responses[0].partition_responses[0].clone()
+        let ResponseKind::Produce(response) = self.response(sent) else { panic!("unexpected response type") };
+        response.responses[0].partition_responses[0].clone()
     }
 
     /// Produces to the leader with acks=all and expects success.
@@ -550,14 +550,14 @@ impl Cluster {
         let leader = self.leader(topic, partition);
         let sent = self.send_produce(leader, topic, partition, -1, value);
         self.wait_for("an ack", Duration::from_secs(10), |c| c.outcome(sent).is_some());
-        let answer = self.produced(sent);
-        assert_eq!(ErrorCode::from_code(answer.error_code), Some(ErrorCode::None), "{answer:?}");
-        answer.base_offset
+        let response = self.produced(sent);
+        assert_eq!(ErrorCode::from_code(response.error_code), Some(ErrorCode::None), "{response:?}");
+        response.base_offset
     }
 
     pub(crate) fn fetched(&self, sent: Sent) -> &FetchResponse {
         match self.outcome(sent) {
-            Some(Outcome::Answered(Response::Fetch(response))) => response,
+            Some(Outcome::Responded(Response::Fetch(response))) => response,
             other => panic!("no fetch response: {other:?}"),
         }
     }
@@ -569,7 +569,7 @@ pub(crate) fn topic_name(name: &'static str) -> TopicName {
 
 /// Builds a fetch of one partition by topic name (version 12).
 pub(crate) fn fetch(topic: &'static str, partition: i32, offset: i64, max_wait_ms: i32) -> FetchRequest {
-    let asked = FetchPartition::default()
+    let requested = FetchPartition::default()
         .with_partition(partition)
         .with_fetch_offset(offset)
         .with_current_leader_epoch(-1)
@@ -581,7 +581,7 @@ pub(crate) fn fetch(topic: &'static str, partition: i32, offset: i64, max_wait_m
         .with_min_bytes(1)
         .with_max_bytes(1 << 25)
         .with_session_epoch(-1)
-        .with_topics(vec![FetchTopic::default().with_topic(topic_name(topic)).with_partitions(vec![asked])])
+        .with_topics(vec![FetchTopic::default().with_topic(topic_name(topic)).with_partitions(vec![requested])])
 }
 
 pub(crate) fn key_of(request: &Request) -> ApiKey {

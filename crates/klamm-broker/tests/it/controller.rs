@@ -46,7 +46,7 @@ fn the_data_path_does_not_need_the_controller() {
 }
 
 #[test]
-fn a_broker_that_dies_while_there_is_no_controller_is_fenced_by_the_next_one() {
+fn broker_that_crashes_without_a_controller_is_fenced_by_the_next_one() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -59,13 +59,13 @@ fn a_broker_that_dies_while_there_is_no_controller_is_fenced_by_the_next_one() {
     c.wait_for("another leader", Duration::from_secs(20), |c| {
         c.world.partition("t", 0).is_some_and(|p| p.leader.is_some_and(|now| now != NodeId(leader)))
     });
-    let took = c.now.since(activated);
-    assert!(took > Duration::from_secs(9) && took < Duration::from_secs(12), "{took:?}");
+    let elapsed = c.now.since(activated);
+    assert!(elapsed > Duration::from_secs(9) && elapsed < Duration::from_secs(12), "{elapsed:?}");
     assert_eq!(c.produce("t", 0, "b"), 1);
 }
 
 #[test]
-fn a_topic_asked_for_without_a_controller_is_an_error_or_made_later() {
+fn create_topic_without_a_controller_fails_or_completes_later() {
     let mut c = Cluster::start(3, &[]);
     c.command(Command::Crash(CONTROLLER));
     let topic = CreatableTopic::default()
@@ -77,19 +77,19 @@ fn a_topic_asked_for_without_a_controller_is_an_error_or_made_later() {
     c.run(Duration::from_secs(1));
     c.command(Command::Start(CONTROLLER));
     c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    let code = ErrorCode::from_code(answer.topics[0].error_code).expect("a known error code");
+    let ResponseKind::CreateTopics(response) = c.response(sent) else { panic!("unexpected response type") };
+    let code = ErrorCode::from_code(response.topics[0].error_code).expect("a known error code");
     let exists = c.world.metadata().is_some_and(|image| image.topics.id("t").is_some());
     assert_eq!(code == ErrorCode::None, exists, "{code}");
 }
 
 #[test]
-fn a_whole_cluster_stops_at_once() {
+fn all_brokers_shut_down_promptly_together() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 6, 3, &[]);
     c.produce("t", 0, "a");
     c.run(Duration::from_millis(1_300));
-    let asked = c.now;
+    let requested_at = c.now;
     for broker in 1..=3 {
         c.command(Command::Stop(NodeId(broker)));
     }
@@ -97,6 +97,6 @@ fn a_whole_cluster_stops_at_once() {
         (1..=3).all(|id| !c.world.is_up(NodeId(id)))
     });
     // No broker waits for another broker that is shutting down to learn the new leaders.
-    let took = c.now.since(asked);
-    assert!(took < Duration::from_millis(100), "{took:?}");
+    let elapsed = c.now.since(requested_at);
+    assert!(elapsed < Duration::from_millis(100), "{elapsed:?}");
 }

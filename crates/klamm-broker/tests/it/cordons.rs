@@ -39,18 +39,18 @@ fn create(c: &mut Cluster, name: &'static str, replicas: i16, on: &[i32]) -> Err
         _ => topic.with_num_partitions(-1).with_replication_factor(-1).with_assignments(vec![assignment]),
     };
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("unexpected response type") };
+    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else { panic!("unexpected response type") };
     c.run(Duration::from_secs(1));
-    error(answer.topics[0].error_code)
+    error(response.topics[0].error_code)
 }
 
 /// Returns each of a broker's directories: whether it is cordoned, and the topics in it.
 fn dirs(c: &mut Cluster, broker: i32) -> Vec<(bool, Vec<String>)> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 5, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(broker, 5, request) else {
         panic!("unexpected response type")
     };
-    let dirs = answer.results.iter().map(|dir| {
+    let dirs = response.results.iter().map(|dir| {
         let topics = dir.topics.iter().map(|topic| topic.name.to_string());
         (dir.is_cordoned, topics.filter(|name| !name.starts_with("__")).collect())
     });
@@ -62,14 +62,14 @@ fn move_to(c: &mut Cluster, broker: i32, topic: &'static str, dir: &'static str)
     let dir =
         AlterReplicaLogDir::default().with_path(StrBytes::from_static_str(dir)).with_topics(vec![topic]);
     let request = AlterReplicaLogDirsRequest::default().with_dirs(vec![dir]);
-    let ResponseKind::AlterReplicaLogDirs(answer) = c.ask(broker, 2, request) else {
+    let ResponseKind::AlterReplicaLogDirs(response) = c.call(broker, 2, request) else {
         panic!("unexpected response type")
     };
-    error(answer.results[0].partitions[0].error_code)
+    error(response.results[0].partitions[0].error_code)
 }
 
 #[test]
-fn new_replicas_go_where_nothing_is_cordoned() {
+fn new_replicas_avoid_cordoned_directories() {
     let mut c = Cluster::start(2, &[("log.dirs", "/one,/two")]);
     assert_eq!(create(&mut c, "old", 1, &[1]), ErrorCode::None);
     let (old, _) = dirs(&mut c, 1)
@@ -78,7 +78,7 @@ fn new_replicas_go_where_nothing_is_cordoned() {
         .find(|(_, dir)| !dir.1.is_empty())
         .map(|(at, dir)| (at, dir.clone()))
         .expect("the replica is in some directory");
-    let (its, other) = if old == 0 { ("/one", "/two") } else { ("/two", "/one") };
+    let (current, other) = if old == 0 { ("/one", "/two") } else { ("/two", "/one") };
     cordon(&mut c, "1", other);
     for name in ["a", "b", "c"] {
         assert_eq!(create(&mut c, name, 1, &[1]), ErrorCode::None);
@@ -107,17 +107,17 @@ fn new_replicas_go_where_nothing_is_cordoned() {
     c.wait_for("the broker", Duration::from_secs(30), |c| c.world.is_ready());
     assert_eq!(create(&mut c, "both", 2, &[]), ErrorCode::InvalidReplicationFactor);
 
-    cordon(&mut c, "1", its);
+    cordon(&mut c, "1", current);
     assert_eq!(create(&mut c, "both", 2, &[]), ErrorCode::None);
     assert_eq!(dirs(&mut c, 1)[1 - old], (false, vec!["both".to_owned()]));
     c.alter_config(BROKER, "1", KEY, None);
     c.run(Duration::from_secs(1));
     assert!(dirs(&mut c, 1).iter().all(|(cordoned, _)| !cordoned));
-    assert_eq!(move_to(&mut c, 1, "both", its), ErrorCode::None);
+    assert_eq!(move_to(&mut c, 1, "both", current), ErrorCode::None);
 }
 
 #[test]
-fn only_log_directories_are_cordoned_and_each_broker_has_its_own() {
+fn cordons_must_name_log_directories_of_a_specific_broker() {
     let mut c = Cluster::start(1, &[("log.dirs", "/one,/two"), (KEY, "/two")]);
     assert_eq!(
         dirs(&mut c, 1).iter().map(|dir| dir.0).collect::<Vec<_>>(),
@@ -137,12 +137,12 @@ fn only_log_directories_are_cordoned_and_each_broker_has_its_own() {
             .with_resource_name(StrBytes::from_static_str(broker))
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
+        let ResponseKind::IncrementalAlterConfigs(response) = c.call(1, 1, request) else {
             panic!("unexpected response type")
         };
-        let answer = &answer.responses[0];
-        assert_eq!(error(answer.error_code), ErrorCode::InvalidRequest, "{value}");
-        let message = answer.error_message.as_deref().unwrap_or_default();
+        let response = &response.responses[0];
+        assert_eq!(error(response.error_code), ErrorCode::InvalidRequest, "{value}");
+        let message = response.error_message.as_deref().unwrap_or_default();
         assert!(message.contains(part), "{message}");
     }
 }

@@ -15,28 +15,28 @@ use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use klamm_world::{Command, LinkSettings, WorldSettings};
 
 use crate::cluster::{Cluster, Outcome, fetch, topic_name};
-use crate::failing_disk::{Breaker, Failing, FailingDisk};
+use crate::failing_disk::{DiskFaults, Failing, FailingDisk};
 
 /// Starts three brokers, each with the directories /d0 and /d1. Also returns the disks' fault
 /// controls.
-fn two_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>) {
+fn two_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, DiskFaults>) {
     with_directories(&[&[("log.dirs", "/d0,/d1")], config].concat())
 }
 
-fn with_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>) {
-    let (mut disks, mut breakers) = (SortedMap::new(), SortedMap::new());
+fn with_directories(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, DiskFaults>) {
+    let (mut disks, mut disk_faults) = (SortedMap::new(), SortedMap::new());
     for id in 1..=3 {
-        let (disk, breaker) = FailingDisk::new();
+        let (disk, faults) = FailingDisk::new();
         disks.insert(NodeId(id), Box::new(disk) as Box<dyn Disk>);
-        breakers.insert(id, breaker);
+        disk_faults.insert(id, faults);
     }
-    (Cluster::with_disks(3, config, disks), breakers)
+    (Cluster::with_disks(3, config, disks), disk_faults)
 }
 
 /// Returns each of a broker's directories: path, error code, and the partitions of `topic` in it.
 fn log_dirs(c: &mut Cluster, broker: i32, topic: &str) -> Vec<(String, i16, Vec<i32>)> {
-    let ResponseKind::DescribeLogDirs(answer) =
-        c.ask(broker, 4, DescribeLogDirsRequest::default().with_topics(None))
+    let ResponseKind::DescribeLogDirs(response) =
+        c.call(broker, 4, DescribeLogDirsRequest::default().with_topics(None))
     else {
         panic!("unexpected response type")
     };
@@ -44,7 +44,7 @@ fn log_dirs(c: &mut Cluster, broker: i32, topic: &str) -> Vec<(String, i16, Vec<
         let topics = dir.topics.iter().filter(|t| &*t.name.0 == topic);
         topics.flat_map(|t| t.partitions.iter().map(|p| p.partition_index)).collect()
     };
-    answer.results.iter().map(|dir| (dir.log_dir.to_string(), dir.error_code, of_topic(dir))).collect()
+    response.results.iter().map(|dir| (dir.log_dir.to_string(), dir.error_code, of_topic(dir))).collect()
 }
 
 /// Returns a broker's directories, and the directory of its replica of a partition, as the
@@ -67,19 +67,19 @@ fn isr(c: &Cluster, topic: &str, partition: i32) -> Vec<i32> {
 fn offline_replicas(c: &mut Cluster, broker: i32, topic: &'static str) -> Vec<Vec<i32>> {
     let ids = |list: &[BrokerId]| list.iter().map(|id| id.0).collect::<Vec<_>>();
     let request = MetadataRequest::default().with_topics(None);
-    let ResponseKind::Metadata(answer) = c.ask(broker, 13, request) else {
+    let ResponseKind::Metadata(response) = c.call(broker, 13, request) else {
         panic!("unexpected response type")
     };
-    let found = answer.topics.iter().find(|t| t.name == Some(topic_name(topic))).expect("the topic");
+    let found = response.topics.iter().find(|t| t.name == Some(topic_name(topic))).expect("the topic");
     let offline: Vec<_> = found.partitions.iter().map(|p| ids(&p.offline_replicas)).collect();
 
     let request = DescribeTopicPartitionsRequest::default()
         .with_topics(vec![TopicRequest::default().with_name(topic_name(topic))])
         .with_response_partition_limit(100);
-    let ResponseKind::DescribeTopicPartitions(answer) = c.ask(broker, 0, request) else {
+    let ResponseKind::DescribeTopicPartitions(response) = c.call(broker, 0, request) else {
         panic!("unexpected response type")
     };
-    let described = answer.topics[0].partitions.iter().map(|p| ids(&p.offline_replicas));
+    let described = response.topics[0].partitions.iter().map(|p| ids(&p.offline_replicas));
     assert_eq!(described.collect::<Vec<_>>(), offline);
     offline
 }
@@ -111,7 +111,7 @@ fn led_in(c: &mut Cluster, broker: i32, topic: &str, path: &str) -> i32 {
 }
 
 #[test]
-fn new_replicas_go_to_the_directory_with_the_fewest_and_the_controller_is_told() {
+fn new_replicas_go_to_the_emptiest_directory_and_are_reported_to_the_controller() {
     let (mut c, _) = two_directories(&[]);
     c.create_topic("t", 5, 3, &[]);
     c.run(Duration::from_secs(1));
@@ -135,8 +135,8 @@ fn new_replicas_go_to_the_directory_with_the_fewest_and_the_controller_is_told()
 }
 
 #[test]
-fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
-    let (mut c, breakers) = two_directories(&[("min.insync.replicas", "2")]);
+fn failed_directory_takes_only_its_own_partitions_offline() {
+    let (mut c, disk_faults) = two_directories(&[("min.insync.replicas", "2")]);
     c.create_topic("t", 6, 3, &[]);
     for partition in 0..6 {
         c.produce("t", partition, "a");
@@ -146,7 +146,7 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
     c.run(Duration::from_secs(1));
     let (before, kept_before) = (c.status("t", lost), c.status("t", kept));
     let (dirs, _) = known_to_controller(&c, broker, "t", lost);
-    breakers[&broker].fail("d1/", Failing::Writes);
+    disk_faults[&broker].fail("d1/", Failing::Writes);
 
     assert_eq!(produce_error(&mut c, broker, "t", lost), ErrorCode::KafkaStorageError);
     assert_eq!(fetch_error(&mut c, broker, "t", lost), ErrorCode::KafkaStorageError);
@@ -160,8 +160,8 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
     assert_eq!(c.produce("t", lost, "b"), 1);
     // Clients see the replica as offline, although its broker is not.
     c.run(Duration::from_secs(1));
-    for asked in 1..=3 {
-        let offline = offline_replicas(&mut c, asked, "t");
+    for queried in 1..=3 {
+        let offline = offline_replicas(&mut c, queried, "t");
         assert_eq!((&offline[lost as usize][..], &offline[kept as usize][..]), (&[broker][..], &[][..]));
     }
     // Partitions in the other directory are unaffected.
@@ -179,7 +179,7 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
     assert_eq!(log_dirs(&mut c, broker, "later")[0].2, [0, 1]);
 
     // After a restart on a repaired disk, the broker recovers all of its replicas.
-    breakers[&broker].heal();
+    disk_faults[&broker].heal();
     c.command(Command::Crash(NodeId(broker)));
     c.command(Command::Start(NodeId(broker)));
     c.wait_for("the full ISR", Duration::from_secs(30), |c| (0..6).all(|p| isr(c, "t", p) == [1, 2, 3]));
@@ -189,8 +189,8 @@ fn a_directory_that_fails_takes_its_partitions_along_and_nothing_else() {
 }
 
 #[test]
-fn a_follower_whose_directory_fails_leaves_the_isr_at_once_and_the_high_watermark_waits_for_it() {
-    let (mut c, breakers) = two_directories(&[("min.insync.replicas", "2")]);
+fn follower_with_failed_directory_leaves_the_isr_but_still_holds_back_the_high_watermark() {
+    let (mut c, disk_faults) = two_directories(&[("min.insync.replicas", "2")]);
     c.create_topic("t", 4, 3, &[]);
     c.run(Duration::from_secs(1));
     // Find a partition with a follower that stores it in the second directory.
@@ -203,7 +203,7 @@ fn a_follower_whose_directory_fails_leaves_the_isr_at_once_and_the_high_watermar
         }
     }
     let leader = c.leader("t", p);
-    breakers[&follower].fail("d1/", Failing::Writes);
+    disk_faults[&follower].fail("d1/", Failing::Writes);
     let before = c.status("t", p);
     let sent = c.send_produce(leader, "t", p, -1, "a");
     let after = c.status("t", p);
@@ -225,34 +225,34 @@ fn a_follower_whose_directory_fails_leaves_the_isr_at_once_and_the_high_watermar
 }
 
 #[test]
-fn reading_and_flushing_can_fail_too() {
-    for (what, flush) in [(Failing::Reads, "100"), (Failing::Flushes, "1")] {
-        let (mut c, breakers) = two_directories(&[]);
+fn read_and_flush_failures_take_the_directory_offline() {
+    for (operation, flush) in [(Failing::Reads, "100"), (Failing::Flushes, "1")] {
+        let (mut c, disk_faults) = two_directories(&[]);
         c.create_topic("t", 6, 3, &[("flush.messages", flush)]);
         for partition in 0..6 {
             c.produce("t", partition, "a");
         }
         let broker = c.leader("t", 0);
         let (kept, lost) = (led_in(&mut c, broker, "t", "/d0"), led_in(&mut c, broker, "t", "/d1"));
-        breakers[&broker].fail("d1/", what);
-        let error = match what {
+        disk_faults[&broker].fail("d1/", operation);
+        let error = match operation {
             Failing::Reads => fetch_error(&mut c, broker, "t", lost),
             _ => produce_error(&mut c, broker, "t", lost),
         };
-        assert_eq!(error, ErrorCode::KafkaStorageError, "{what:?}");
+        assert_eq!(error, ErrorCode::KafkaStorageError, "{operation:?}");
         assert_ne!(c.leader("t", lost), broker);
         assert_eq!(fetch_error(&mut c, broker, "t", kept), ErrorCode::None);
     }
 }
 
 #[test]
-fn the_last_directory_or_that_of_the_metadata_log_takes_the_broker_along() {
+fn failure_of_the_last_or_metadata_directory_halts_the_broker() {
     for (dirs, path) in [("/logs", "logs/"), ("/d0,/d1", "d0/")] {
-        let (mut c, breakers) = with_directories(&[("log.dirs", dirs), ("min.insync.replicas", "2")]);
+        let (mut c, disk_faults) = with_directories(&[("log.dirs", dirs), ("min.insync.replicas", "2")]);
         c.create_topic("t", 1, 3, &[]);
         c.produce("t", 0, "a");
         let leader = c.leader("t", 0);
-        breakers[&leader].fail(path, Failing::Writes);
+        disk_faults[&leader].fail(path, Failing::Writes);
         let sent = c.send_produce(leader, "t", 0, -1, "b");
         assert!(matches!(c.outcome(sent), Some(Outcome::Closed)), "{:?}", c.outcome(sent));
         assert!(!is_up(&c, leader));
@@ -262,15 +262,15 @@ fn the_last_directory_or_that_of_the_metadata_log_takes_the_broker_along() {
         });
         assert_eq!(c.produce("t", 0, "c"), 1);
         // Once the disk is repaired, the written data is intact and the broker catches up.
-        breakers[&leader].heal();
+        disk_faults[&leader].heal();
         c.command(Command::Start(NodeId(leader)));
         c.wait_for("the full ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
     }
 }
 
 #[test]
-fn a_broker_that_cannot_tell_of_a_failed_directory_stops_after_log_dir_failure_timeout_ms() {
-    let (mut c, breakers) = two_directories(&[("log.dir.failure.timeout.ms", "7000")]);
+fn broker_stops_after_log_dir_failure_timeout_if_it_cannot_report_the_failure() {
+    let (mut c, disk_faults) = two_directories(&[("log.dir.failure.timeout.ms", "7000")]);
     c.create_topic("t", 6, 3, &[]);
     c.run(Duration::from_secs(1));
     let broker = c.leader("t", 0);
@@ -278,7 +278,7 @@ fn a_broker_that_cannot_tell_of_a_failed_directory_stops_after_log_dir_failure_t
     let controller = NodeId(WorldSettings::FIRST_CONTROLLER);
     let slow = LinkSettings { latency: Duration::from_secs(3600), ..LinkSettings::default() };
     c.command(Command::SetLink { from: NodeId(broker), to: controller, link: slow });
-    breakers[&broker].fail("d1/", Failing::Writes);
+    disk_faults[&broker].fail("d1/", Failing::Writes);
     let failed_at = c.now;
     assert_eq!(produce_error(&mut c, broker, "t", lost), ErrorCode::KafkaStorageError);
     c.run(Duration::from_millis(6_999));
@@ -289,8 +289,8 @@ fn a_broker_that_cannot_tell_of_a_failed_directory_stops_after_log_dir_failure_t
 }
 
 #[test]
-fn a_directory_that_fails_at_the_start_is_left_out() {
-    let (mut c, breakers) = two_directories(&[("min.insync.replicas", "2")]);
+fn directory_that_fails_at_startup_is_offline() {
+    let (mut c, disk_faults) = two_directories(&[("min.insync.replicas", "2")]);
     c.create_topic("t", 6, 3, &[]);
     for partition in 0..6 {
         c.produce("t", partition, "a");
@@ -299,7 +299,7 @@ fn a_directory_that_fails_at_the_start_is_left_out() {
     c.run(Duration::from_secs(1));
     let in_d1 = log_dirs(&mut c, broker, "t")[1].2.clone();
     c.command(Command::Crash(NodeId(broker)));
-    breakers[&broker].fail("d1", Failing::Reads);
+    disk_faults[&broker].fail("d1", Failing::Reads);
     c.command(Command::Start(NodeId(broker)));
     let others: Vec<i32> = (1..=3).filter(|id| *id != broker).collect();
     // The broker can register again once its previous incarnation's session has expired.
@@ -319,58 +319,58 @@ fn a_directory_that_fails_at_the_start_is_left_out() {
 }
 
 #[test]
-fn a_broker_that_does_not_start_can_be_started_when_its_disk_works_again() {
-    let (mut c, breakers) = with_directories(&[]);
+fn broker_that_failed_to_start_can_start_after_disk_repair() {
+    let (mut c, disk_faults) = with_directories(&[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
     let broker = c.leader("t", 0);
     c.command(Command::Crash(NodeId(broker)));
-    breakers[&broker].fail("logs", Failing::Reads);
+    disk_faults[&broker].fail("logs", Failing::Reads);
     let failed = c.start_fails(broker);
     assert!(failed.contains("input/output error"), "{failed}");
-    breakers[&broker].heal();
+    disk_faults[&broker].heal();
     c.command(Command::Start(NodeId(broker)));
     c.wait_for("the full ISR", Duration::from_secs(30), |c| isr(c, "t", 0) == [1, 2, 3]);
     assert_eq!(c.status("t", 0).logs[&NodeId(broker)].log_end, 1);
 }
 
 #[test]
-fn groups_whose_partition_is_in_a_failed_directory_are_found_elsewhere() {
-    let (mut c, breakers) = two_directories(&[("offsets.topic.num.partitions", "12")]);
+fn groups_in_a_failed_directory_move_to_another_coordinator() {
+    let (mut c, disk_faults) = two_directories(&[("offsets.topic.num.partitions", "12")]);
     let groups: Vec<StrBytes> = (0..30).map(|n| StrBytes::from(format!("g{n}"))).collect();
     let find = |c: &mut Cluster| -> Vec<i32> {
         let keys = FindCoordinatorRequest::default().with_coordinator_keys(groups.clone());
-        let ResponseKind::FindCoordinator(answer) = c.ask(3, 4, keys) else {
+        let ResponseKind::FindCoordinator(response) = c.call(3, 4, keys) else {
             panic!("unexpected response type")
         };
-        assert!(answer.coordinators.iter().all(|found| found.error_code == 0), "{answer:?}");
-        answer.coordinators.iter().map(|found| found.node_id.0).collect()
+        assert!(response.coordinators.iter().all(|found| found.error_code == 0), "{response:?}");
+        response.coordinators.iter().map(|found| found.node_id.0).collect()
     };
-    let beat = |c: &mut Cluster, broker: i32, group: &StrBytes| {
+    let heartbeat = |c: &mut Cluster, broker: i32, group: &StrBytes| {
         let request = HeartbeatRequest::default()
             .with_group_id(group.clone().into())
             .with_member_id(StrBytes::from_static_str("m"));
-        let ResponseKind::Heartbeat(answer) = c.ask(broker, 4, request) else {
+        let ResponseKind::Heartbeat(response) = c.call(broker, 4, request) else {
             panic!("unexpected response type")
         };
-        ErrorCode::from_code(answer.error_code).expect("a known error")
+        ErrorCode::from_code(response.error_code).expect("a known error")
     };
     let mine: Vec<StrBytes> =
         find(&mut c).iter().zip(&groups).filter(|(at, _)| **at == 1).map(|(_, g)| g.clone()).collect();
     for group in &mine {
-        assert_eq!(beat(&mut c, 1, group), ErrorCode::UnknownMemberId);
+        assert_eq!(heartbeat(&mut c, 1, group), ErrorCode::UnknownMemberId);
     }
     // The directory is written to at least once a minute, which detects the failure.
-    breakers[&1].fail("d1/", Failing::Writes);
+    disk_faults[&1].fail("d1/", Failing::Writes);
     c.run(Duration::from_secs(61));
     let (mut lost, mut kept) = (0, 0);
     let after = find(&mut c);
     for (group, now) in groups.iter().zip(after).filter(|(group, _)| mine.contains(group)) {
-        match beat(&mut c, 1, group) {
+        match heartbeat(&mut c, 1, group) {
             ErrorCode::NotCoordinator => {
                 lost += 1;
                 assert_ne!(now, 1);
-                assert_eq!(beat(&mut c, now, group), ErrorCode::UnknownMemberId);
+                assert_eq!(heartbeat(&mut c, now, group), ErrorCode::UnknownMemberId);
             }
             error => {
                 kept += 1;

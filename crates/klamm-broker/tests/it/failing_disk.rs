@@ -25,16 +25,16 @@ struct State {
     /// The number of unflushed bytes of the log segments under a path that survive a power loss.
     keep: Option<(String, u64)>,
     /// A corrupted byte in the log segments under a path.
-    rotten: Option<(String, u64)>,
+    corrupted: Option<(String, u64)>,
     /// The number of log segment reads.
     reads: u64,
 }
 
 /// A handle that controls the failures of a disk.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Breaker(Arc<Mutex<State>>);
+pub(crate) struct DiskFaults(Arc<Mutex<State>>);
 
-impl Breaker {
+impl DiskFaults {
     /// Makes `what` fail under `path`. An empty path means the whole disk.
     pub(crate) fn fail(&self, path: &str, what: Failing) {
         self.state().failing.push((path.to_owned(), what));
@@ -52,8 +52,8 @@ impl Breaker {
     }
 
     /// Flips the bits of one byte of the log segments below `path`.
-    pub(crate) fn rot(&self, path: &str, byte: u64) {
-        self.state().rotten = Some((path.to_owned(), byte));
+    pub(crate) fn corrupt(&self, path: &str, byte: u64) {
+        self.state().corrupted = Some((path.to_owned(), byte));
     }
 
     /// Returns the number of log segment reads so far.
@@ -69,15 +69,15 @@ impl Breaker {
     fn read(&self, path: &str, position: u64, bytes: Bytes) -> Bytes {
         let mut state = self.state();
         state.reads += 1;
-        match &state.rotten {
+        match &state.corrupted {
             Some((prefix, byte))
                 if path.starts_with(prefix.as_str())
                     && path.ends_with(".log")
                     && (position..position + bytes.len() as u64).contains(byte) =>
             {
-                let mut rotten = bytes.to_vec();
-                rotten[(byte - position) as usize] ^= 0xff;
-                rotten.into()
+                let mut corrupted = bytes.to_vec();
+                corrupted[(byte - position) as usize] ^= 0xff;
+                corrupted.into()
             }
             _ => bytes,
         }
@@ -104,19 +104,19 @@ impl Breaker {
 #[derive(Debug, Default)]
 pub(crate) struct FailingDisk {
     disk: MemoryDisk,
-    breaker: Breaker,
+    faults: DiskFaults,
     paths: SortedMap<FileId, String>,
 }
 
 impl FailingDisk {
-    pub(crate) fn new() -> (Self, Breaker) {
+    pub(crate) fn new() -> (Self, DiskFaults) {
         let disk = Self::default();
-        let breaker = disk.breaker.clone();
-        (disk, breaker)
+        let faults = disk.faults.clone();
+        (disk, faults)
     }
 
     fn check(&self, path: &str, what: Failing) -> Result<(), DiskError> {
-        self.breaker.check(path, what)
+        self.faults.check(path, what)
     }
 
     fn check_file(&self, file: FileId, what: Failing) -> Result<(), DiskError> {
@@ -158,7 +158,7 @@ impl Disk for FailingDisk {
         for bytes in found {
             let here = at;
             at += bytes.len() as u64;
-            out.push(self.breaker.read(path, here, bytes));
+            out.push(self.faults.read(path, here, bytes));
         }
         Ok(())
     }
@@ -229,7 +229,7 @@ impl Disk for FailingDisk {
         self.disk.crash();
     }
     fn power_loss(&mut self, keep: &mut dyn FnMut(&str, u64) -> u64) {
-        let kept = self.breaker.state().keep.clone();
+        let kept = self.faults.state().keep.clone();
         self.disk.power_loss(&mut |path, unflushed| match &kept {
             Some((prefix, bytes)) if path.starts_with(prefix.as_str()) && path.ends_with(".log") => {
                 (*bytes).min(unflushed)

@@ -26,14 +26,14 @@ pub(crate) fn update(
         .with_timeout_ms(10_000)
         .with_feature_updates(vec![key])
         .with_validate_only(validate_only);
-    let ResponseKind::UpdateFeatures(answer) = c.ask(1, 2, request) else {
+    let ResponseKind::UpdateFeatures(response) = c.call(1, 2, request) else {
         panic!("unexpected response type")
     };
-    match ErrorCode::from_code(answer.error_code) {
+    match ErrorCode::from_code(response.error_code) {
         Some(ErrorCode::None) => Ok(()),
         Some(ErrorCode::InvalidUpdateVersion) => {
             let prefix = "The update failed for all features since the following feature had an error: ";
-            let message = answer.error_message.expect("an error message").to_string();
+            let message = response.error_message.expect("an error message").to_string();
             Err(message.strip_prefix(prefix).expect("Kafka's message prefix").to_owned())
         }
         other => panic!("{other:?}"),
@@ -58,41 +58,41 @@ fn level_at(c: &mut Cluster, broker: i32, feature: &str) -> i16 {
     let request = ApiVersionsRequest::default()
         .with_client_software_name(StrBytes::from_static_str("test"))
         .with_client_software_version(StrBytes::from_static_str("1"));
-    let ResponseKind::ApiVersions(answer) = c.ask(broker, 4, request) else {
+    let ResponseKind::ApiVersions(response) = c.call(broker, 4, request) else {
         panic!("unexpected response type")
     };
-    let feature = answer.finalized_features.iter().find(|f| &*f.name == feature);
+    let feature = response.finalized_features.iter().find(|f| &*f.name == feature);
     feature.map_or(0, |feature| feature.max_version_level)
 }
 
 #[test]
-fn levels_go_up_and_down_as_they_are_asked_to() {
+fn feature_levels_can_be_upgraded_and_downgraded() {
     let mut c = Cluster::start(3, &[]);
     assert_eq!(level_at(&mut c, 2, "transaction.version"), 2);
-    let refused = |why: &str| Err(format!("Invalid update version {why}"));
+    let rejected = |reason: &str| Err(format!("Invalid update version {reason}"));
     let tv = "transaction.version";
     assert_eq!(
         update(&mut c, tv, 3, UPGRADE, false),
-        refused("3 for feature transaction.version. Local controller 100 only supports versions 0-2")
+        rejected("3 for feature transaction.version. Local controller 100 only supports versions 0-2")
     );
     assert_eq!(
         update(&mut c, tv, -1, SAFE_DOWNGRADE, false),
-        refused("-1 for feature transaction.version. A feature version cannot be less than 0.")
+        rejected("-1 for feature transaction.version. A feature version cannot be less than 0.")
     );
     assert_eq!(
         update(&mut c, tv, 1, UPGRADE, false),
-        refused(
+        rejected(
             "1 for feature transaction.version. Can't downgrade the version of this feature without setting the \
              upgrade type to either safe or unsafe downgrade."
         )
     );
     assert_eq!(
         update(&mut c, tv, 1, 9, false),
-        refused("1 for feature transaction.version. The controller does not support the given upgrade type.")
+        rejected("1 for feature transaction.version. The controller does not support the given upgrade type.")
     );
     assert_eq!(
         update(&mut c, "nonsense", 1, UPGRADE, false),
-        refused("1 for feature nonsense. Local controller 100 does not support this feature.")
+        rejected("1 for feature nonsense. Local controller 100 does not support this feature.")
     );
     assert_eq!(update(&mut c, tv, 0, SAFE_DOWNGRADE, true), Ok(()), "validation only");
     assert_eq!(level_at(&mut c, 2, tv), 2);
@@ -100,14 +100,14 @@ fn levels_go_up_and_down_as_they_are_asked_to() {
     assert_eq!(level_at(&mut c, 3, tv), 0);
     assert_eq!(
         update(&mut c, tv, 2, SAFE_DOWNGRADE, false),
-        refused("2 for feature transaction.version. Can't downgrade to a newer version.")
+        rejected("2 for feature transaction.version. Can't downgrade to a newer version.")
     );
     set_transaction_version(&mut c, 2);
     assert_eq!(level_at(&mut c, 1, tv), 2);
 }
 
 #[test]
-fn what_cannot_be_undone_is_refused() {
+fn lossy_metadata_version_downgrade_is_rejected() {
     let mut c = Cluster::start(1, &[]);
     let down = update(&mut c, "metadata.version", 20, SAFE_DOWNGRADE, false).unwrap_err();
     assert!(down.contains("might delete metadata information"), "{down}");

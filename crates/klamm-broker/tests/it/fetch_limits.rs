@@ -28,24 +28,24 @@ fn cluster() -> Cluster {
 
 /// Fetches both partitions from `offset`, with limits of `max` bytes in total and `partition_max`
 /// per partition.
-fn read(c: &mut Cluster, offset: i64, max: i32, of_one: i32) -> Vec<(Vec<i64>, i32)> {
+fn read(c: &mut Cluster, offset: i64, max: i32, partition_max: i32) -> Vec<(Vec<i64>, i32)> {
     let mut request = fetch("t", 0, offset, 0);
-    let asked = |partition| {
+    let requested = |partition| {
         Asked::default()
             .with_partition(partition)
             .with_fetch_offset(offset)
             .with_current_leader_epoch(-1)
             .with_last_fetched_epoch(-1)
-            .with_partition_max_bytes(of_one)
+            .with_partition_max_bytes(partition_max)
     };
     request.topics[0].topic = topic_name("t");
-    request.topics[0].partitions = vec![asked(0), asked(1)];
+    request.topics[0].partitions = vec![requested(0), requested(1)];
     let sent = c.send(1, 12, request.with_max_bytes(max));
     partitions(c.fetched(sent)).map(found).collect()
 }
 
-fn partitions(answer: &FetchResponse) -> impl Iterator<Item = &FetchPartition> {
-    answer.topics.iter().flat_map(|topic| &topic.partitions)
+fn partitions(response: &FetchResponse) -> impl Iterator<Item = &FetchPartition> {
+    response.topics.iter().flat_map(|topic| &topic.partitions)
 }
 
 /// Returns the offsets of a partition's complete batches, and the number of trailing bytes of an
@@ -59,7 +59,7 @@ fn found(partition: &FetchPartition) -> (Vec<i64>, i32) {
 }
 
 #[test]
-fn an_answer_ends_where_its_limit_does() {
+fn fetch_response_ends_at_its_byte_limit() {
     let mut c = cluster();
     let whole = read(&mut c, 0, 1 << 20, 1 << 20);
     assert_eq!(whole, [(vec![0, 1, 2, 3], 0), (vec![0, 1, 2, 3], 0)]);
@@ -75,7 +75,7 @@ fn an_answer_ends_where_its_limit_does() {
 }
 
 #[test]
-fn the_first_batch_of_a_partition_is_whole_or_not_there() {
+fn first_batch_of_a_partition_is_complete_or_omitted() {
     let mut c = cluster();
     // The first batch of a response is returned regardless of its size. After it, a partition's
     // first batch is omitted if it does not fit.
@@ -85,7 +85,7 @@ fn the_first_batch_of_a_partition_is_whole_or_not_there() {
 }
 
 #[test]
-fn a_follower_reads_on_from_a_batch_that_was_cut() {
+fn follower_resumes_from_a_truncated_batch() {
     let limits = [("replica.fetch.max.bytes", "200"), ("replica.fetch.response.max.bytes", "330")];
     let mut c = Cluster::start(3, &limits);
     c.create_topic("t", 2, 3, &[]);

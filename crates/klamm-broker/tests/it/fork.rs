@@ -28,7 +28,7 @@ fn wait(world: &mut World) {
 }
 
 #[test]
-fn a_fork_and_its_original_have_the_same_future_when_the_same_happens() {
+fn fork_and_original_stay_identical_under_the_same_inputs() {
     let mut c = three_records();
     let leader = c.status("t", 0).leader.unwrap();
     let mut fork = c.world.fork().unwrap();
@@ -46,7 +46,7 @@ fn a_fork_and_its_original_have_the_same_future_when_the_same_happens() {
 }
 
 #[test]
-fn what_happens_in_a_fork_does_not_happen_in_its_original() {
+fn changes_to_a_fork_do_not_affect_the_original() {
     let mut c = three_records();
     let leader = c.status("t", 0).leader.unwrap();
     let (before, hash) = (c.world.snapshot(), c.world.trace().hash());
@@ -66,7 +66,7 @@ fn what_happens_in_a_fork_does_not_happen_in_its_original() {
 }
 
 #[test]
-fn a_difference_of_snapshots_says_what_a_crash_did() {
+fn snapshot_diff_shows_the_effects_of_a_crash() {
     let mut c = three_records();
     let leader = c.status("t", 0).leader.unwrap();
     c.run(Duration::from_secs(1));

@@ -44,14 +44,14 @@ fn send_find(c: &mut Cluster, broker: i32, groups: &[&str]) -> Sent {
 }
 
 /// Returns a group's coordinator, retrying until one is available.
-fn coordinator(c: &mut Cluster, ask: i32, group: &str) -> i32 {
+fn coordinator(c: &mut Cluster, broker: i32, group: &str) -> i32 {
     for _ in 0..200 {
-        let sent = send_find(c, ask, &[group]);
+        let sent = send_find(c, broker, &[group]);
         c.wait_for("a response", Duration::from_secs(5), |c| c.outcome(sent).is_some());
-        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else {
+        let ResponseKind::FindCoordinator(response) = c.response(sent) else {
             panic!("unexpected response type")
         };
-        let found = &answer.coordinators[0];
+        let found = &response.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
         }
@@ -113,12 +113,12 @@ fn fetch_request(group: &str, topic: &'static str) -> OffsetFetchRequest {
 
 /// Creates a stable group with one member. Returns the member ID and the generation.
 fn stable_group(c: &mut Cluster, coordinator: i32, group: &str) -> (StrBytes, i32) {
-    let ResponseKind::JoinGroup(joined) = c.ask(coordinator, 3, join_request(group, "")) else {
+    let ResponseKind::JoinGroup(joined) = c.call(coordinator, 3, join_request(group, "")) else {
         panic!("unexpected response type")
     };
     assert_eq!(error(joined.error_code), ErrorCode::None);
     let (member, generation) = (joined.member_id, joined.generation_id);
-    let ResponseKind::SyncGroup(synced) = c.ask(coordinator, 3, sync_request(group, generation, &member))
+    let ResponseKind::SyncGroup(synced) = c.call(coordinator, 3, sync_request(group, generation, &member))
     else {
         panic!("unexpected response type")
     };
@@ -134,16 +134,16 @@ fn commit(
     topic: &'static str,
     offset: i64,
 ) -> ErrorCode {
-    match c.ask(broker, 8, commit_request(group, member.1, member.0, topic, offset)) {
-        ResponseKind::OffsetCommit(answer) => error(answer.topics[0].partitions[0].error_code),
+    match c.call(broker, 8, commit_request(group, member.1, member.0, topic, offset)) {
+        ResponseKind::OffsetCommit(response) => error(response.topics[0].partitions[0].error_code),
         other => panic!("{other:?}"),
     }
 }
 
 fn fetch(c: &mut Cluster, broker: i32, group: &str, topic: &'static str) -> Result<i64, ErrorCode> {
-    match c.ask(broker, 8, fetch_request(group, topic)) {
-        ResponseKind::OffsetFetch(answer) => {
-            let group = &answer.groups[0];
+    match c.call(broker, 8, fetch_request(group, topic)) {
+        ResponseKind::OffsetFetch(response) => {
+            let group = &response.groups[0];
             error(group.error_code).into_result()?;
             Ok(group.topics[0].partitions[0].committed_offset)
         }
@@ -156,8 +156,8 @@ fn heartbeat(c: &mut Cluster, broker: i32, group: &str, member: &str, generation
         .with_group_id(group_id(group))
         .with_generation_id(generation)
         .with_member_id(s(member));
-    match c.ask(broker, 4, request) {
-        ResponseKind::Heartbeat(answer) => error(answer.error_code),
+    match c.call(broker, 4, request) {
+        ResponseKind::Heartbeat(response) => error(response.error_code),
         other => panic!("{other:?}"),
     }
 }
@@ -167,11 +167,11 @@ fn others(broker: i32) -> [i32; 2] {
 }
 
 #[test]
-fn the_first_find_makes_the_topic_and_is_answered_in_the_same_step() {
+fn first_find_coordinator_creates_the_offsets_topic_and_responds_in_the_same_step() {
     let mut c = Cluster::start(3, &[]);
     let at = c.now;
     let sent = send_find(&mut c, 1, &["g", "h"]);
-    let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.answer(sent) else {
+    let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.response(sent) else {
         panic!("unexpected response type")
     };
     assert_eq!(coordinators.len(), 2);
@@ -187,7 +187,7 @@ fn the_first_find_makes_the_topic_and_is_answered_in_the_same_step() {
 }
 
 #[test]
-fn a_small_cluster_has_as_many_replicas_as_brokers() {
+fn offsets_topic_replication_factor_is_capped_at_the_broker_count() {
     let mut c = Cluster::start(1, &[("offsets.topic.num.partitions", "4")]);
     let broker = coordinator(&mut c, 1, "g");
     stable_group(&mut c, broker, "g");
@@ -195,27 +195,27 @@ fn a_small_cluster_has_as_many_replicas_as_brokers() {
 }
 
 #[test]
-fn a_find_that_waits_in_vain_is_answered_after_a_second() {
+fn find_coordinator_times_out_after_one_second_without_the_topic() {
     let mut c = Cluster::start(1, &[("offsets.topic.replication.factor", "3")]);
     let sent = send_find(&mut c, 1, &["g"]);
     assert!(c.outcome(sent).is_none());
     c.run(Duration::from_millis(999));
     assert!(c.outcome(sent).is_none());
     c.run(Duration::from_millis(1));
-    let ResponseKind::FindCoordinator(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    assert_eq!(error(answer.coordinators[0].error_code), ErrorCode::CoordinatorNotAvailable);
+    let ResponseKind::FindCoordinator(response) = c.response(sent) else { panic!("unexpected response type") };
+    assert_eq!(error(response.coordinators[0].error_code), ErrorCode::CoordinatorNotAvailable);
 }
 
 #[test]
-fn a_coordinator_that_is_none_is_refused_with_a_reason() {
+fn unknown_coordinator_type_is_rejected_with_a_message() {
     let mut c = Cluster::start(1, &[]);
     for key_type in [-1, 3] {
         let request =
             FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![s("x")]);
-        let ResponseKind::FindCoordinator(answer) = c.ask(1, 6, request) else {
+        let ResponseKind::FindCoordinator(response) = c.call(1, 6, request) else {
             panic!("unexpected response type")
         };
-        let found = &answer.coordinators[0];
+        let found = &response.coordinators[0];
         assert_eq!(error(found.error_code), ErrorCode::InvalidRequest);
         assert!(found.error_message.as_ref().is_some_and(|m| !m.is_empty()));
     }
@@ -223,7 +223,7 @@ fn a_coordinator_that_is_none_is_refused_with_a_reason() {
 }
 
 #[test]
-fn a_group_lives_at_its_coordinator_only() {
+fn only_the_coordinator_serves_a_group() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let home = coordinator(&mut c, 1, "g");
@@ -238,7 +238,7 @@ fn a_group_lives_at_its_coordinator_only() {
 }
 
 #[test]
-fn partitions_that_do_not_exist_are_refused_beside_those_that_do() {
+fn offset_commit_rejects_only_the_unknown_partitions() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
     let home = coordinator(&mut c, 1, "g");
@@ -247,10 +247,10 @@ fn partitions_that_do_not_exist_are_refused_beside_those_that_do() {
         .partitions
         .push(OffsetCommitRequestPartition::default().with_partition_index(1).with_committed_offset(1));
     request.topics.extend(commit_request("g", -1, "", "nope", 1).topics);
-    let ResponseKind::OffsetCommit(answer) = c.ask(home, 8, request) else {
+    let ResponseKind::OffsetCommit(response) = c.call(home, 8, request) else {
         panic!("unexpected response type")
     };
-    let mut errors: Vec<_> = answer
+    let mut errors: Vec<_> = response
         .topics
         .iter()
         .flat_map(|t| {
@@ -291,7 +291,7 @@ fn a_group_survives_the_crash_of_its_coordinator() {
 }
 
 #[test]
-fn a_group_survives_all_its_coordinators_in_turn() {
+fn group_survives_repeated_coordinator_failovers() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let mut home = coordinator(&mut c, 1, "g");
@@ -314,7 +314,7 @@ fn a_group_survives_all_its_coordinators_in_turn() {
 }
 
 #[test]
-fn whoever_waits_at_a_coordinator_that_stops_leading_is_sent_on() {
+fn pending_join_gets_not_coordinator_when_the_coordinator_moves() {
     let mut c = Cluster::start(3, &[("leader.imbalance.check.interval.seconds", "30")]);
     let home = coordinator(&mut c, 1, "g");
     c.command(Command::Crash(NodeId(home)));
@@ -328,7 +328,7 @@ fn whoever_waits_at_a_coordinator_that_stops_leading_is_sent_on() {
     c.command(Command::Start(NodeId(home)));
     // The preferred leader gets its partitions back.
     c.wait_for("a response", Duration::from_secs(50), |c| c.outcome(waiting).is_some());
-    let ResponseKind::JoinGroup(JoinGroupResponse { error_code, .. }) = c.answer(waiting) else {
+    let ResponseKind::JoinGroup(JoinGroupResponse { error_code, .. }) = c.response(waiting) else {
         panic!("unexpected response type")
     };
     assert_eq!(error(*error_code), ErrorCode::NotCoordinator);
@@ -338,7 +338,7 @@ fn whoever_waits_at_a_coordinator_that_stops_leading_is_sent_on() {
 }
 
 #[test]
-fn commits_are_answered_when_enough_replicas_have_them() {
+fn offset_commit_responds_after_replication() {
     let latency = LinkSettings { latency: Duration::from_millis(10), jitter: Duration::ZERO };
     let mut c = Cluster::with_link(3, &[], latency);
     c.create_topic("t", 1, 3, &[]);
@@ -350,7 +350,7 @@ fn commits_are_answered_when_enough_replicas_have_them() {
 }
 
 #[test]
-fn commits_below_min_isr_are_refused() {
+fn offset_commit_below_min_isr_is_rejected() {
     let mut c = Cluster::start(3, &[("min.insync.replicas", "2")]);
     c.create_topic("t", 1, 3, &[]);
     let home = coordinator(&mut c, 1, "g");
@@ -365,7 +365,7 @@ fn commits_below_min_isr_are_refused() {
 }
 
 #[test]
-fn a_deleted_topic_takes_its_offsets_along() {
+fn deleting_a_topic_deletes_its_offsets() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.create_topic("u", 1, 3, &[]);
@@ -425,7 +425,7 @@ fn every_request(version: i16, group: &str, member: &str) -> Vec<Request> {
 }
 
 #[test]
-fn every_answer_can_be_written_in_every_version() {
+fn every_response_encodes_in_every_version() {
     let mut c = Cluster::start(3, &[("offsets.topic.num.partitions", "1")]);
     c.create_topic("t", 1, 3, &[]);
     let home = coordinator(&mut c, 1, "g");
@@ -438,17 +438,17 @@ fn every_answer_can_be_written_in_every_version() {
                     if !(api::Api::of(key).min..=api::Api::of(key).max).contains(&version) {
                         continue;
                     }
-                    let answer: Response = c.ask(broker, version, request).into();
-                    let written = api::encode_response(key, version, 1, &answer);
-                    assert!(written.is_ok(), "{key:?} v{version} of {group:?}: {answer:?}: {written:?}");
+                    let response: Response = c.call(broker, version, request).into();
+                    let written = api::encode_response(key, version, 1, &response);
+                    assert!(written.is_ok(), "{key:?} v{version} of {group:?}: {response:?}: {written:?}");
                 }
             }
-            let ResponseKind::ListGroups(listed) = c.ask(home, 5, ListGroupsRequest::default()) else {
+            let ResponseKind::ListGroups(listed) = c.call(home, 5, ListGroupsRequest::default()) else {
                 panic!("unexpected response type")
             };
             for group in listed.groups {
                 let request = DescribeGroupsRequest::default().with_groups(vec![group.group_id.clone()]);
-                let ResponseKind::DescribeGroups(described) = c.ask(home, 6, request) else { continue };
+                let ResponseKind::DescribeGroups(described) = c.call(home, 6, request) else { continue };
                 let members = described.groups[0]
                     .members
                     .iter()
@@ -456,8 +456,8 @@ fn every_answer_can_be_written_in_every_version() {
                 let leave = LeaveGroupRequest::default()
                     .with_group_id(group.group_id.clone())
                     .with_members(members.collect());
-                c.ask(home, 5, leave);
-                c.ask(home, 2, DeleteGroupsRequest::default().with_groups_names(vec![group.group_id]));
+                c.call(home, 5, leave);
+                c.call(home, 2, DeleteGroupsRequest::default().with_groups_names(vec![group.group_id]));
             }
         }
     }
@@ -473,13 +473,13 @@ fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
     c.create_topic("t", 4, 1, &[]);
     let home = coordinator(&mut c, 1, "g");
     let join = |c: &mut Cluster, member: &str| {
-        let beat = ConsumerGroupHeartbeatRequest::default()
+        let request = ConsumerGroupHeartbeatRequest::default()
             .with_group_id(group_id("g"))
             .with_member_id(s(member))
             .with_rebalance_timeout_ms(30_000)
             .with_subscribed_topic_names(Some(vec![topic_name("t")]))
             .with_topic_partitions(Some(Vec::new()));
-        let ResponseKind::ConsumerGroupHeartbeat(joined) = c.ask(home, 1, beat) else {
+        let ResponseKind::ConsumerGroupHeartbeat(joined) = c.call(home, 1, request) else {
             panic!("unexpected response type")
         };
         assert_eq!(joined.error_code, 0, "{joined:?}");
@@ -494,12 +494,12 @@ fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
     let config = AlterableConfig::default().with_name(s(KEY)).with_value(Some(s("15001")));
     let resource = AlterConfigsResource::default().with_resource_type(BROKER).with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(home, 1, request) else {
+    let ResponseKind::IncrementalAlterConfigs(response) = c.call(home, 1, request) else {
         panic!("unexpected response type")
     };
-    assert_eq!(error(answer.responses[0].error_code), ErrorCode::InvalidRequest);
+    assert_eq!(error(response.responses[0].error_code), ErrorCode::InvalidRequest);
     assert_eq!(
-        answer.responses[0].error_message.as_deref(),
+        response.responses[0].error_message.as_deref(),
         Some(
             "group.consumer.assignment.interval.ms must be less than or equal to \
              group.consumer.max.assignment.interval.ms"

@@ -11,7 +11,7 @@ use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, Outcome};
-use crate::login::{authenticated, choose, connect, is_served, say, token, trace};
+use crate::sasl::{authenticated, select_mechanism, connect, is_served, send_token, token, trace};
 
 /// The start time of the test clusters, in seconds.
 const NOW: i64 = 1_700_000_000;
@@ -74,43 +74,43 @@ fn claims(others: Value) -> Value {
     claims
 }
 
-fn set_keys(c: &mut Cluster, keys: &str) {
+fn set_jwks(c: &mut Cluster, keys: &str) {
     c.command(Command::SetKeys { url: URL.into(), keys: keys.to_owned().into() });
 }
 
 /// Authenticates or re-authenticates. Returns the session lifetime in milliseconds, or the error.
-fn log_in_over(c: &mut Cluster, connection: ConnectionId, token: &str) -> Result<i64, String> {
-    assert_eq!(choose(c, connection, "OAUTHBEARER").0, ErrorCode::None);
-    let (answer, lifetime) = say(c, connection, format!("n,,\x01auth=Bearer {token}\x01\x01"))?;
-    if answer.is_empty() {
+fn authenticate_over(c: &mut Cluster, connection: ConnectionId, token: &str) -> Result<i64, String> {
+    assert_eq!(select_mechanism(c, connection, "OAUTHBEARER").0, ErrorCode::None);
+    let (response, lifetime) = send_token(c, connection, format!("n,,\x01auth=Bearer {token}\x01\x01"))?;
+    if response.is_empty() {
         return Ok(lifetime);
     }
-    let told = String::from_utf8(answer).unwrap();
-    let again = say(c, connection, "\x01").unwrap_err();
-    assert_eq!(again, told, "the error is repeated after the client acknowledges it");
-    Err(told)
+    let challenge = String::from_utf8(response).unwrap();
+    let again = send_token(c, connection, "\x01").unwrap_err();
+    assert_eq!(again, challenge, "the error is repeated after the client acknowledges it");
+    Err(challenge)
 }
 
-fn log_in(c: &mut Cluster, token: &str) -> Result<i64, String> {
+fn authenticate(c: &mut Cluster, token: &str) -> Result<i64, String> {
     let connection = connect(c);
-    let result = log_in_over(c, connection, token);
+    let result = authenticate_over(c, connection, token);
     assert_eq!(is_served(c, connection), result.is_ok());
     result
 }
 
 #[test]
-fn a_token_that_nobody_has_signed_says_who_it_is() {
+fn unsecured_token_is_validated() {
     let mut c = Cluster::start(1, &[MECHANISM]);
     let good = unsecured(&json!({ "sub": "alice", "exp": NOW + 3600 }));
     let connection = connect(&mut c);
-    let lifetime = log_in_over(&mut c, connection, &good).unwrap();
+    let lifetime = authenticate_over(&mut c, connection, &good).unwrap();
     assert!((3_590_000..3_600_000).contains(&lifetime), "{lifetime}");
     assert!(is_served(&mut c, connection));
     let trace = trace(&c);
     assert!(trace.contains("client logged in as User:alice with OAUTHBEARER"), "{trace}");
     assert!(!trace.contains(&good), "the token must not appear in the trace");
 
-    for wrong in [
+    for invalid in [
         json!({ "sub": "alice" }),
         json!({ "sub": "alice", "exp": NOW - 1 }),
         json!({ "sub": "alice", "exp": "never" }),
@@ -122,87 +122,87 @@ fn a_token_that_nobody_has_signed_says_who_it_is() {
         json!({ "exp": NOW + 3600 }),
         json!([]),
     ] {
-        assert_eq!(log_in(&mut c, &unsecured(&wrong)), Err(INVALID.to_owned()), "{wrong}");
+        assert_eq!(authenticate(&mut c, &unsecured(&invalid)), Err(INVALID.to_owned()), "{invalid}");
     }
     let signed = Signer::new(1).sign(&claims(json!({})));
-    for wrong in ["a", "a.b", "a.b.c", "..", &*format!("{good}e30"), &*format!("{good}."), &*signed] {
-        assert_eq!(log_in(&mut c, wrong), Err(INVALID.to_owned()), "{wrong}");
+    for invalid in ["a", "a.b", "a.b.c", "..", &*format!("{good}e30"), &*format!("{good}."), &*signed] {
+        assert_eq!(authenticate(&mut c, invalid), Err(INVALID.to_owned()), "{invalid}");
     }
 }
 
 #[test]
-fn a_listener_has_rules_for_unsecured_tokens() {
+fn unsecured_token_rules_are_configured_per_listener() {
     let module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
                   unsecuredValidatorPrincipalClaimName=email unsecuredValidatorRequiredScope=\"read write\" \
                   unsecuredValidatorAllowableClockSkewMs=\"60000\";";
     let mut c =
         Cluster::start(1, &[MECHANISM, ("listener.name.outside.oauthbearer.sasl.jaas.config", module)]);
-    let ask = |c: &mut Cluster, scope: Value| {
-        log_in(c, &unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "iat": NOW - 9, "scope": scope })))
+    let with_scope = |c: &mut Cluster, scope: Value| {
+        authenticate(c, &unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "iat": NOW - 9, "scope": scope })))
     };
     // A token that expired within the allowed clock skew is accepted, with a session lifetime of
     // zero.
     let connection = connect(&mut c);
     let late = unsecured(&json!({ "email": "a@b", "exp": NOW - 1, "scope": ["write", " read "] }));
-    assert_eq!(log_in_over(&mut c, connection, &late), Ok(0));
+    assert_eq!(authenticate_over(&mut c, connection, &late), Ok(0));
     assert!(!is_served(&mut c, connection));
-    for few in [json!(["read"]), json!("read write"), json!(null)] {
-        let told = r#"{"status":"insufficient_scope", "scope":"[read, write]"}"#;
-        assert_eq!(ask(&mut c, few), Err(told.to_owned()));
+    for insufficient in [json!(["read"]), json!("read write"), json!(null)] {
+        let challenge = r#"{"status":"insufficient_scope", "scope":"[read, write]"}"#;
+        assert_eq!(with_scope(&mut c, insufficient), Err(challenge.to_owned()));
     }
 }
 
 #[test]
-fn a_refused_client_may_try_another_token() {
+fn client_can_send_another_token_after_a_rejection() {
     let mut c = Cluster::start(1, &[MECHANISM]);
     let connection = connect(&mut c);
-    choose(&mut c, connection, "OAUTHBEARER");
-    let (told, lifetime) = say(&mut c, connection, "n,,\x01auth=Bearer a.b.c\x01\x01").unwrap();
-    assert_eq!((&*told, lifetime), (INVALID.as_bytes(), 0));
+    select_mechanism(&mut c, connection, "OAUTHBEARER");
+    let (challenge, lifetime) = send_token(&mut c, connection, "n,,\x01auth=Bearer a.b.c\x01\x01").unwrap();
+    assert_eq!((&*challenge, lifetime), (INVALID.as_bytes(), 0));
     let good = unsecured(&json!({ "sub": "alice", "exp": NOW + 3600 }));
-    say(&mut c, connection, format!("n,a=alice,\x01auth=Bearer {good}\x01tenant=a b\x01\x01")).unwrap();
+    send_token(&mut c, connection, format!("n,a=alice,\x01auth=Bearer {good}\x01tenant=a b\x01\x01")).unwrap();
     assert!(is_served(&mut c, connection));
 
-    let mut refused = |message: String| {
+    let mut error_for = |message: String| {
         let connection = connect(&mut c);
-        choose(&mut c, connection, "OAUTHBEARER");
-        say(&mut c, connection, message).unwrap_err()
+        select_mechanism(&mut c, connection, "OAUTHBEARER");
+        send_token(&mut c, connection, message).unwrap_err()
     };
     assert_eq!(
-        refused(format!("n,a=bob,\x01auth=Bearer {good}\x01\x01")),
+        error_for(format!("n,a=bob,\x01auth=Bearer {good}\x01\x01")),
         "Authentication failed: Client requested an authorization id (bob) that is different from the token's \
          principal name (alice)"
     );
-    let vague = "Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER";
-    assert_eq!(refused("\x01".to_owned()), vague);
-    assert_eq!(refused(good), vague);
+    let generic_error = "Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER";
+    assert_eq!(error_for("\x01".to_owned()), generic_error);
+    assert_eq!(error_for(good), generic_error);
 }
 
 #[test]
-fn where_kafka_fails_the_connection_ends_without_a_word() {
+fn tokens_that_make_kafka_throw_close_the_connection_without_a_response() {
     let mut c = Cluster::start(1, &[MECHANISM]);
     let no_algorithm = format!("{}.{}.", part(&json!({})), part(&json!({ "sub": "a", "exp": NOW + 3600 })));
     let endless = unsecured(&json!({ "sub": "a", "exp": 99_999_999_999_i64 }));
     for auth in [format!("Bearer {no_algorithm}"), format!("Bearer {endless}"), "Basic abc".to_owned()] {
         let connection = connect(&mut c);
-        choose(&mut c, connection, "OAUTHBEARER");
+        select_mechanism(&mut c, connection, "OAUTHBEARER");
         let sent = c.send_over(connection, 2, token(format!("n,,\x01auth={auth}\x01\x01")));
         assert_eq!(c.outcome(sent), Some(&Outcome::Closed), "{auth}");
     }
 }
 
 #[test]
-fn a_session_ends_with_its_token() {
+fn session_expires_with_its_token() {
     let mut c = Cluster::start(1, &[MECHANISM]);
     let now = |c: &Cluster| NOW + c.now.as_millis() / 1000;
     let token = |user: &str, until: i64| unsecured(&json!({ "sub": user, "exp": until }));
     let connection = connect(&mut c);
     let until = now(&c) + 60;
-    log_in_over(&mut c, connection, &token("alice", until)).unwrap();
+    authenticate_over(&mut c, connection, &token("alice", until)).unwrap();
     c.run(Duration::from_secs(50));
     assert!(is_served(&mut c, connection));
     // A client that renews its token in time keeps its connection. Otherwise it is disconnected.
-    log_in_over(&mut c, connection, &token("alice", until + 60)).unwrap();
+    authenticate_over(&mut c, connection, &token("alice", until + 60)).unwrap();
     c.run(Duration::from_secs(50));
     assert!(is_served(&mut c, connection));
     c.run(Duration::from_secs(20));
@@ -210,26 +210,26 @@ fn a_session_ends_with_its_token() {
 
     let connection = connect(&mut c);
     let until = now(&c) + 60;
-    log_in_over(&mut c, connection, &token("alice", until)).unwrap();
-    let why = log_in_over(&mut c, connection, &token("bob", until)).unwrap_err();
-    assert_eq!(why, "Cannot change principals during re-authentication from User.alice: User.bob");
+    authenticate_over(&mut c, connection, &token("alice", until)).unwrap();
+    let reason = authenticate_over(&mut c, connection, &token("bob", until)).unwrap_err();
+    assert_eq!(reason, "Cannot change principals during re-authentication from User.alice: User.bob");
 
     // The broker can require re-authentication before the token expires.
     let often = ("listener.name.outside.oauthbearer.connections.max.reauth.ms", "5000");
     let mut c = Cluster::start(1, &[MECHANISM, often]);
-    assert_eq!(log_in(&mut c, &token("alice", NOW + 3600)), Ok(5000));
+    assert_eq!(authenticate(&mut c, &token("alice", NOW + 3600)), Ok(5000));
 }
 
 #[test]
-fn a_signed_token_is_checked() {
+fn signed_token_is_validated() {
     let mut c = Cluster::start(1, &SIGNED);
     let (one, other) = (Signer::new(1), Signer::new(2));
     let good = one.sign(&claims(json!({})));
-    assert_eq!(log_in(&mut c, &good), Err(INVALID.to_owned()), "no JWKS has been set yet");
-    set_keys(&mut c, &one.keys("one"));
-    log_in(&mut c, &good).unwrap();
+    assert_eq!(authenticate(&mut c, &good), Err(INVALID.to_owned()), "no JWKS has been set yet");
+    set_jwks(&mut c, &one.keys("one"));
+    authenticate(&mut c, &good).unwrap();
 
-    for fine in [
+    for valid in [
         json!({ "aud": ["other", "klamm"] }),
         json!({ "iat": NOW + 1800 }),
         json!({ "exp": NOW + 3600, "nbf": NOW + 20 }),
@@ -237,9 +237,9 @@ fn a_signed_token_is_checked() {
         json!({ "scope": ["read", "write"] }),
         json!({ "scope": 7 }),
     ] {
-        log_in(&mut c, &one.sign(&claims(fine))).unwrap();
+        authenticate(&mut c, &one.sign(&claims(valid))).unwrap();
     }
-    for wrong in [
+    for invalid in [
         json!({ "aud": "other" }),
         json!({ "aud": ["klamm", 1] }),
         json!({ "aud": null }),
@@ -257,7 +257,7 @@ fn a_signed_token_is_checked() {
         json!({ "scope": "" }),
         json!({ "scope": ["read", "read "] }),
     ] {
-        assert_eq!(log_in(&mut c, &one.sign(&claims(wrong.clone()))), Err(INVALID.to_owned()), "{wrong}");
+        assert_eq!(authenticate(&mut c, &one.sign(&claims(invalid.clone()))), Err(INVALID.to_owned()), "{invalid}");
     }
     for header in [
         json!({ "alg": "none" }),
@@ -268,46 +268,46 @@ fn a_signed_token_is_checked() {
         json!({ "alg": "EdDSA", "kid": "one", "crit": ["b64"], "b64": false }),
     ] {
         let token = one.sign_with(&header, &claims(json!({})));
-        assert_eq!(log_in(&mut c, &token), Err(INVALID.to_owned()), "{header}");
+        assert_eq!(authenticate(&mut c, &token), Err(INVALID.to_owned()), "{header}");
     }
     let forged = other.sign(&claims(json!({})));
     let (signed, signature) = forged.rsplit_once('.').unwrap();
     for forged in [&*forged, signed, &*format!("{signed}."), &*format!("{signed}.{}", &signature[..20])] {
-        assert_eq!(log_in(&mut c, forged), Err(INVALID.to_owned()), "{forged}");
+        assert_eq!(authenticate(&mut c, forged), Err(INVALID.to_owned()), "{forged}");
     }
     let unsigned = unsecured(&claims(json!({})));
-    assert_eq!(log_in(&mut c, &unsigned), Err(INVALID.to_owned()));
+    assert_eq!(authenticate(&mut c, &unsigned), Err(INVALID.to_owned()));
 
     // A key rotation takes effect immediately, and also after a broker restart.
-    set_keys(&mut c, &other.keys("one"));
-    assert_eq!(log_in(&mut c, &good), Err(INVALID.to_owned()));
+    set_jwks(&mut c, &other.keys("one"));
+    assert_eq!(authenticate(&mut c, &good), Err(INVALID.to_owned()));
     let node = klamm_node::NodeId(1);
     c.command(Command::Crash(node));
     c.command(Command::Start(node));
     c.wait_for("the broker", Duration::from_secs(30), |c| c.world.is_ready());
-    log_in(&mut c, &other.sign(&claims(json!({})))).unwrap();
+    authenticate(&mut c, &other.sign(&claims(json!({})))).unwrap();
 }
 
 /// `oauth/` has keys, and a token for each algorithm that was signed with OpenSSL.
 #[test]
-fn what_others_have_signed_is_recognised() {
+fn tokens_signed_with_openssl_are_verified() {
     let mut c = Cluster::start(1, &SIGNED);
-    set_keys(&mut c, include_str!("oauth/keys.json"));
+    set_jwks(&mut c, include_str!("oauth/keys.json"));
     for line in include_str!("oauth/tokens.txt").lines() {
         let (algorithm, token) = line.split_once(' ').unwrap();
-        log_in(&mut c, token).unwrap_or_else(|why| panic!("{algorithm}: {why}"));
+        authenticate(&mut c, token).unwrap_or_else(|reason| panic!("{algorithm}: {reason}"));
         let (rest, signature) = token.rsplit_once('.').unwrap();
         let other = if signature.starts_with('A') { 'B' } else { 'A' };
         let damaged = format!("{rest}.{other}{}", &signature[1..]);
-        assert_eq!(log_in(&mut c, &damaged), Err(INVALID.to_owned()), "{algorithm}");
+        assert_eq!(authenticate(&mut c, &damaged), Err(INVALID.to_owned()), "{algorithm}");
     }
 }
 
 #[test]
-fn hostile_tokens_are_refused() {
+fn oversized_and_deeply_nested_tokens_are_rejected() {
     let mut c = Cluster::start(1, &SIGNED);
     let signer = Signer::new(1);
-    set_keys(&mut c, &signer.keys("one"));
+    set_jwks(&mut c, &signer.keys("one"));
     let deep = |text: &str, times: usize| URL_SAFE_NO_PAD.encode(text.repeat(times));
     let header = part(&json!({ "alg": "EdDSA", "kid": "one" }));
     for token in [
@@ -319,10 +319,10 @@ fn hostile_tokens_are_refused() {
         format!("{header}.a.{}", "a".repeat(400_000)),
         signer.sign_with(&json!({ "alg": "EdDSA", "kid": "k".repeat(300_000) }), &json!({})),
     ] {
-        assert_eq!(log_in(&mut c, &token), Err(INVALID.to_owned()));
+        assert_eq!(authenticate(&mut c, &token), Err(INVALID.to_owned()));
     }
     let connection = connect(&mut c);
-    choose(&mut c, connection, "OAUTHBEARER");
+    select_mechanism(&mut c, connection, "OAUTHBEARER");
     let sent = c.send_over(connection, 2, token("n,,\x01".to_owned() + &"a=b\x01".repeat(120_000) + "\x01"));
     c.run(Duration::from_millis(100));
     assert_eq!(authenticated(&c, sent).error_code, ErrorCode::SaslAuthenticationFailed.code());

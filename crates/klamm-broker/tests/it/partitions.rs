@@ -50,12 +50,12 @@ fn offsets(c: &Cluster, broker: i32) -> (i64, i64) {
 
 fn result(c: &mut Cluster, sent: Sent) -> (ErrorCode, i64) {
     c.wait_for("a response", 40 * SECOND, |c| c.outcome(sent).is_some());
-    let answer = c.produced(sent);
-    (ErrorCode::from_code(answer.error_code).expect("a known error"), answer.base_offset)
+    let response = c.produced(sent);
+    (ErrorCode::from_code(response.error_code).expect("a known error"), response.base_offset)
 }
 
 #[test]
-fn a_leader_cut_off_from_the_controller_alone_writes_for_nobody() {
+fn leader_partitioned_from_the_controller_loses_its_uncommitted_writes() {
     // NET-01
     let (mut c, zombie, followers) = ten_records();
     let epoch = |c: &Cluster| c.world.metadata().and_then(|m| m.cluster.epoch(NodeId(zombie)));
@@ -101,7 +101,7 @@ fn a_leader_cut_off_from_the_controller_alone_writes_for_nobody() {
 }
 
 #[test]
-fn a_leader_cut_off_from_its_followers_alone_leads_on_by_itself() {
+fn leader_partitioned_from_its_followers_shrinks_the_isr_to_itself() {
     // NET-02
     let (mut c, leader, followers) = ten_records();
     let before = c.status("t", 0);
@@ -139,12 +139,12 @@ fn a_leader_cut_off_from_its_followers_alone_leads_on_by_itself() {
 }
 
 #[test]
-fn a_follower_that_hears_no_answers_leaves_the_isr_once_something_is_written() {
+fn unreachable_follower_leaves_the_isr_only_after_a_write() {
     // NET-03, ISR-01: with the link cut in either direction, and never while nothing is written.
-    for answers in [true, false] {
+    for cut_responses in [true, false] {
         let (mut c, leader, followers) = ten_records();
-        let (deaf, other) = (followers[0], followers[1]);
-        let (from, to) = if answers { (leader, deaf) } else { (deaf, leader) };
+        let (isolated, other) = (followers[0], followers[1]);
+        let (from, to) = if cut_responses { (leader, isolated) } else { (isolated, leader) };
         let before = c.status("t", 0);
         link(&mut c, from, to, true);
         c.run(100 * SECOND);
@@ -156,15 +156,15 @@ fn a_follower_that_hears_no_answers_leaves_the_isr_once_something_is_written() {
         // Over a minute without a fetch exceeds the 30 s lag limit, so the next check (every 15 s)
         // removes the follower.
         assert!(c.now.as_millis() - written_at.as_millis() <= 45_000);
-        assert!(!isr(&c).contains(&deaf));
+        assert!(!isr(&c).contains(&isolated));
         c.run(SECOND);
         assert_eq!((offsets(&c, leader), offsets(&c, other)), ((11, 11), (11, 11)));
-        assert_eq!(offsets(&c, deaf).0, 10);
+        assert_eq!(offsets(&c, isolated).0, 10);
         // The follower was never fenced, because its heartbeats still arrive.
-        assert!(c.world.metadata().is_some_and(|m| m.cluster.is_unfenced(NodeId(deaf))));
+        assert!(c.world.metadata().is_some_and(|m| m.cluster.is_unfenced(NodeId(isolated))));
         assert_eq!(c.status("t", 0).leader_epoch, before.leader_epoch);
         link(&mut c, from, to, false);
         c.wait_for("the full ISR", 300 * SECOND, |c| isr(c) == [1, 2, 3]);
-        assert_eq!(offsets(&c, deaf).0, 11);
+        assert_eq!(offsets(&c, isolated).0, 11);
     }
 }

@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, Outcome, fetch};
 use crate::failing_disk::FailingDisk;
 
 #[test]
-fn a_cluster_starts_and_acknowledges_without_the_clock() {
+fn cluster_starts_and_acknowledges_without_advancing_the_clock() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     assert_eq!(c.produce("t", 0, "a"), 0);
@@ -23,7 +23,7 @@ fn a_cluster_starts_and_acknowledges_without_the_clock() {
 }
 
 #[test]
-fn a_consumer_reads_what_was_acknowledged() {
+fn consumer_reads_acknowledged_records() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -37,7 +37,7 @@ fn a_consumer_reads_what_was_acknowledged() {
 }
 
 #[test]
-fn a_fetch_at_the_end_waits_for_records() {
+fn fetch_at_the_log_end_waits_for_records() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let leader = c.leader("t", 0);
@@ -51,7 +51,7 @@ fn a_fetch_at_the_end_waits_for_records() {
 }
 
 #[test]
-fn a_fetch_gives_up_when_its_time_is_over() {
+fn fetch_completes_empty_after_max_wait() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
     let sent = c.send(1, 12, fetch("t", 0, 0, 300));
@@ -74,7 +74,7 @@ fn acks_0_closes_the_connection_on_an_error() {
 }
 
 #[test]
-fn a_follower_answers_consumers_of_kip_392_below_its_own_high_watermark() {
+fn follower_serves_consumers_up_to_its_high_watermark() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let follower = c.leader("t", 0) % 3 + 1;
@@ -92,21 +92,21 @@ fn a_follower_answers_consumers_of_kip_392_below_its_own_high_watermark() {
 }
 
 #[test]
-fn the_last_records_for_a_partition_named_twice_count() {
+fn duplicate_partition_in_a_produce_keeps_the_last_records() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 2, 1, &[]);
-    let sent = c.send_produce_of(1, "t", &[(0, "lost"), (1, "b"), (0, "kept")]);
-    let answer = c.answer(sent).clone();
-    let ResponseKind::Produce(answer) = answer else { panic!("unexpected response type") };
-    let partitions: Vec<i32> = answer.responses[0].partition_responses.iter().map(|p| p.index).collect();
+    let sent = c.send_produce_multi(1, "t", &[(0, "lost"), (1, "b"), (0, "kept")]);
+    let response = c.response(sent).clone();
+    let ResponseKind::Produce(response) = response else { panic!("unexpected response type") };
+    let partitions: Vec<i32> = response.responses[0].partition_responses.iter().map(|p| p.index).collect();
     assert_eq!(partitions, [1, 0]);
     assert_eq!(c.status("t", 0).log_end(), Some(1));
 }
 
 #[test]
-fn a_fetch_that_waits_for_many_bytes_reads_them_once() {
+fn fetch_waiting_for_min_bytes_reads_the_log_once() {
     for in_session in [false, true] {
-        let (disk, breaker) = FailingDisk::new();
+        let (disk, faults) = FailingDisk::new();
         let mut c = Cluster::with_disks(1, &[], [(NodeId(1), Box::new(disk) as Box<dyn Disk>)].into());
         c.create_topic("t", 2, 1, &[]);
         c.produce("t", 0, "0");
@@ -122,24 +122,24 @@ fn a_fetch_that_waits_for_many_bytes_reads_them_once() {
             request = request.with_session_id(session).with_session_epoch(1);
         }
         let sent = c.send_over(waiting, 12, request);
-        let before = breaker.reads();
+        let before = faults.reads();
         c.connect(1);
         // A batch is 70 bytes, so four (including the existing one) are enough.
         for value in ["1", "2"] {
             c.produce("t", 0, value);
             assert!(c.outcome(sent).is_none());
         }
-        assert_eq!(breaker.reads(), before, "in a session: {in_session}");
+        assert_eq!(faults.reads(), before, "in a session: {in_session}");
         c.produce("t", 1, "3");
-        let answer = &c.fetched(sent).topics[0];
-        let sizes = answer.partitions.iter().map(|p| p.records.iter().map(Bytes::len).sum());
+        let response = &c.fetched(sent).topics[0];
+        let sizes = response.partitions.iter().map(|p| p.records.iter().map(Bytes::len).sum());
         assert_eq!(sizes.collect::<Vec<usize>>(), [210, 70]);
-        assert!(breaker.reads() > before);
+        assert!(faults.reads() > before);
     }
 }
 
 #[test]
-fn a_fetch_in_an_older_segment_does_not_wait_for_more_bytes_than_that_has() {
+fn fetch_from_an_older_segment_does_not_wait_for_min_bytes() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[("segment.bytes", "1048576"), ("max.message.bytes", "2000000")]);
     c.produce("t", 0, "small");

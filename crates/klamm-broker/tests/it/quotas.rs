@@ -17,7 +17,7 @@ use klamm_world::fault::NodeFault;
 use klamm_world::{Command, Fault, WorldSettings};
 
 use crate::cluster::{Cluster, Outcome, Sent, fetch, topic_name};
-use crate::login::{MECHANISMS, log_in};
+use crate::sasl::{MECHANISMS, authenticate_plain};
 
 type Part = (&'static str, Option<&'static str>);
 
@@ -39,10 +39,10 @@ fn entry(parts: &[Part], key: &'static str, value: Option<f64>) -> EntryData {
 /// Sets or removes a quota. Returns the error code and message.
 fn try_alter(c: &mut Cluster, parts: &[Part], key: &'static str, value: Option<f64>) -> (ErrorCode, String) {
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry(parts, key, value)]);
-    let ResponseKind::AlterClientQuotas(answer) = c.ask(1, 1, request) else {
+    let ResponseKind::AlterClientQuotas(response) = c.call(1, 1, request) else {
         panic!("unexpected response type")
     };
-    let entry = &answer.entries[0];
+    let entry = &response.entries[0];
     let message = entry.error_message.as_deref().unwrap_or_default().to_owned();
     (ErrorCode::from_code(entry.error_code).expect("a known code"), message)
 }
@@ -67,13 +67,13 @@ fn describe(
     });
     let request =
         DescribeClientQuotasRequest::default().with_components(components.collect()).with_strict(strict);
-    let ResponseKind::DescribeClientQuotas(answer) = c.ask(broker, 1, request) else {
+    let ResponseKind::DescribeClientQuotas(response) = c.call(broker, 1, request) else {
         panic!("unexpected response type")
     };
-    if answer.error_code != 0 {
-        return vec![format!("{} {}", answer.error_code, answer.error_message.unwrap_or_default())];
+    if response.error_code != 0 {
+        return vec![format!("{} {}", response.error_code, response.error_message.unwrap_or_default())];
     }
-    let entries = answer.entries.unwrap_or_default();
+    let entries = response.entries.unwrap_or_default();
     let line = |entry: &klamm_wire::messages::describe_client_quotas_response::EntryData| {
         let parts: Vec<_> = entry
             .entity
@@ -90,11 +90,11 @@ fn describe(
 }
 
 fn throttle_of(c: &Cluster, sent: Sent) -> i32 {
-    match c.answer(sent) {
-        ResponseKind::Produce(answer) => answer.throttle_time_ms,
-        ResponseKind::CreateTopics(answer) => answer.throttle_time_ms,
-        ResponseKind::CreatePartitions(answer) => answer.throttle_time_ms,
-        ResponseKind::DeleteTopics(answer) => answer.throttle_time_ms,
+    match c.response(sent) {
+        ResponseKind::Produce(response) => response.throttle_time_ms,
+        ResponseKind::CreateTopics(response) => response.throttle_time_ms,
+        ResponseKind::CreatePartitions(response) => response.throttle_time_ms,
+        ResponseKind::DeleteTopics(response) => response.throttle_time_ms,
         other => panic!("unexpected response: {other:?}"),
     }
 }
@@ -121,7 +121,7 @@ fn cluster(key: &'static str) -> Cluster {
 const OVERHEAD: i32 = 108;
 
 #[test]
-fn a_produce_over_quota_is_done_and_answered_at_once_and_the_next_one_waits() {
+fn produce_over_quota_responds_immediately_and_delays_the_next_request() {
     let mut c = cluster("producer_byte_rate");
     let value = "v".repeat(15_000);
     let first = c.send_produce(1, "t", 0, -1, &value);
@@ -138,7 +138,7 @@ fn a_produce_over_quota_is_done_and_answered_at_once_and_the_next_one_waits() {
 }
 
 #[test]
-fn without_an_answer_the_client_is_not_told_but_waits() {
+fn acks_0_producer_is_throttled_without_a_response() {
     let mut c = cluster("producer_byte_rate");
     let first = c.send_produce(1, "t", 0, 0, &"v".repeat(15_000));
     assert_eq!(c.outcome(first), Some(&Outcome::NoResponse));
@@ -147,7 +147,7 @@ fn without_an_answer_the_client_is_not_told_but_waits() {
 }
 
 #[test]
-fn others_are_not_throttled_and_a_removed_quota_lets_go() {
+fn other_clients_are_not_throttled_and_removing_the_quota_stops_throttling() {
     let mut c = cluster("producer_byte_rate");
     c.client_id = "another";
     let sent = c.send_produce(1, "t", 0, -1, &"v".repeat(15_000));
@@ -172,7 +172,7 @@ fn clients_of_one_user_share_the_users_quota() {
 }
 
 #[test]
-fn each_broker_counts_alone_and_a_new_process_from_nothing() {
+fn quota_usage_is_per_broker_and_resets_on_restart() {
     let mut c = Cluster::start(2, &[]);
     c.create_assigned("one", &[1], &[]);
     c.create_assigned("two", &[2], &[]);
@@ -201,13 +201,13 @@ fn a_fetch_over_quota_returns_nothing_and_is_not_counted() {
     let mut c = cluster("consumer_byte_rate");
     c.produce("t", 0, &"v".repeat(9_000));
     let first = c.send(1, 12, fetch("t", 0, 0, 0));
-    let answer = c.fetched(first);
-    assert_eq!((answer.throttle_time_ms, answer.topics.len()), (0, 1));
-    let size = answer.size(12) as i32;
+    let response = c.fetched(first);
+    assert_eq!((response.throttle_time_ms, response.topics.len()), (0, 1));
+    let size = response.size(12) as i32;
     let second = c.send(1, 12, fetch("t", 0, 0, 0));
-    let answer = c.fetched(second);
-    assert_eq!((answer.throttle_time_ms, answer.topics.len()), (2 * size - 10_000, 0));
-    assert_eq!(answer.error_code, ErrorCode::None);
+    let response = c.fetched(second);
+    assert_eq!((response.throttle_time_ms, response.topics.len()), (2 * size - 10_000, 0));
+    assert_eq!(response.error_code, ErrorCode::None);
     let third = c.send(1, 12, fetch("t", 0, 0, 0));
     assert_eq!(until_done(&mut c, third), (2 * size - 10_000) as u128);
     // The throttled fetch was not counted, so the third exceeds the quota only with the first,
@@ -220,7 +220,7 @@ fn a_fetch_over_quota_returns_nothing_and_is_not_counted() {
 }
 
 #[test]
-fn a_session_is_told_later_what_a_throttled_answer_left_out() {
+fn session_resends_what_a_throttled_response_omitted() {
     let mut c = cluster("consumer_byte_rate");
     c.produce("t", 0, &"v".repeat(9_000));
     let first = c.send(1, 12, fetch("t", 0, 0, 0).with_session_epoch(0));
@@ -229,9 +229,9 @@ fn a_session_is_told_later_what_a_throttled_answer_left_out() {
     let again =
         |epoch| fetch("t", 0, 0, 0).with_session_id(session).with_session_epoch(epoch).with_topics(vec![]);
     let second = c.send(1, 12, again(1));
-    let answer = c.fetched(second);
-    assert!(answer.throttle_time_ms > 0 && answer.topics.is_empty());
-    assert_eq!((answer.session_id, answer.error_code), (session, ErrorCode::None));
+    let response = c.fetched(second);
+    assert!(response.throttle_time_ms > 0 && response.topics.is_empty());
+    assert_eq!((response.session_id, response.error_code), (session, ErrorCode::None));
     c.run(Duration::from_secs(20));
     let third = c.send(1, 12, again(2));
     assert_eq!(
@@ -241,7 +241,7 @@ fn a_session_is_told_later_what_a_throttled_answer_left_out() {
 }
 
 #[test]
-fn no_fetch_asks_for_more_than_its_quota_ever_lets_through() {
+fn fetch_size_is_capped_at_the_quota_window() {
     let mut c = cluster("consumer_byte_rate");
     for _ in 0..5 {
         c.produce("t", 0, &"v".repeat(3_000));
@@ -252,9 +252,9 @@ fn no_fetch_asks_for_more_than_its_quota_ever_lets_through() {
     assert!((1..100).contains(&c.fetched(first).throttle_time_ms));
     c.run(Duration::from_millis(100));
     let second = c.send(1, 12, fetch("t", 0, 0, 0));
-    let answer = c.fetched(second);
-    assert_eq!(answer.throttle_time_ms, 0);
-    let read: usize = answer.topics[0].partitions[0].records.iter().map(bytes::Bytes::len).sum();
+    let response = c.fetched(second);
+    assert_eq!(response.throttle_time_ms, 0);
+    let read: usize = response.topics[0].partitions[0].records.iter().map(bytes::Bytes::len).sum();
     assert_eq!(read, 10_000, "three of the five batches, and part of the fourth");
 }
 
@@ -266,12 +266,12 @@ fn create(c: &mut Cluster, version: i16, name: &'static str, partitions: i32) ->
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
     let sent = c.send(1, version, request);
     c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::CreateTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    (sent, ErrorCode::from_code(answer.topics[0].error_code).expect("a known code"))
+    let ResponseKind::CreateTopics(response) = c.response(sent) else { panic!("unexpected response type") };
+    (sent, ErrorCode::from_code(response.topics[0].error_code).expect("a known code"))
 }
 
 #[test]
-fn a_client_in_debt_of_partitions_is_refused_until_it_is_paid() {
+fn controller_mutation_quota_rejects_requests_until_the_debt_is_repaid() {
     let mut c = Cluster::start(1, &[]);
     alter(&mut c, TEST, "controller_mutation_rate", Some(2.0));
     // Eleven seconds' worth of permits accumulate. A client with any permit left may go into debt.
@@ -288,21 +288,21 @@ fn a_client_in_debt_of_partitions_is_refused_until_it_is_paid() {
         CreatePartitionsTopic::default().with_name(topic_name("b")).with_count(3).with_assignments(None);
     let request = CreatePartitionsRequest::default().with_topics(vec![grown]).with_timeout_ms(10_000);
     let sent = c.send(1, 3, request);
-    let ResponseKind::CreatePartitions(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    assert_eq!(answer.results[0].error_code, ErrorCode::ThrottlingQuotaExceeded.code());
+    let ResponseKind::CreatePartitions(response) = c.response(sent) else { panic!("unexpected response type") };
+    assert_eq!(response.results[0].error_code, ErrorCode::ThrottlingQuotaExceeded.code());
     assert_eq!(throttle_of(&c, sent), 500);
     let request =
         DeleteTopicsRequest::default().with_topic_names(vec![topic_name("a")]).with_timeout_ms(10_000);
     let sent = c.send(1, 5, request.clone());
     assert_eq!(until_done(&mut c, sent), 500);
-    let ResponseKind::DeleteTopics(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    assert_eq!(answer.responses[0].error_code, 0);
+    let ResponseKind::DeleteTopics(response) = c.response(sent) else { panic!("unexpected response type") };
+    assert_eq!(response.responses[0].error_code, 0);
     let (_, error) = create(&mut c, 7, "c", 1);
     assert_eq!(error, ErrorCode::ThrottlingQuotaExceeded, "the deletion added thirty partitions of debt");
 }
 
 #[test]
-fn a_client_too_old_for_the_error_is_served_and_kept_waiting() {
+fn old_client_over_the_mutation_quota_is_served_and_throttled() {
     let mut c = Cluster::start(1, &[]);
     alter(&mut c, TEST, "controller_mutation_rate", Some(2.0));
     let (sent, error) = create(&mut c, 5, "a", 30);
@@ -317,7 +317,7 @@ fn a_client_too_old_for_the_error_is_served_and_kept_waiting() {
 }
 
 #[test]
-fn who_has_logged_in_makes_partitions_on_their_own_account() {
+fn controller_mutation_quota_applies_to_the_authenticated_user() {
     let users = (
         "listener.name.outside.plain.sasl.jaas.config",
         "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"a\" user_bob=\"b\";",
@@ -325,8 +325,8 @@ fn who_has_logged_in_makes_partitions_on_their_own_account() {
     let mut c = Cluster::start(1, &[users, MECHANISMS]);
     alter(&mut c, &[("user", Some("alice"))], "controller_mutation_rate", Some(2.0));
     let mut as_user = |name: &str, topic: &'static str| {
-        let connection = c.connect_by(1, Some("OUTSIDE".into()));
-        log_in(&mut c, connection, &format!("\0{name}\0{}", &name[..1])).unwrap();
+        let connection = c.connect_sasl(1, Some("OUTSIDE".into()));
+        authenticate_plain(&mut c, connection, &format!("\0{name}\0{}", &name[..1])).unwrap();
         create(&mut c, 7, topic, 30).1
     };
     assert_eq!(as_user("alice", "a"), ErrorCode::None);
@@ -355,22 +355,22 @@ fn quotas_are_described_by_exact_name_by_default_and_by_type() {
     assert_eq!(describe(&mut c, 1, &[("client-id", 1, None), ("user", 2, None)], false), all[1..2]);
     assert_eq!(describe(&mut c, 1, &[("client-id", 2, None)], true), all[..1]);
     assert_eq!(describe(&mut c, 1, &[("user", 1, None)], false), [""; 0]);
-    for (filter, said) in [
+    for (filter, message) in [
         (("group", 2, None), "35 Unsupported entity type group"),
         (("", 2, None), "42 Invalid empty entity type."),
         (("user", 0, None), "42 Request specified MATCH_TYPE_EXACT, but set match string to null."),
         (("user", 3, None), "42 Unknown match type 3"),
     ] {
-        assert_eq!(describe(&mut c, 1, &[filter], false), [said]);
+        assert_eq!(describe(&mut c, 1, &[filter], false), [message]);
     }
 }
 
 #[test]
-fn what_is_no_quota_is_refused() {
+fn invalid_quotas_are_rejected() {
     let mut c = Cluster::start(1, &[]);
     let invalid = |message: &str| (ErrorCode::InvalidRequest, message.to_owned());
     let user: &[Part] = &[("user", Some("u"))];
-    for (parts, key, value, said) in [
+    for (parts, key, value, message) in [
         (user, "producer_byte_rate", 0.0, "Quota producer_byte_rate must be greater than 0"),
         (user, "producer_byte_rate", 1.5, "producer_byte_rate cannot be a fractional value."),
         (user, "producer_byte_rate", 1e19, "Proposed value for producer_byte_rate is too large for a LONG."),
@@ -386,21 +386,21 @@ fn what_is_no_quota_is_refused() {
             "Proposed value for connection_creation_rate is too large for an INT.",
         ),
     ] {
-        assert_eq!(try_alter(&mut c, parts, key, Some(value)), invalid(said));
+        assert_eq!(try_alter(&mut c, parts, key, Some(value)), invalid(message));
     }
     assert_eq!(describe(&mut c, 1, &[], false), [""; 0]);
     // A duplicate entity gets one result, and its first entry is applied.
     let twice =
         vec![entry(user, "producer_byte_rate", Some(5.0)), entry(user, "producer_byte_rate", Some(6.0))];
     let request = AlterClientQuotasRequest::default().with_entries(twice);
-    let ResponseKind::AlterClientQuotas(answer) = c.ask(1, 1, request.clone().with_validate_only(true))
+    let ResponseKind::AlterClientQuotas(response) = c.call(1, 1, request.clone().with_validate_only(true))
     else {
         panic!("unexpected response type")
     };
     let message = "Ignoring duplicate entity ClientQuotaEntity(entries={user=u})";
-    assert_eq!((answer.entries.len(), answer.entries[0].error_message.as_deref()), (1, Some(message)));
+    assert_eq!((response.entries.len(), response.entries[0].error_message.as_deref()), (1, Some(message)));
     assert_eq!(describe(&mut c, 1, &[], false), [""; 0], "it was only validated");
-    c.ask(1, 1, request);
+    c.call(1, 1, request);
     assert_eq!(describe(&mut c, 1, &[], false), ["user u: producer_byte_rate=5"]);
 }
 
@@ -419,14 +419,14 @@ fn connect(c: &mut Cluster, node: i32, count: usize) -> Vec<Option<u128>> {
         .collect();
     let outcome = |sent| {
         c.wait_for("the request to complete", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        let took = (c.now - from).as_millis();
-        matches!(c.outcome(sent), Some(Outcome::Answered(_))).then_some(took)
+        let elapsed = (c.now - from).as_millis();
+        matches!(c.outcome(sent), Some(Outcome::Responded(_))).then_some(elapsed)
     };
     sent.into_iter().map(outcome).collect()
 }
 
 #[test]
-fn an_address_that_connects_too_often_is_turned_away() {
+fn connections_over_the_ip_rate_quota_are_closed() {
     let mut c = Cluster::start(1, &[]);
     alter(&mut c, &[("ip", Some("127.0.0.1"))], "connection_creation_rate", Some(1.0));
     c.run(Duration::from_secs(1));
@@ -446,20 +446,20 @@ fn an_address_that_connects_too_often_is_turned_away() {
 }
 
 #[test]
-fn a_node_accepts_connections_one_after_the_other_when_too_many_come() {
+fn connections_over_the_creation_rate_are_delayed() {
     let mut c = Cluster::start(1, &[("max.connection.creation.rate", "1")]);
     c.run(Duration::from_secs(30));
     for node in NODES {
         let outcomes = connect(&mut c, node, 13);
         assert_eq!(outcomes[..10], [Some(0); 10]);
-        let late = outcomes[10..].iter().map(|took| took.expect("no connection is closed"));
+        let late = outcomes[10..].iter().map(|elapsed| elapsed.expect("no connection is closed"));
         let late: Vec<u128> = late.collect();
         assert!(late[0] > 0 && late.windows(2).all(|pair| pair[0] < pair[1]), "{late:?}");
     }
 }
 
 #[test]
-fn the_time_that_a_slow_broker_takes_counts() {
+fn request_time_on_a_slow_broker_counts_against_the_quota() {
     let mut c = cluster("request_percentage");
     alter(&mut c, TEST, "request_percentage", Some(1.0));
     c.run(Duration::from_secs(1));
@@ -474,10 +474,10 @@ fn the_time_that_a_slow_broker_takes_counts() {
     // window.
     let version = ApiVersionsRequest::default;
     let throttled = |c: &mut Cluster| {
-        let ResponseKind::ApiVersions(answer) = c.ask(1, 1, version()) else {
+        let ResponseKind::ApiVersions(response) = c.call(1, 1, version()) else {
             panic!("unexpected response type")
         };
-        answer.throttle_time_ms
+        response.throttle_time_ms
     };
     assert_eq!(throttled(&mut c), 1_000, "the throttle time is capped at one window");
     let next = c.send(1, 1, version());

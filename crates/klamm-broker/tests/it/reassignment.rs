@@ -34,31 +34,31 @@ fn slow_target(c: &mut Cluster, millis: u64) {
 /// Whether DescribeLogDirs lists a replica of the topic on the broker.
 fn on_disk(c: &mut Cluster, broker: i32) -> bool {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(broker, 4, request) else {
         panic!("unexpected response type")
     };
-    answer.results[0].topics.iter().any(|topic| &*topic.name.0 == "t")
+    response.results[0].topics.iter().any(|topic| &*topic.name.0 == "t")
 }
 
 fn reassigning(c: &mut Cluster) -> usize {
     let request = ListPartitionReassignmentsRequest::default().with_topics(None);
-    let ResponseKind::ListPartitionReassignments(answer) = c.ask(3, 0, request) else {
+    let ResponseKind::ListPartitionReassignments(response) = c.call(3, 0, request) else {
         panic!("unexpected response type")
     };
-    answer.topics.iter().map(|topic| topic.partitions.len()).sum()
+    response.topics.iter().map(|topic| topic.partitions.len()).sum()
 }
 
 #[test]
-fn a_replica_moves_in_two_steps_and_the_one_it_replaces_is_deleted() {
+fn reassignment_adds_the_new_replica_then_deletes_the_old_one() {
     let mut c = cluster(&[]);
     slow_target(&mut c, 100);
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
-    let under_way = "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
-    assert_eq!(c.tuple("t"), under_way);
+    let in_progress = "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
+    assert_eq!(c.summary("t"), in_progress);
     assert_eq!(reassigning(&mut c), 1);
     assert!(!c.status("t", 0).is_under_replicated(), "adding replicas are not counted yet");
     assert!(on_disk(&mut c, 3));
-    c.wait_for_tuple("t", 5, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    c.wait_for_summary("t", 5, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
     assert_eq!(reassigning(&mut c), 0);
     c.run(Duration::from_secs(1));
     assert_eq!(c.log("t", 3), None);
@@ -66,43 +66,43 @@ fn a_replica_moves_in_two_steps_and_the_one_it_replaces_is_deleted() {
     assert_eq!(c.log("t", 4), Some((0, 5, 5)));
     // A fetch from the removed replica is rejected.
     let sent = c.send(3, 12, fetch("t", 0, 0, 0));
-    let answer = &c.fetched(sent).topics[0].partitions[0];
-    assert_eq!(answer.error_code, ErrorCode::NotLeaderOrFollower);
+    let response = &c.fetched(sent).topics[0].partitions[0];
+    assert_eq!(response.error_code, ErrorCode::NotLeaderOrFollower);
     assert_eq!(c.produce("t", 0, "w"), 5);
 }
 
 #[test]
-fn a_target_whose_leader_does_not_know_it_yet_tries_again() {
+fn new_replica_retries_until_the_leader_knows_it() {
     let mut c = cluster(&[]);
     // The leader reads the metadata log later than the new replica does.
     c.command(Command::SetLink { from: CONTROLLER, to: NodeId(1), link: slow(1_500) });
     c.run(Duration::from_millis(10));
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
-    c.wait_for_tuple("t", 10, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
-    let refused = c.world.trace().events().any(|event| {
+    c.wait_for_summary("t", 10, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    let rejected = c.world.trace().events().any(|event| {
         event.node == Some(NodeId(4))
             && matches!(&event.kind, TraceKind::FetchRefused { error: "UNKNOWN_LEADER_EPOCH", .. })
     });
-    assert!(refused, "the leader rejects a replica that it does not know");
+    assert!(rejected, "the leader rejects a replica that it does not know");
 }
 
 #[test]
-fn a_leader_that_moves_away_is_told_and_its_waiting_produces_are_not_acknowledged() {
+fn removed_leader_gets_new_leader_elected_and_fails_pending_produces() {
     let mut c = cluster(&[]);
     slow_target(&mut c, 100);
     assert_eq!(c.reassign(2, "t", Some(&[4, 2, 3])), ErrorCode::None);
     assert_eq!(
-        c.tuple("t"),
+        c.summary("t"),
         "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[4, 2, 3, 1] adding=[4] removing=[1]"
     );
     // Broker 2 does not get this record before the leader changes.
     c.command(Command::SetLink { from: NodeId(1), to: NodeId(2), link: slow(5_000) });
     let sent = c.send_produce(1, "t", 0, -1, "w");
-    c.wait_for_tuple("t", 5, "L=4 e=1 pe=2 isr=[2, 3, 4] elr=[] replicas=[4, 2, 3]");
-    let refused = c.world.trace().events().any(
+    c.wait_for_summary("t", 5, "L=4 e=1 pe=2 isr=[2, 3, 4] elr=[] replicas=[4, 2, 3]");
+    let rejected = c.world.trace().events().any(
         |event| matches!(&event.kind, TraceKind::IsrRefused { error, .. } if *error == "NEW_LEADER_ELECTED"),
     );
-    assert!(refused, "the old leader gets NEW_LEADER_ELECTED");
+    assert!(rejected, "the old leader gets NEW_LEADER_ELECTED");
     c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     let error = ErrorCode::from_code(c.produced(sent).error_code);
     assert_eq!(error, Some(ErrorCode::NotLeaderOrFollower));
@@ -111,7 +111,7 @@ fn a_leader_that_moves_away_is_told_and_its_waiting_produces_are_not_acknowledge
 }
 
 #[test]
-fn a_move_can_be_cancelled() {
+fn reassignment_can_be_cancelled() {
     let mut c = cluster(&[]);
     slow_target(&mut c, 2_000);
     assert_eq!(c.reassign(2, "t", None), ErrorCode::NoReassignmentInProgress);
@@ -120,29 +120,29 @@ fn a_move_can_be_cancelled() {
     assert!(on_disk(&mut c, 4));
     assert_eq!(c.reassign(2, "t", None), ErrorCode::None);
     // Broker 4 is removed from the replicas, so the leader epoch increases.
-    assert_eq!(c.tuple("t"), "L=1 e=1 pe=2 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3]");
+    assert_eq!(c.summary("t"), "L=1 e=1 pe=2 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3]");
     c.run(Duration::from_secs(5));
     assert_eq!(c.log("t", 4), None);
     assert!(!on_disk(&mut c, 4));
-    assert_eq!(c.tuple("t"), "L=1 e=1 pe=2 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3]");
+    assert_eq!(c.summary("t"), "L=1 e=1 pe=2 isr=[1, 2, 3] elr=[] replicas=[1, 2, 3]");
     assert_eq!(c.produce("t", 0, "w"), 5);
 }
 
 #[test]
-fn a_move_to_a_dead_broker_stays_open_and_a_leader_may_die_meanwhile() {
+fn reassignment_to_a_dead_broker_stays_pending_across_a_leader_failure() {
     let mut c = cluster(&[]);
     slow_target(&mut c, 60_000);
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
     c.command(Command::Crash(NodeId(4)));
     c.run(Duration::from_secs(600));
-    let under_way = "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
-    assert_eq!(c.tuple("t"), under_way);
+    let in_progress = "L=1 e=0 pe=1 isr=[1, 2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
+    assert_eq!(c.summary("t"), in_progress);
     c.command(Command::Crash(NodeId(1)));
     let led_by_2 = "L=2 e=1 pe=2 isr=[2, 3] elr=[] replicas=[1, 2, 4, 3] adding=[4] removing=[3]";
-    c.wait_for_tuple("t", 20, led_by_2);
+    c.wait_for_summary("t", 20, led_by_2);
     assert_eq!(c.produce("t", 0, "w"), 5);
     assert_eq!(c.reassign(2, "t", None), ErrorCode::None);
-    assert_eq!(c.tuple("t"), "L=2 e=2 pe=3 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
+    assert_eq!(c.summary("t"), "L=2 e=2 pe=3 isr=[2, 3] elr=[] replicas=[1, 2, 3]");
     // A replica whose broker was down during the cancellation is a stray when the broker returns.
     c.command(Command::Start(NodeId(4)));
     c.wait_for("the broker to be ready", Duration::from_secs(20), |c| {
@@ -152,23 +152,23 @@ fn a_move_to_a_dead_broker_stays_open_and_a_leader_may_die_meanwhile() {
 }
 
 #[test]
-fn a_move_ends_when_its_target_comes_back() {
+fn reassignment_completes_when_the_target_broker_returns() {
     let mut c = cluster(&[]);
     c.command(Command::Crash(NodeId(4)));
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
     c.run(Duration::from_secs(30));
     assert_eq!(reassigning(&mut c), 1);
     c.command(Command::Start(NodeId(4)));
-    c.wait_for_tuple("t", 20, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    c.wait_for_summary("t", 20, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
 }
 
 #[test]
-fn a_broker_that_was_down_when_its_replica_moved_away_sets_it_aside() {
+fn replica_reassigned_while_its_broker_was_down_becomes_a_stray() {
     let mut c = cluster(&[]);
     c.command(Command::Crash(NodeId(3)));
     c.run(Duration::from_secs(12));
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
-    c.wait_for_tuple("t", 5, "L=1 e=1 pe=3 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    c.wait_for_summary("t", 5, "L=1 e=1 pe=3 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
     c.command(Command::Start(NodeId(3)));
     c.wait_for("the broker to be ready", Duration::from_secs(20), |c| c.world.is_ready());
     assert!(!on_disk(&mut c, 3));

@@ -11,18 +11,18 @@ use klamm_wire::{ErrorCode, FetchPartition};
 use klamm_world::{Command, LinkSettings};
 
 use crate::cluster::{Cluster, fetch};
-use crate::failing_disk::{Breaker, FailingDisk};
+use crate::failing_disk::{DiskFaults, FailingDisk};
 
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Starts three brokers with controllable disks, and the single-partition topic `t` replicated to
 /// all, with ten single-record batches. Also returns the size of one batch in bytes.
-fn ten_records(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>, u64) {
-    let (mut disks, mut breakers) = (SortedMap::new(), SortedMap::new());
+fn ten_records(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, DiskFaults>, u64) {
+    let (mut disks, mut disk_faults) = (SortedMap::new(), SortedMap::new());
     for id in 1..=3 {
-        let (disk, breaker) = FailingDisk::new();
+        let (disk, faults) = FailingDisk::new();
         disks.insert(NodeId(id), Box::new(disk) as Box<dyn Disk>);
-        breakers.insert(id, breaker);
+        disk_faults.insert(id, faults);
     }
     let mut c = Cluster::with_disks(3, &[&[("min.insync.replicas", "2")], config].concat(), disks);
     c.create_topic("t", 1, 3, &[]);
@@ -33,16 +33,16 @@ fn ten_records(config: &[(&str, &str)]) -> (Cluster, SortedMap<i32, Breaker>, u6
     c.run(6 * SECOND);
     let size = log_size(&mut c, 1);
     assert_eq!(size % 10, 0);
-    (c, breakers, size / 10)
+    (c, disk_faults, size / 10)
 }
 
 /// Returns the size of a broker's replica of `t`, in bytes.
 fn log_size(c: &mut Cluster, broker: i32) -> u64 {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(broker, 4, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(broker, 4, request) else {
         panic!("unexpected response type")
     };
-    let topics = answer.results.iter().flat_map(|dir| &dir.topics).filter(|topic| &*topic.name.0 == "t");
+    let topics = response.results.iter().flat_map(|dir| &dir.topics).filter(|topic| &*topic.name.0 == "t");
     topics.flat_map(|topic| &topic.partitions).map(|p| p.partition_size.unsigned_abs()).sum()
 }
 
@@ -64,13 +64,13 @@ fn offsets(c: &Cluster, broker: i32) -> (i64, i64) {
     (log.log_end, log.high_watermark)
 }
 
-fn refusals(c: &Cluster, broker: i32) -> usize {
-    let refused = "DUPLICATE_BROKER_REGISTRATION";
+fn registration_rejections(c: &Cluster, broker: i32) -> usize {
+    let rejected = "DUPLICATE_BROKER_REGISTRATION";
     let events = c.world.trace().events();
     let by = |node: Option<NodeId>| node == Some(NodeId(broker));
     events
         .filter(|e| {
-            by(e.node) && matches!(&e.kind, TraceKind::RegistrationRefused { error } if *error == refused)
+            by(e.node) && matches!(&e.kind, TraceKind::RegistrationRefused { error } if *error == rejected)
         })
         .count()
 }
@@ -89,21 +89,21 @@ fn cut(c: &mut Cluster, a: i32, b: i32) {
 }
 
 #[test]
-fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
+fn power_loss_on_one_follower_loses_no_committed_records() {
     // Five batches survive, with and without a torn sixth: STO-01, STO-05.
     for torn in [0, 20] {
-        let (mut c, breakers, batch) = ten_records(&[]);
+        let (mut c, disk_faults, batch) = ten_records(&[]);
         let (follower, other) = followers(&c);
         let leader = c.leader("t", 0);
         let (epoch, before) = (broker_epoch(&c, follower), c.status("t", 0));
-        breakers[&follower].keep("logs/t-0/", 5 * batch + torn);
+        disk_faults[&follower].keep("logs/t-0/", 5 * batch + torn);
         c.command(Command::PowerLoss(NodeId(follower)));
         c.command(Command::Start(NodeId(follower)));
         // The log is truncated at the first incomplete batch, and the checkpointed high watermark
         // is capped there.
         assert_eq!(offsets(&c, follower), (5, 5));
         // The broker cannot register while its previous incarnation's session is valid (NET-05).
-        assert_eq!((refusals(&c, follower), broker_epoch(&c, follower)), (1, epoch));
+        assert_eq!((registration_rejections(&c, follower), broker_epoch(&c, follower)), (1, epoch));
         assert_eq!(isr(&c), [1, 2, 3]);
         c.run(6 * SECOND);
         assert_eq!((offsets(&c, follower), broker_epoch(&c, follower)), ((5, 5), epoch));
@@ -120,12 +120,12 @@ fn a_power_loss_of_one_replica_costs_it_its_tail_and_nobody_anything() {
 }
 
 #[test]
-fn a_power_loss_of_all_replicas_loses_what_the_last_leader_had_not_flushed() {
+fn power_loss_on_all_replicas_loses_what_the_last_leader_had_not_flushed() {
     // STO-02: the log end offsets are 5, 9 and 7, and the last broker to be fenced becomes the last
     // known leader.
-    let (mut c, breakers, batch) = ten_records(&[]);
+    let (mut c, disk_faults, batch) = ten_records(&[]);
     for (id, kept) in [(1, 5), (2, 9), (3, 7)] {
-        breakers[&id].keep("logs/t-0/", kept * batch);
+        disk_faults[&id].keep("logs/t-0/", kept * batch);
         c.command(Command::PowerLoss(NodeId(id)));
     }
     c.run(12 * SECOND);
@@ -144,11 +144,11 @@ fn a_power_loss_of_all_replicas_loses_what_the_last_leader_had_not_flushed() {
 }
 
 #[test]
-fn flushing_each_batch_outlives_a_power_loss_of_all_replicas() {
+fn flushing_every_batch_survives_a_power_loss_on_all_replicas() {
     // STO-07, with the broker-level flush setting.
-    let (mut c, breakers, _) = ten_records(&[("log.flush.interval.messages", "1")]);
+    let (mut c, disk_faults, _) = ten_records(&[("log.flush.interval.messages", "1")]);
     for id in 1..=3 {
-        breakers[&id].keep("logs/", 0);
+        disk_faults[&id].keep("logs/", 0);
         c.command(Command::PowerLoss(NodeId(id)));
     }
     c.run(12 * SECOND);
@@ -163,7 +163,7 @@ fn flushing_each_batch_outlives_a_power_loss_of_all_replicas() {
 }
 
 #[test]
-fn a_killed_process_keeps_its_log_and_counts_as_unclean() {
+fn killed_process_keeps_its_log_but_counts_as_an_unclean_shutdown() {
     // STO-03, compared with a graceful shutdown.
     for (clean, elr_after) in [(false, vec![]), (true, vec![1])] {
         let (mut c, _, _) = ten_records(&[]);
@@ -187,54 +187,54 @@ fn a_killed_process_keeps_its_log_and_counts_as_unclean() {
 }
 
 #[test]
-fn a_rotten_batch_is_never_appended_by_a_follower_and_reaches_consumers_as_it_is() {
-    let (mut c, breakers, batch) = ten_records(&[]);
+fn corrupt_batch_is_rejected_by_followers_but_sent_to_consumers() {
+    let (mut c, disk_faults, batch) = ten_records(&[]);
     let (leader, (follower, _)) = (c.leader("t", 0), followers(&c));
-    breakers[&follower].keep("logs/t-0/", 3 * batch);
+    disk_faults[&follower].keep("logs/t-0/", 3 * batch);
     c.command(Command::PowerLoss(NodeId(follower)));
     // Corrupt one byte of the value of record 6.
-    breakers[&leader].rot("logs/t-0/", 6 * batch + batch - 2);
+    disk_faults[&leader].corrupt("logs/t-0/", 6 * batch + batch - 2);
     c.command(Command::Start(NodeId(follower)));
     c.run(20 * SECOND);
     // The whole response is rejected, including the batches before the corrupt one.
     assert_eq!(offsets(&c, follower).0, 3);
-    let refused = c.world.trace().events().filter(|e| {
+    let rejected = c.world.trace().events().filter(|e| {
         e.node == Some(NodeId(follower))
             && matches!(&e.kind, TraceKind::FetchNotAppended { cause, .. } if cause.contains("CORRUPT_MESSAGE"))
     });
     // The follower retries every replica.fetch.backoff.ms.
-    assert!(refused.count() >= 5);
+    assert!(rejected.count() >= 5);
     assert_eq!(isr(&c).len(), 2);
     // The broker does not verify the CRC of what it sends. The consumer does.
     let sent = c.send(leader, 12, fetch("t", 0, 6, 0));
-    let answer: &FetchPartition = &c.fetched(sent).topics[0].partitions[0];
-    assert_eq!(answer.error_code, ErrorCode::None);
-    let bytes: Vec<u8> = answer.records.iter().flat_map(|slice| slice.to_vec()).collect();
+    let response: &FetchPartition = &c.fetched(sent).topics[0].partitions[0];
+    assert_eq!(response.error_code, ErrorCode::None);
+    let bytes: Vec<u8> = response.records.iter().flat_map(|slice| slice.to_vec()).collect();
     let crcs: Vec<bool> = BatchIter::new(bytes.into()).map(|b| b.is_ok_and(|b| b.crc_holds())).collect();
     assert_eq!(crcs, [false, true, true, true]);
     // A read that was corrupt once may succeed on retry.
-    breakers[&leader].heal();
+    disk_faults[&leader].heal();
     c.run(3 * SECOND);
     assert_eq!(offsets(&c, follower), (10, 10));
     assert_eq!(isr(&c), [1, 2, 3]);
 }
 
 #[test]
-fn offsets_that_cannot_be_are_not_asked_for_again_before_another_leader() {
-    let (mut c, breakers, batch) = ten_records(&[]);
+fn out_of_order_offsets_stop_the_follower_until_the_leader_changes() {
+    let (mut c, disk_faults, batch) = ten_records(&[]);
     let (leader, (follower, _)) = (c.leader("t", 0), followers(&c));
-    breakers[&follower].keep("logs/t-0/", 3 * batch);
+    disk_faults[&follower].keep("logs/t-0/", 3 * batch);
     c.command(Command::PowerLoss(NodeId(follower)));
     // Corrupt the offset of record 6, which no CRC covers.
-    breakers[&leader].rot("logs/t-0/", 6 * batch + 6);
+    disk_faults[&leader].corrupt("logs/t-0/", 6 * batch + 6);
     c.command(Command::Start(NodeId(follower)));
     c.run(20 * SECOND);
-    let refused = c.world.trace().events().filter(|e| {
+    let rejected = c.world.trace().events().filter(|e| {
         e.node == Some(NodeId(follower))
             && matches!(&e.kind, TraceKind::FetchNotAppended { cause, .. } if cause.contains("Out of order"))
     });
-    assert_eq!(refused.count(), 1);
-    breakers[&leader].heal();
+    assert_eq!(rejected.count(), 1);
+    disk_faults[&leader].heal();
     c.run(20 * SECOND);
     assert_eq!(offsets(&c, follower).0, 3, "the follower has stopped fetching");
     c.command(Command::Stop(NodeId(leader)));
@@ -244,7 +244,7 @@ fn offsets_that_cannot_be_are_not_asked_for_again_before_another_leader() {
 }
 
 #[test]
-fn the_log_start_is_written_down_once_a_minute_and_a_crash_may_bring_records_back() {
+fn crash_before_the_log_start_checkpoint_restores_deleted_records() {
     // LOG-11, with a single replica so that no other replica can supply the log start offset. The
     // checkpoint is written once a minute.
     for (wait, log_start) in [(50, 0), (61, 5)] {
@@ -265,7 +265,7 @@ fn the_log_start_is_written_down_once_a_minute_and_a_crash_may_bring_records_bac
 }
 
 #[test]
-fn what_was_deleted_while_a_broker_was_down_is_deleted_when_it_is_up() {
+fn topic_recreated_while_a_broker_was_down_leaves_no_replica_there() {
     let (mut c, _, _) = ten_records(&[]);
     let (follower, other) = followers(&c);
     c.command(Command::Crash(NodeId(follower)));

@@ -18,7 +18,7 @@ fn slow(millis: u64) -> LinkSettings {
 }
 
 #[test]
-fn acks_all_takes_four_messages_however_many_partitions_there_are() {
+fn acks_all_takes_four_messages_regardless_of_partition_count() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("many", 200, 3, &[]);
     c.create_topic("t", 1, 3, &[]);
@@ -56,7 +56,7 @@ fn a_follower_learns_the_high_watermark_with_its_next_fetch() {
 }
 
 #[test]
-fn below_min_isr_nothing_is_appended() {
+fn acks_all_below_min_isr_appends_nothing() {
     let mut c = Cluster::start(3, &[("min.insync.replicas", "2")]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -76,7 +76,7 @@ fn below_min_isr_nothing_is_appended() {
 }
 
 #[test]
-fn records_appended_before_the_isr_became_too_small_are_reported() {
+fn produce_appended_before_the_isr_shrank_times_out_with_its_offset() {
     let mut c = Cluster::start(3, &[("min.insync.replicas", "2"), ("replica.lag.time.max.ms", "3000")]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -102,8 +102,8 @@ fn a_slow_follower_leaves_the_isr_and_comes_back() {
     assert_eq!(c.produced(sent).base_offset, 1);
     let lost_at = c.now;
     c.wait_for("the ISR to shrink", Duration::from_secs(60), |c| c.status("t", 0).isr.len() == 2);
-    let took = c.now - lost_at;
-    assert!((Duration::from_secs(30)..=Duration::from_secs(45)).contains(&took), "{took:?}");
+    let elapsed = c.now - lost_at;
+    assert!((Duration::from_secs(30)..=Duration::from_secs(45)).contains(&elapsed), "{elapsed:?}");
     assert!(!c.status("t", 0).isr.contains(&follower));
     assert_eq!(c.status("t", 0).high_watermark(), Some(2));
     c.command(Command::SetLink { from: NodeId(leader), to: follower, link: LinkSettings::default() });
@@ -194,7 +194,7 @@ fn a_cluster_survives_the_restart_of_every_broker() {
 }
 
 #[test]
-fn all_brokers_down_at_once_come_back_with_everything() {
+fn cluster_recovers_all_records_after_all_nodes_crash() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -213,7 +213,7 @@ fn all_brokers_down_at_once_come_back_with_everything() {
 }
 
 #[test]
-fn a_fetch_with_another_leader_epoch_is_refused() {
+fn fetch_with_a_mismatched_leader_epoch_is_rejected() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -237,7 +237,7 @@ fn a_fetch_with_another_leader_epoch_is_refused() {
 }
 
 #[test]
-fn a_fetcher_whose_log_diverged_is_told_where() {
+fn diverged_fetcher_gets_the_diverging_epoch() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -264,7 +264,7 @@ fn sequenced(producer: i64, epoch: i16, sequence: i32) -> bytes::Bytes {
 }
 
 #[test]
-fn an_idempotent_producer_is_recognised_by_the_next_leader() {
+fn idempotent_producer_state_survives_a_leader_change() {
     let mut c = Cluster::start(3, &[("min.insync.replicas", "2")]);
     c.create_topic("t", 1, 3, &[]);
     let leader = c.leader("t", 0);
@@ -278,8 +278,8 @@ fn an_idempotent_producer_is_recognised_by_the_next_leader() {
     });
     let leader = c.leader("t", 0);
     let again = c.send_records(leader, "t", 0, -1, sequenced(7, 0, 2));
-    let answer = c.produced(again);
-    assert_eq!((error(answer.error_code), answer.base_offset), (ErrorCode::None, 2));
+    let response = c.produced(again);
+    assert_eq!((error(response.error_code), response.base_offset), (ErrorCode::None, 2));
     assert_eq!(c.status("t", 0).log_end(), Some(3));
     let gap = c.send_records(leader, "t", 0, -1, sequenced(7, 0, 9));
     assert_eq!(error(c.produced(gap).error_code), ErrorCode::OutOfOrderSequenceNumber);
@@ -290,7 +290,7 @@ fn an_idempotent_producer_is_recognised_by_the_next_leader() {
 }
 
 #[test]
-fn a_produce_that_waits_ends_when_its_leader_is_deposed() {
+fn delayed_produce_fails_when_its_leader_is_replaced() {
     let mut c = Cluster::start(3, &[("replica.lag.time.max.ms", "600000")]);
     c.create_topic("t", 1, 3, &[]);
     c.produce("t", 0, "a");
@@ -314,7 +314,7 @@ fn a_produce_that_waits_ends_when_its_leader_is_deposed() {
 }
 
 #[test]
-fn nothing_waits_when_the_load_has_stopped() {
+fn pending_operations_do_not_grow_after_the_load_stops() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 3, 3, &[]);
     let waiting = c.connect(1);

@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, topic_name};
 
 /// Builds a session fetch of these (partition, offset) pairs, by topic name.
 fn request(session_id: i32, epoch: i32, partitions: &[(i32, i64)]) -> FetchRequest {
-    let asked = partitions.iter().map(|(partition, offset)| {
+    let requested = partitions.iter().map(|(partition, offset)| {
         FetchPartition::default()
             .with_partition(*partition)
             .with_fetch_offset(*offset)
@@ -24,7 +24,7 @@ fn request(session_id: i32, epoch: i32, partitions: &[(i32, i64)]) -> FetchReque
     });
     let topics = match partitions {
         [] => Vec::new(),
-        _ => vec![FetchTopic::default().with_topic(topic_name("t")).with_partitions(asked.collect())],
+        _ => vec![FetchTopic::default().with_topic(topic_name("t")).with_partitions(requested.collect())],
     };
     FetchRequest::default()
         .with_replica_id((-1).into())
@@ -36,7 +36,7 @@ fn request(session_id: i32, epoch: i32, partitions: &[(i32, i64)]) -> FetchReque
         .with_topics(topics)
 }
 
-fn ask(c: &mut Cluster, request: FetchRequest) -> FetchResponse {
+fn call(c: &mut Cluster, request: FetchRequest) -> FetchResponse {
     let sent = c.send(1, 12, request);
     c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
     c.fetched(sent).clone()
@@ -55,9 +55,9 @@ fn cluster() -> Cluster {
 }
 
 #[test]
-fn an_incremental_fetch_tells_only_what_changed() {
+fn incremental_fetch_returns_only_changed_partitions() {
     let mut c = cluster();
-    let first = ask(&mut c, request(0, 0, &[(0, 0), (1, 0), (2, 0)]));
+    let first = call(&mut c, request(0, 0, &[(0, 0), (1, 0), (2, 0)]));
     assert_ne!(first.session_id, 0);
     assert_eq!(
         seen(&first),
@@ -67,25 +67,25 @@ fn an_incremental_fetch_tells_only_what_changed() {
     let id = first.session_id;
 
     c.produce("t", 1, "a");
-    let second = ask(&mut c, request(id, 1, &[]));
+    let second = call(&mut c, request(id, 1, &[]));
     assert_eq!(seen(&second), [(1, true, 1)]);
     // The fetch offset was not updated, so the broker sends the same records again.
-    let third = ask(&mut c, request(id, 2, &[]));
+    let third = call(&mut c, request(id, 2, &[]));
     assert_eq!(seen(&third), [(1, true, 1)]);
-    let fourth = ask(&mut c, request(id, 3, &[(1, 1)]));
+    let fourth = call(&mut c, request(id, 3, &[(1, 1)]));
     assert_eq!(seen(&fourth), []);
     assert_eq!(fourth.session_id, id);
 
     c.produce("t", 0, "a");
     c.produce("t", 2, "a");
-    let fifth = ask(&mut c, request(id, 4, &[]));
+    let fifth = call(&mut c, request(id, 4, &[]));
     assert_eq!(seen(&fifth), [(0, true, 1), (2, true, 1)]);
 }
 
 #[test]
-fn a_waiting_incremental_fetch_is_woken() {
+fn delayed_incremental_fetch_completes_on_new_records() {
     let mut c = cluster();
-    let id = ask(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id;
+    let id = call(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id;
     let connection = c.connect(1);
     let sent = c.send_over(connection, 12, request(id, 1, &[]));
     assert_eq!(c.outcome(sent), None);
@@ -95,51 +95,51 @@ fn a_waiting_incremental_fetch_is_woken() {
 }
 
 #[test]
-fn a_forgotten_partition_is_silent() {
+fn forgotten_partition_is_omitted() {
     let mut c = cluster();
-    let id = ask(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id;
+    let id = call(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id;
     let mut forget = request(id, 1, &[]);
     forget.forgotten_topics_data =
         vec![ForgottenTopic::default().with_topic(topic_name("t")).with_partitions(vec![1])];
     c.produce("t", 1, "a");
     c.produce("t", 0, "a");
-    assert_eq!(seen(&ask(&mut c, forget)), [(0, true, 1)]);
+    assert_eq!(seen(&call(&mut c, forget)), [(0, true, 1)]);
 }
 
 #[test]
-fn a_session_of_nothing_ends() {
+fn session_without_partitions_is_closed() {
     let mut c = cluster();
-    let id = ask(&mut c, request(0, 0, &[(0, 0)])).session_id;
+    let id = call(&mut c, request(0, 0, &[(0, 0)])).session_id;
     let mut forget = request(id, 1, &[]);
     forget.forgotten_topics_data =
         vec![ForgottenTopic::default().with_topic(topic_name("t")).with_partitions(vec![0])];
-    let answer = ask(&mut c, forget);
-    assert_eq!((answer.error_code, answer.session_id), (ErrorCode::None, 0));
-    assert_eq!(ask(&mut c, request(id, 2, &[])).error_code, ErrorCode::FetchSessionIdNotFound);
+    let response = call(&mut c, forget);
+    assert_eq!((response.error_code, response.session_id), (ErrorCode::None, 0));
+    assert_eq!(call(&mut c, request(id, 2, &[])).error_code, ErrorCode::FetchSessionIdNotFound);
 }
 
 #[test]
-fn wrong_sessions_and_epochs_are_refused() {
+fn invalid_session_ids_and_epochs_are_rejected() {
     let mut c = cluster();
-    let id = ask(&mut c, request(0, 0, &[(0, 0)])).session_id;
-    assert_eq!(ask(&mut c, request(id, 5, &[])).error_code, ErrorCode::InvalidFetchSessionEpoch);
+    let id = call(&mut c, request(0, 0, &[(0, 0)])).session_id;
+    assert_eq!(call(&mut c, request(id, 5, &[])).error_code, ErrorCode::InvalidFetchSessionEpoch);
     let other = if id == 1 { 2 } else { id - 1 };
-    assert_eq!(ask(&mut c, request(other, 1, &[])).error_code, ErrorCode::FetchSessionIdNotFound);
+    assert_eq!(call(&mut c, request(other, 1, &[])).error_code, ErrorCode::FetchSessionIdNotFound);
     let sent = c.send(1, 13, request(id, 1, &[]));
     assert_eq!(c.fetched(sent).error_code, ErrorCode::FetchSessionTopicIdError);
-    assert_eq!(ask(&mut c, request(id, 1, &[])).error_code, ErrorCode::None, "errors change nothing");
+    assert_eq!(call(&mut c, request(id, 1, &[])).error_code, ErrorCode::None, "errors change nothing");
 }
 
 #[test]
-fn an_unknown_partition_is_told_every_time_until_it_is_there() {
+fn unknown_partition_is_reported_in_every_response() {
     let mut c = cluster();
-    let first = ask(&mut c, request(0, 0, &[(0, 0), (7, 0)]));
+    let first = call(&mut c, request(0, 0, &[(0, 0), (7, 0)]));
     let errors = |r: &FetchResponse| {
         let partitions = r.topics.iter().flat_map(|t| &t.partitions);
         partitions.map(|p| (p.partition, p.error_code)).collect::<Vec<_>>()
     };
     assert!(errors(&first).contains(&(7, ErrorCode::UnknownTopicOrPartition)));
-    let second = ask(&mut c, request(first.session_id, 1, &[]));
+    let second = call(&mut c, request(first.session_id, 1, &[]));
     assert_eq!(errors(&second), [(7, ErrorCode::UnknownTopicOrPartition)]);
 }
 
@@ -147,18 +147,18 @@ fn an_unknown_partition_is_told_every_time_until_it_is_there() {
 fn a_deleted_topic_is_not_confused_with_its_successor() {
     let mut c = cluster();
     c.produce("t", 0, "a");
-    let id = ask(&mut c, request(0, 0, &[(0, 1), (1, 0)])).session_id;
+    let id = call(&mut c, request(0, 0, &[(0, 1), (1, 0)])).session_id;
     c.delete_topic("t");
     c.create_topic("other", 3, 1, &[]);
     c.produce("other", 0, "a");
-    let answer = ask(&mut c, request(id, 1, &[]));
-    let errors: Vec<_> = answer.topics.iter().flat_map(|t| &t.partitions).map(|p| p.error_code).collect();
+    let response = call(&mut c, request(id, 1, &[]));
+    let errors: Vec<_> = response.topics.iter().flat_map(|t| &t.partitions).map(|p| p.error_code).collect();
     assert_eq!(errors, [ErrorCode::UnknownTopicOrPartition; 2]);
     c.create_topic("t", 3, 1, &[]);
     c.produce("t", 1, "b");
-    let answer = ask(&mut c, request(id, 2, &[(0, 0)]));
-    assert_eq!(seen(&answer).len(), 2);
-    assert!(seen(&answer).contains(&(1, true, 1)));
+    let response = call(&mut c, request(id, 2, &[(0, 0)]));
+    assert_eq!(seen(&response).len(), 2);
+    assert!(seen(&response).contains(&(1, true, 1)));
 }
 
 /// Sends the request by topic ID, in version 13.
@@ -177,7 +177,7 @@ fn errors(response: &FetchResponse) -> Vec<(i32, ErrorCode)> {
 }
 
 #[test]
-fn a_topic_known_by_its_id_is_missed_by_its_name() {
+fn session_reports_errors_by_name_for_a_resolved_topic_id() {
     let mut c = cluster();
     let id = c.topic_id("t");
     let session = by_id(&mut c, id, request(0, 0, &[(0, 0), (1, 0)])).session_id;
@@ -194,10 +194,10 @@ fn a_topic_known_by_its_id_is_missed_by_its_name() {
 }
 
 #[test]
-fn the_end_of_a_topic_ends_the_wait_for_its_records() {
+fn deleting_a_topic_completes_its_delayed_fetches() {
     for (session, epoch) in [(false, -1), (true, 1)] {
         let mut c = cluster();
-        let id = if session { ask(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id } else { 0 };
+        let id = if session { call(&mut c, request(0, 0, &[(0, 0), (1, 0)])).session_id } else { 0 };
         let partitions: &[(i32, i64)] = if session { &[] } else { &[(0, 0), (1, 0)] };
         let connection = c.connect(1);
         let waiting = request(id, epoch, partitions).with_max_wait_ms(60_000);
@@ -211,30 +211,30 @@ fn the_end_of_a_topic_ends_the_wait_for_its_records() {
 }
 
 #[test]
-fn each_eighth_of_the_cache_is_bounded_and_gives_no_session_to_newcomers_of_no_more_worth() {
+fn full_cache_shard_evicts_only_stale_or_lower_priority_sessions() {
     let mut c = Cluster::start(1, &[("max.incremental.fetch.session.cache.slots", "23")]);
     c.create_topic("t", 3, 1, &[]);
     for _ in 0..16 {
-        assert_ne!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0);
+        assert_ne!(call(&mut c, request(0, 0, &[(0, 0)])).session_id, 0);
     }
-    assert_eq!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "the seven leftover slots are unused");
+    assert_eq!(call(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "the seven leftover slots are unused");
     c.run(Duration::from_secs(121));
-    assert_ne!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "a stale session is evicted");
+    assert_ne!(call(&mut c, request(0, 0, &[(0, 0)])).session_id, 0, "a stale session is evicted");
 }
 
 #[test]
-fn a_cache_of_fewer_than_eight_slots_has_none() {
+fn cache_with_fewer_than_eight_slots_creates_no_sessions() {
     let mut c = Cluster::start(1, &[("max.incremental.fetch.session.cache.slots", "7")]);
     c.create_topic("t", 3, 1, &[]);
     for _ in 0..9 {
-        assert_eq!(ask(&mut c, request(0, 0, &[(0, 0)])).session_id, 0);
+        assert_eq!(call(&mut c, request(0, 0, &[(0, 0)])).session_id, 0);
     }
 }
 
 #[test]
-fn partitions_are_answered_in_the_order_of_the_session() {
+fn partitions_are_returned_in_session_order() {
     let mut c = cluster();
-    let id = ask(&mut c, request(0, 0, &[(2, 0), (0, 0), (1, 0), (7, 0)])).session_id;
+    let id = call(&mut c, request(0, 0, &[(2, 0), (0, 0), (1, 0), (7, 0)])).session_id;
     // Produce in a different order than the session's.
     for partition in [1, 0, 2] {
         c.produce("t", partition, "0123456789");
@@ -243,15 +243,15 @@ fn partitions_are_answered_in_the_order_of_the_session() {
     for epoch in 1..7 {
         let mut next = request(id, epoch, &[]);
         next.max_bytes = 1;
-        let answer = ask(&mut c, next);
-        assert_eq!(errors(&answer).last(), Some(&(7, ErrorCode::UnknownTopicOrPartition)));
-        turns.extend(seen(&answer).into_iter().find(|(_, records, _)| *records).map(|found| found.0));
+        let response = call(&mut c, next);
+        assert_eq!(errors(&response).last(), Some(&(7, ErrorCode::UnknownTopicOrPartition)));
+        turns.extend(seen(&response).into_iter().find(|(_, records, _)| *records).map(|found| found.0));
     }
     assert_eq!(turns, [2, 0, 1, 2, 0, 1]);
 }
 
 #[test]
-fn unknown_topic_ids_are_told_before_unknown_partitions() {
+fn unknown_topic_ids_precede_unknown_partitions() {
     let mut c = cluster();
     let id = c.topic_id("t");
     let of = |id: Uuid, partitions: &[(i32, i64)]| {
@@ -265,14 +265,14 @@ fn unknown_topic_ids_are_told_before_unknown_partitions() {
     let topics = [of(id, &[(9, 0), (1, 0)]), of(Uuid::from_u128(77), &[(0, 0)]), of(id, &[(0, 0)])].concat();
     let sent = c.send(1, 16, request(0, -1, &[]).with_topics(topics));
     c.wait_for("a response", Duration::from_secs(1), |c| c.outcome(sent).is_some());
-    let told = errors(c.fetched(sent));
-    let (known, unknown) = told.split_at(2);
+    let sent_position = errors(c.fetched(sent));
+    let (known, unknown) = sent_position.split_at(2);
     assert_eq!(known, [(1, ErrorCode::None), (0, ErrorCode::None)]);
     assert_eq!(unknown, [(0, ErrorCode::UnknownTopicId), (9, ErrorCode::UnknownTopicOrPartition)]);
 }
 
 #[test]
-fn partitions_take_turns_when_one_answer_cannot_hold_all() {
+fn partitions_rotate_when_one_response_cannot_hold_all() {
     let mut c = cluster();
     for partition in 0..3 {
         for _ in 0..4 {
@@ -281,19 +281,19 @@ fn partitions_take_turns_when_one_answer_cannot_hold_all() {
     }
     let mut full = request(0, 0, &[(0, 0), (1, 0), (2, 0)]);
     full.max_bytes = 1;
-    let first = ask(&mut c, full);
+    let first = call(&mut c, full);
     let id = first.session_id;
     let mut positions = [0_i64; 3];
     let mut turns = Vec::new();
-    let mut answer = first;
+    let mut response = first;
     for epoch in 1..12 {
-        let with_records = seen(&answer).into_iter().filter(|(_, records, _)| *records);
+        let with_records = seen(&response).into_iter().filter(|(_, records, _)| *records);
         let partition = with_records.map(|(partition, ..)| partition).next().unwrap();
         turns.push(partition);
         positions[partition as usize] += 1;
         let mut next = request(id, epoch, &[(partition, positions[partition as usize])]);
         next.max_bytes = 1;
-        answer = ask(&mut c, next);
+        response = call(&mut c, next);
     }
     // The first fetch of a session does not rotate the order, but each later one does.
     assert_eq!(turns[..7], [0, 0, 1, 2, 0, 1, 2], "every partition was served");
@@ -315,16 +315,16 @@ struct Reader {
 
 impl Reader {
     fn request(&mut self, max_bytes: i32, min_bytes: i32) -> FetchRequest {
-        let untold: Vec<(i32, i64)> = self
+        let unsent: Vec<(i32, i64)> = self
             .positions
             .iter()
-            .filter(|(_, (position, told))| *told != Some(*position))
+            .filter(|(_, (position, sent_position))| *sent_position != Some(*position))
             .map(|(partition, (position, _))| (*partition, *position))
             .collect();
-        for (position, told) in self.positions.values_mut() {
-            *told = Some(*position);
+        for (position, sent_position) in self.positions.values_mut() {
+            *sent_position = Some(*position);
         }
-        let mut request = request(self.id, self.epoch, &untold);
+        let mut request = request(self.id, self.epoch, &unsent);
         request.max_bytes = max_bytes;
         request.min_bytes = min_bytes;
         if !self.forgotten.is_empty() {
@@ -335,11 +335,11 @@ impl Reader {
         request
     }
 
-    fn take(&mut self, answer: &FetchResponse) {
-        assert_eq!(answer.error_code, ErrorCode::None);
-        self.id = answer.session_id;
+    fn apply_response(&mut self, response: &FetchResponse) {
+        assert_eq!(response.error_code, ErrorCode::None);
+        self.id = response.session_id;
         self.epoch += 1;
-        for partition in answer.topics.iter().flat_map(|topic| &topic.partitions) {
+        for partition in response.topics.iter().flat_map(|topic| &topic.partitions) {
             assert_eq!(partition.error_code, ErrorCode::None);
             self.high_watermarks.insert(partition.partition, partition.high_watermark);
             let Some((position, _)) = self.positions.get_mut(&partition.partition) else {
@@ -357,7 +357,7 @@ impl Reader {
 }
 
 #[test]
-fn a_session_tells_everything_in_the_end() {
+fn session_eventually_delivers_every_record() {
     for seed in 0..40 {
         let mut rng = Rng::stream(seed, "reader");
         let mut c = Cluster::start(1, &[]);
@@ -376,8 +376,8 @@ fn a_session_tells_everything_in_the_end() {
             let partition = rng.below(5) as i32;
             if rng.chance(0.2) && reader.epoch > 0 {
                 // Pausing forgets a partition, and resuming adds it again.
-                if let Some((position, told)) = reader.positions.get(&partition).copied() {
-                    if told.is_some() && reader.positions.len() > 1 {
+                if let Some((position, sent_position)) = reader.positions.get(&partition).copied() {
+                    if sent_position.is_some() && reader.positions.len() > 1 {
                         reader.positions.remove(&partition);
                         reader.forgotten.push(partition);
                         reader.high_watermarks.insert(partition, -position - 1);
@@ -389,12 +389,12 @@ fn a_session_tells_everything_in_the_end() {
             }
             let max_bytes = [1, 100, 1 << 20][rng.below(3) as usize];
             let request = reader.request(max_bytes, [0, 1, 500][rng.below(3) as usize]);
-            reader.take(&ask(&mut c, request));
+            reader.apply_response(&call(&mut c, request));
         }
         let names: Vec<i32> = reader.positions.keys().copied().collect();
         for _ in 0..200 {
             let request = reader.request(1 << 20, 0);
-            reader.take(&ask(&mut c, request));
+            reader.apply_response(&call(&mut c, request));
         }
         for partition in names {
             let end = ends[partition as usize];

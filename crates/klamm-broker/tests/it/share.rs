@@ -36,7 +36,7 @@ pub(crate) struct Member {
 }
 
 /// An acknowledgement: first offset, last offset, types.
-pub(crate) type Said<'a> = (i64, i64, &'a [i8]);
+pub(crate) type Ack<'a> = (i64, i64, &'a [i8]);
 
 impl Member {
     pub(crate) fn new(c: &mut Cluster, id: &'static str, broker: i32) -> Self {
@@ -44,8 +44,8 @@ impl Member {
         Self { id, broker, connection, topic: c.topic_id(c.topic), epoch: 0 }
     }
 
-    fn request(&mut self, said: &[Said<'_>]) -> ShareFetchRequest {
-        let batches = said.iter().map(|(first, last, types)| {
+    fn request(&mut self, acks: &[Ack<'_>]) -> ShareFetchRequest {
+        let batches = acks.iter().map(|(first, last, types)| {
             fetch::AcknowledgementBatch::default()
                 .with_first_offset(*first)
                 .with_last_offset(*last)
@@ -68,20 +68,20 @@ impl Member {
         request
     }
 
-    pub(crate) fn send(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> Sent {
-        let request = self.request(said);
+    pub(crate) fn send(&mut self, c: &mut Cluster, acks: &[Ack<'_>]) -> Sent {
+        let request = self.request(acks);
         c.send_over(self.connection, 1, request)
     }
 
-    fn fetch_saying(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> ShareFetchResponse {
-        let sent = self.send(c, said);
+    fn fetch_with_acks(&mut self, c: &mut Cluster, acks: &[Ack<'_>]) -> ShareFetchResponse {
+        let sent = self.send(c, acks);
         fetched(c, sent)
     }
 
     /// Fetches once, and returns the acquired records as (first offset, last offset, delivery
     /// count).
     pub(crate) fn fetch(&mut self, c: &mut Cluster) -> Vec<(i64, i64, i16)> {
-        let response = self.fetch_saying(c, &[]);
+        let response = self.fetch_with_acks(c, &[]);
         assert_eq!(error(response.error_code), ErrorCode::None);
         acquired(&response)
     }
@@ -91,8 +91,8 @@ impl Member {
         acquired(&fetched(c, sent))
     }
 
-    pub(crate) fn acknowledge(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> ErrorCode {
-        let response = self.acknowledge_at(c, self.epoch, said);
+    pub(crate) fn acknowledge(&mut self, c: &mut Cluster, acks: &[Ack<'_>]) -> ErrorCode {
+        let response = self.acknowledge_at(c, self.epoch, acks);
         if response.error_code != 0 {
             return error(response.error_code);
         }
@@ -100,12 +100,12 @@ impl Member {
         error(response.responses[0].partitions[0].error_code)
     }
 
-    fn acknowledge_at(&self, c: &mut Cluster, epoch: i32, said: &[Said<'_>]) -> ShareAcknowledgeResponse {
-        self.say(c, 1, self.saying(epoch, said))
+    fn acknowledge_at(&self, c: &mut Cluster, epoch: i32, acks: &[Ack<'_>]) -> ShareAcknowledgeResponse {
+        self.send_acknowledge(c, 1, self.acknowledge_request(epoch, acks))
     }
 
-    fn saying(&self, epoch: i32, said: &[Said<'_>]) -> ShareAcknowledgeRequest {
-        let batches = said.iter().map(|(first, last, types)| {
+    fn acknowledge_request(&self, epoch: i32, acks: &[Ack<'_>]) -> ShareAcknowledgeRequest {
+        let batches = acks.iter().map(|(first, last, types)| {
             acknowledge::AcknowledgementBatch::default()
                 .with_first_offset(*first)
                 .with_last_offset(*last)
@@ -122,7 +122,7 @@ impl Member {
             .with_topics(vec![topic])
     }
 
-    fn say(
+    fn send_acknowledge(
         &self,
         c: &mut Cluster,
         version: i16,
@@ -130,10 +130,10 @@ impl Member {
     ) -> ShareAcknowledgeResponse {
         let sent = c.send_over(self.connection, version, request);
         c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        let ResponseKind::ShareAcknowledge(answer) = c.answer(sent) else {
+        let ResponseKind::ShareAcknowledge(response) = c.response(sent) else {
             panic!("unexpected response type")
         };
-        answer.clone()
+        response.clone()
     }
 }
 
@@ -141,19 +141,19 @@ impl Member {
 /// limit.
 impl Member {
     /// Renews locks. Returns the error code and the lock duration.
-    fn renew(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> (ErrorCode, Duration) {
-        let request = self.saying(self.epoch, said).with_is_renew_ack(true);
-        let answer = self.say(c, 2, request);
-        assert_eq!(error(answer.error_code), ErrorCode::None);
+    fn renew(&mut self, c: &mut Cluster, acks: &[Ack<'_>]) -> (ErrorCode, Duration) {
+        let request = self.acknowledge_request(self.epoch, acks).with_is_renew_ack(true);
+        let response = self.send_acknowledge(c, 2, request);
+        assert_eq!(error(response.error_code), ErrorCode::None);
         self.epoch += 1;
-        let lock_ms = answer.acquisition_lock_timeout_ms.unsigned_abs();
-        let told = error(answer.responses[0].partitions[0].error_code);
-        (told, Duration::from_millis(lock_ms.into()))
+        let lock_ms = response.acquisition_lock_timeout_ms.unsigned_abs();
+        let code = error(response.responses[0].partitions[0].error_code);
+        (code, Duration::from_millis(lock_ms.into()))
     }
 
     /// Like [`Member::renew`], using ShareFetch.
-    fn renew_with_fetch(&mut self, c: &mut Cluster, said: &[Said<'_>]) -> ShareFetchResponse {
-        let request = self.request(said).with_is_renew_ack(true);
+    fn renew_with_fetch(&mut self, c: &mut Cluster, acks: &[Ack<'_>]) -> ShareFetchResponse {
+        let request = self.request(acks).with_is_renew_ack(true);
         let request = request.with_max_bytes(0).with_min_bytes(0).with_max_records(0).with_max_wait_ms(0);
         let sent = c.send_over(self.connection, 2, request);
         fetched(c, sent)
@@ -169,8 +169,8 @@ impl Member {
 
 fn fetched(c: &mut Cluster, sent: Sent) -> ShareFetchResponse {
     c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-    let ResponseKind::ShareFetch(answer) = c.answer(sent) else { panic!("unexpected response type") };
-    answer.clone()
+    let ResponseKind::ShareFetch(response) = c.response(sent) else { panic!("unexpected response type") };
+    response.clone()
 }
 
 fn only(response: &ShareFetchResponse) -> &PartitionData {
@@ -206,7 +206,7 @@ fn stored_start(c: &mut Cluster) -> i64 {
 }
 
 #[test]
-fn members_share_a_partition_and_records_are_done_with_once() {
+fn members_share_a_partition_and_each_record_completes_once() {
     let (mut c, leader) = cluster(3, &[]);
     for value in ["a", "b", "c", "d"] {
         c.produce("t", 0, value);
@@ -217,7 +217,7 @@ fn members_share_a_partition_and_records_are_done_with_once() {
     let got = first.fetch(&mut c);
     assert_eq!(got, [(0, 3, 1)]);
     assert_eq!(second.fetch(&mut c), []);
-    let response = first.fetch_saying(&mut c, &[(0, 1, &[1]), (2, 3, &[3, 2])]);
+    let response = first.fetch_with_acks(&mut c, &[(0, 1, &[1]), (2, 3, &[3, 2])]);
     assert_eq!(error(only(&response).acknowledge_error_code), ErrorCode::None);
     // The released record goes to whichever member fetches first.
     let mut redelivered = acquired(&response);
@@ -239,7 +239,7 @@ fn members_share_a_partition_and_records_are_done_with_once() {
 }
 
 #[test]
-fn a_waiting_fetch_is_answered_by_new_records_and_by_released_ones() {
+fn delayed_fetch_completes_on_new_or_released_records() {
     let (mut c, leader) = cluster(1, &[]);
     let mut first = Member::new(&mut c, "one", leader);
     let mut second = Member::new(&mut c, "two", leader);
@@ -256,7 +256,7 @@ fn a_waiting_fetch_is_answered_by_new_records_and_by_released_ones() {
 }
 
 #[test]
-fn a_member_loses_records_that_it_keeps_for_too_long() {
+fn acquisition_lock_expires() {
     let (mut c, leader) = cluster(1, &[("group.share.delivery.count.limit", "2")]);
     c.produce("t", 0, "poison");
     let mut slow = Member::new(&mut c, "slow", leader);
@@ -277,7 +277,7 @@ fn a_member_loses_records_that_it_keeps_for_too_long() {
 }
 
 #[test]
-fn a_member_keeps_records_for_as_long_as_it_renews_their_locks() {
+fn renewing_locks_keeps_records_acquired() {
     let (mut c, leader) = cluster(1, &[]);
     c.produce("t", 0, "a");
     c.produce("t", 0, "b");
@@ -298,9 +298,9 @@ fn a_member_keeps_records_for_as_long_as_it_renews_their_locks() {
     c.produce("t", 0, "c");
     for _ in 0..10 {
         c.run(nearly - Duration::from_secs(2));
-        let answer = slow.renew_with_fetch(&mut c, &[(0, 0, &[4])]);
-        assert_eq!(error(only(&answer).acknowledge_error_code), ErrorCode::None);
-        assert_eq!(acquired(&answer), [], "a renewal does not fetch records");
+        let response = slow.renew_with_fetch(&mut c, &[(0, 0, &[4])]);
+        assert_eq!(error(only(&response).acknowledge_error_code), ErrorCode::None);
+        assert_eq!(acquired(&response), [], "a renewal does not fetch records");
     }
     assert_eq!(other.fetch(&mut c), [(2, 2, 1)]);
     c.run(LOCK);
@@ -312,7 +312,7 @@ fn a_member_keeps_records_for_as_long_as_it_renews_their_locks() {
 }
 
 #[test]
-fn locks_are_renewed_by_who_says_so_and_where_the_group_allows_it() {
+fn renewal_requires_the_request_flag_and_the_group_setting() {
     let (mut c, leader) = cluster(1, &[]);
     c.produce("t", 0, "a");
     let mut member = Member::new(&mut c, "one", leader);
@@ -322,10 +322,10 @@ fn locks_are_renewed_by_who_says_so_and_where_the_group_allows_it() {
         ErrorCode::InvalidRequest,
         "not supported in version 1"
     );
-    let silent = member.saying(member.epoch, &[(0, 0, &[4])]);
-    let answer = member.say(&mut c, 2, silent);
+    let unflagged = member.acknowledge_request(member.epoch, &[(0, 0, &[4])]);
+    let response = member.send_acknowledge(&mut c, 2, unflagged);
     assert_eq!(
-        error(answer.responses[0].partitions[0].error_code),
+        error(response.responses[0].partitions[0].error_code),
         ErrorCode::InvalidRequest,
         "IsRenewAck is not set"
     );
@@ -350,7 +350,7 @@ fn locks_are_renewed_by_who_says_so_and_where_the_group_allows_it() {
 }
 
 #[test]
-fn a_strict_limit_gives_a_batch_to_several_members() {
+fn strict_record_limit_splits_a_batch_among_members() {
     let (mut c, leader) = cluster(1, &[]);
     let mut batch = BatchBuilder::new();
     for value in ["a", "b", "c"] {
@@ -378,26 +378,26 @@ fn a_strict_limit_gives_a_batch_to_several_members() {
 }
 
 #[test]
-fn sessions_are_kept_in_order_and_limited() {
+fn session_epochs_and_limits_are_enforced() {
     let (mut c, leader) = cluster(1, &[("group.share.max.share.sessions", "1")]);
     let mut member = Member::new(&mut c, "one", leader);
     member.epoch = 3;
-    let response = member.fetch_saying(&mut c, &[]);
+    let response = member.fetch_with_acks(&mut c, &[]);
     assert_eq!(error(response.error_code), ErrorCode::ShareSessionNotFound);
     member.epoch = -1;
-    let response = member.fetch_saying(&mut c, &[]);
+    let response = member.fetch_with_acks(&mut c, &[]);
     assert_eq!(error(response.error_code), ErrorCode::ShareSessionNotFound);
     assert_eq!(
         member.acknowledge(&mut c, &[]),
         ErrorCode::InvalidShareSessionEpoch,
         "ShareAcknowledge cannot open a session"
     );
-    let response = member.fetch_saying(&mut c, &[(0, 0, &[1])]);
+    let response = member.fetch_with_acks(&mut c, &[(0, 0, &[1])]);
     assert_eq!(error(response.error_code), ErrorCode::InvalidRequest, "nothing to acknowledge yet");
     member.epoch = 0;
     assert_eq!(member.fetch(&mut c), []);
     member.epoch = 7;
-    let response = member.fetch_saying(&mut c, &[]);
+    let response = member.fetch_with_acks(&mut c, &[]);
     assert_eq!(error(response.error_code), ErrorCode::InvalidShareSessionEpoch);
     member.epoch = 1;
 
@@ -416,7 +416,7 @@ fn sessions_are_kept_in_order_and_limited() {
 }
 
 #[test]
-fn forged_acknowledgements_change_nothing() {
+fn invalid_acknowledgements_change_nothing() {
     let (mut c, leader) = cluster(1, &[]);
     c.produce("t", 0, "a");
     c.produce("t", 0, "b");
@@ -424,7 +424,7 @@ fn forged_acknowledgements_change_nothing() {
     let mut thief = Member::new(&mut c, "thief", leader);
     assert_eq!(owner.fetch(&mut c), [(0, 1, 1)]);
     assert_eq!(thief.fetch(&mut c), []);
-    for (said, answer) in [
+    for (acks, response) in [
         ((0, 1, &[1][..]), ErrorCode::InvalidRecordState),
         ((0, 5, &[1]), ErrorCode::InvalidRequest),
         ((7, 9, &[1]), ErrorCode::InvalidRequest),
@@ -435,7 +435,7 @@ fn forged_acknowledgements_change_nothing() {
         ((0, 1, &[-1]), ErrorCode::InvalidRequest),
         ((i64::MIN, i64::MAX, &[1, 1]), ErrorCode::InvalidRequest),
     ] {
-        assert_eq!(thief.acknowledge(&mut c, &[said]), answer, "{said:?}");
+        assert_eq!(thief.acknowledge(&mut c, &[acks]), response, "{acks:?}");
     }
     assert_eq!(thief.acknowledge(&mut c, &[(0, 0, &[1]), (0, 0, &[1])]), ErrorCode::InvalidRecordState);
     let nowhere = Member { topic: Uuid::from_u128(9), ..Member::new(&mut c, "thief", leader) };
@@ -454,7 +454,7 @@ fn forged_acknowledgements_change_nothing() {
 }
 
 #[test]
-fn what_a_member_holds_is_free_when_it_leaves_or_its_connection_breaks() {
+fn records_are_released_when_a_member_leaves_or_disconnects() {
     let (mut c, leader) = cluster(1, &[]);
     c.produce("t", 0, "a");
     let mut stays = Member::new(&mut c, "stays", leader);
@@ -473,7 +473,7 @@ fn what_a_member_holds_is_free_when_it_leaves_or_its_connection_breaks() {
 }
 
 #[test]
-fn the_next_leader_gives_out_what_was_not_acknowledged() {
+fn next_leader_redelivers_unacknowledged_records() {
     let (mut c, leader) = cluster(3, &[]);
     for value in ["a", "b", "c", "d"] {
         c.produce("t", 0, value);
@@ -483,9 +483,9 @@ fn the_next_leader_gives_out_what_was_not_acknowledged() {
     assert_eq!(member.acknowledge(&mut c, &[(0, 0, &[1]), (2, 2, &[1])]), ErrorCode::None);
     let another = leader % 3 + 1;
     let mut lost = Member::new(&mut c, "one", another);
-    let refused = lost.fetch_saying(&mut c, &[]);
-    assert_eq!(error(only(&refused).error_code), ErrorCode::NotLeaderOrFollower);
-    assert_eq!(only(&refused).current_leader.leader_id, leader);
+    let rejected = lost.fetch_with_acks(&mut c, &[]);
+    assert_eq!(error(only(&rejected).error_code), ErrorCode::NotLeaderOrFollower);
+    assert_eq!(only(&rejected).current_leader.leader_id, leader);
 
     c.command(Command::Crash(NodeId(leader)));
     c.wait_for("another leader", Duration::from_secs(30), |c| {

@@ -29,14 +29,14 @@ fn error(code: i16) -> ErrorCode {
 }
 
 /// Returns the coordinator of a share-partition, retrying until one is available.
-pub(crate) fn coordinator(c: &mut Cluster, ask: i32, group: &str, topic: Uuid, partition: i32) -> i32 {
+pub(crate) fn coordinator(c: &mut Cluster, via: i32, group: &str, topic: Uuid, partition: i32) -> i32 {
     let key = format!("{group}:{}:{partition}", klamm_log::checkpoint::encode_uuid(topic));
     for _ in 0..300 {
         let request = FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![s(&key)]);
-        let ResponseKind::FindCoordinator(answer) = c.ask(ask, 6, request) else {
+        let ResponseKind::FindCoordinator(response) = c.call(via, 6, request) else {
             panic!("unexpected response type")
         };
-        let found = &answer.coordinators[0];
+        let found = &response.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
         }
@@ -55,17 +55,17 @@ pub(crate) fn initialize(
     epoch: i32,
     start: i64,
 ) -> ErrorCode {
-    let asked = initialize::PartitionData::default()
+    let requested = initialize::PartitionData::default()
         .with_partition(partition)
         .with_state_epoch(epoch)
         .with_start_offset(start);
-    let topic = InitializeStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+    let topic = InitializeStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
     let request =
         InitializeShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::InitializeShareGroupState(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::InitializeShareGroupState(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    error(answer.results[0].partitions[0].error_code)
+    error(response.results[0].partitions[0].error_code)
 }
 
 pub(crate) fn read(
@@ -76,13 +76,13 @@ pub(crate) fn read(
     partition: i32,
     leader_epoch: i32,
 ) -> PartitionResult {
-    let asked = read::PartitionData::default().with_partition(partition).with_leader_epoch(leader_epoch);
-    let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+    let requested = read::PartitionData::default().with_partition(partition).with_leader_epoch(leader_epoch);
+    let topic = ReadStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
     let request = ReadShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::ReadShareGroupState(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    answer.results[0].partitions[0].clone()
+    response.results[0].partitions[0].clone()
 }
 
 struct Written {
@@ -100,40 +100,40 @@ fn write(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32, wri
             .with_delivery_state(*state)
             .with_delivery_count(*count)
     });
-    let asked = write::PartitionData::default()
+    let requested = write::PartitionData::default()
         .with_partition(partition)
         .with_state_epoch(written.state_epoch)
         .with_leader_epoch(written.leader_epoch)
         .with_start_offset(written.start)
         .with_state_batches(batches.collect());
-    let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+    let topic = WriteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
     let request = WriteShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::WriteShareGroupState(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::WriteShareGroupState(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    error(answer.results[0].partitions[0].error_code)
+    error(response.results[0].partitions[0].error_code)
 }
 
 fn summary(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32) -> (i16, i64, i32, i32) {
-    let asked = summary::PartitionData::default().with_partition(partition);
-    let topic = ReadStateSummaryData::default().with_topic_id(topic).with_partitions(vec![asked]);
+    let requested = summary::PartitionData::default().with_partition(partition);
+    let topic = ReadStateSummaryData::default().with_topic_id(topic).with_partitions(vec![requested]);
     let request =
         ReadShareGroupStateSummaryRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::ReadShareGroupStateSummary(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::ReadShareGroupStateSummary(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    let found = &answer.results[0].partitions[0];
+    let found = &response.results[0].partitions[0];
     (found.error_code, found.start_offset, found.state_epoch, found.leader_epoch)
 }
 
 fn delete(c: &mut Cluster, at: i32, group: &str, topic: Uuid, partition: i32) -> ErrorCode {
-    let asked = delete::PartitionData::default().with_partition(partition);
-    let topic = delete::DeleteStateData::default().with_topic_id(topic).with_partitions(vec![asked]);
+    let requested = delete::PartitionData::default().with_partition(partition);
+    let topic = delete::DeleteStateData::default().with_topic_id(topic).with_partitions(vec![requested]);
     let request = DeleteShareGroupStateRequest::default().with_group_id(s(group)).with_topics(vec![topic]);
-    let ResponseKind::DeleteShareGroupState(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::DeleteShareGroupState(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    error(answer.results[0].partitions[0].error_code)
+    error(response.results[0].partitions[0].error_code)
 }
 
 fn batches(result: &PartitionResult) -> Vec<(i64, i64, i8, i16)> {
@@ -146,7 +146,7 @@ fn plain(start: i64, batches: &[(i64, i64, i8, i16)]) -> Written {
 }
 
 #[test]
-fn a_share_partitions_state_is_kept_and_fenced() {
+fn share_partition_state_is_stored_and_fenced() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let t = c.topic_id("t");
@@ -181,11 +181,11 @@ fn a_share_partitions_state_is_kept_and_fenced() {
     assert_eq!(write(&mut c, at, "g", t, 0, older_state), ErrorCode::FencedStateEpoch);
     assert_eq!(write(&mut c, at, "g", t, 0, plain(9, &[(12, 8, 2, 9)])), ErrorCode::UnknownServerError);
     assert_eq!(write(&mut c, at, "g", t, 0, plain(9, &[(8, i64::MAX, 2, 9)])), ErrorCode::UnknownServerError);
-    let its = coordinator(&mut c, 1, "g", t, -1);
-    assert_eq!(initialize(&mut c, its, "g", t, -1, 1, 0), ErrorCode::InvalidRequest);
+    let other_coordinator = coordinator(&mut c, 1, "g", t, -1);
+    assert_eq!(initialize(&mut c, other_coordinator, "g", t, -1, 1, 0), ErrorCode::InvalidRequest);
     let nowhere = Uuid::from_u128(9);
-    let its = coordinator(&mut c, 1, "g", nowhere, 0);
-    assert_eq!(initialize(&mut c, its, "g", nowhere, 0, 1, 0), ErrorCode::UnknownTopicOrPartition);
+    let other_coordinator = coordinator(&mut c, 1, "g", nowhere, 0);
+    assert_eq!(initialize(&mut c, other_coordinator, "g", nowhere, 0, 1, 0), ErrorCode::UnknownTopicOrPartition);
     let state = read(&mut c, at, "g", t, 0, 3);
     assert_eq!((state.start_offset, batches(&state)), (8, kept.to_vec()));
 
@@ -195,7 +195,7 @@ fn a_share_partitions_state_is_kept_and_fenced() {
 }
 
 #[test]
-fn another_broker_is_no_coordinator() {
+fn other_brokers_respond_with_not_coordinator() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let t = c.topic_id("t");
@@ -203,19 +203,19 @@ fn another_broker_is_no_coordinator() {
     let other = at % 3 + 1;
     assert_eq!(initialize(&mut c, other, "g", t, 0, 1, 0), ErrorCode::NotCoordinator);
     let empty = ReadShareGroupStateRequest::default().with_group_id(s("g"));
-    let ResponseKind::ReadShareGroupState(answer) = c.ask(at, 0, empty) else {
+    let ResponseKind::ReadShareGroupState(response) = c.call(at, 0, empty) else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.results, []);
+    assert_eq!(response.results, []);
     let request = FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![s("g:x:0")]);
-    let ResponseKind::FindCoordinator(answer) = c.ask(at, 6, request) else {
+    let ResponseKind::FindCoordinator(response) = c.call(at, 6, request) else {
         panic!("unexpected response type")
     };
-    assert_eq!(error(answer.coordinators[0].error_code), ErrorCode::InvalidRequest);
+    assert_eq!(error(response.coordinators[0].error_code), ErrorCode::InvalidRequest);
 }
 
 #[test]
-fn the_next_coordinator_knows_what_was_committed() {
+fn next_coordinator_loads_the_committed_state() {
     let mut c = Cluster::start(3, &[("share.coordinator.snapshot.update.records.per.snapshot", "3")]);
     c.create_topic("t", 1, 3, &[]);
     let t = c.topic_id("t");
@@ -232,9 +232,9 @@ fn the_next_coordinator_knows_what_was_committed() {
     assert_eq!(before.state_batches.len(), 10);
 
     c.command(Command::Crash(NodeId(at)));
-    let ask = at % 3 + 1;
+    let via = at % 3 + 1;
     c.run(Duration::from_secs(15));
-    let next = coordinator(&mut c, ask, "g", t, 0);
+    let next = coordinator(&mut c, via, "g", t, 0);
     assert_ne!(next, at);
     let after = read(&mut c, next, "g", t, 0, 3);
     assert_eq!((after.start_offset, after.state_epoch, batches(&after)), (0, 1, batches(&before)));
@@ -242,7 +242,7 @@ fn the_next_coordinator_knows_what_was_committed() {
 }
 
 #[test]
-fn redundant_records_are_deleted_and_a_deleted_topics_state_is_forgotten() {
+fn redundant_records_are_pruned_and_a_deleted_topics_state_is_removed() {
     let mut c = Cluster::start(
         1,
         &[

@@ -19,7 +19,7 @@ const TOPIC: i8 = 2;
 const NAME: &str = "errors.deadletterqueue.topic.name";
 const ENABLED: &str = "errors.deadletterqueue.group.enable";
 const COPIES: &str = "errors.deadletterqueue.copy.record.enable";
-const MADE: (&str, &str) = ("errors.deadletterqueue.auto.create.topics.enable", "true");
+const AUTO_CREATE: (&str, &str) = ("errors.deadletterqueue.auto.create.topics.enable", "true");
 
 /// Starts a cluster where the share group `g` has a queue. Also returns the leader of its source
 /// partition.
@@ -78,7 +78,7 @@ const REJECTED: &str = "Offset rejected by client.";
 const TOO_OFTEN: &str = "Offset delivery count exceeded the threshold.";
 
 #[test]
-fn rejected_records_go_to_the_queue_and_no_others() {
+fn only_rejected_records_go_to_the_queue() {
     let (mut c, leader) = with_queue();
     for value in ["a", "b", "c", "d"] {
         c.produce("t", 0, value);
@@ -101,18 +101,18 @@ fn rejected_records_go_to_the_queue_and_no_others() {
 }
 
 #[test]
-fn writes_that_a_queue_refuses_are_counted() {
+fn writes_rejected_by_the_queue_are_counted() {
     let (mut c, leader) = cluster(1, &[]);
     c.create_topic(QUEUE, 1, 1, &[(ENABLED, "true"), ("cleanup.policy", "compact")]);
     c.alter_config(GROUP, "g", NAME, Some(QUEUE));
     c.run(Duration::from_secs(1));
     let mut member = Member::new(&mut c, "one", leader);
-    reject_in_vain(&mut c, &mut member, "the dead-letter queue takes no records without a key");
+    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue takes no records without a key");
     assert_eq!(counts(&c), [0.0, 1.0, 1.0]);
 }
 
 #[test]
-fn records_that_were_delivered_too_often_go_to_the_queue() {
+fn records_over_the_delivery_limit_go_to_the_queue() {
     let (mut c, leader) = with_queue();
     c.alter_config(GROUP, "g", "share.delivery.count.limit", Some("2"));
     c.run(Duration::from_secs(1));
@@ -133,40 +133,40 @@ fn records_that_were_delivered_too_often_go_to_the_queue() {
 
 /// Rejects a record, and checks that it is archived without reaching the queue, for the given
 /// reason.
-fn reject_in_vain(c: &mut Cluster, member: &mut Member, why: &str) {
+fn reject_without_dead_letter(c: &mut Cluster, member: &mut Member, reason: &str) {
     let offset = c.produce("t", 0, "a");
     assert_eq!(member.fetch(c), [(offset, offset, 1)]);
     assert_eq!(member.acknowledge(c, &[(offset, offset, &[3])]), ErrorCode::None);
     c.run(Duration::from_secs(1));
-    let text = format!("{offset}-{offset} ARCHIVED after 1 deliveries: {why}");
+    let text = format!("{offset}-{offset} ARCHIVED after 1 deliveries: {reason}");
     assert_eq!(changes(c, &text), 1, "{text}");
 }
 
 #[test]
-fn a_record_is_archived_though_its_queue_cannot_be_used() {
+fn record_is_archived_even_if_its_queue_is_unusable() {
     let (mut c, leader) = cluster(1, &[]);
     c.alter_config(GROUP, "g", NAME, Some(QUEUE));
     c.run(Duration::from_secs(1));
     let mut member = Member::new(&mut c, "one", leader);
-    reject_in_vain(&mut c, &mut member, "the dead-letter queue's topic does not exist");
+    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's topic does not exist");
     c.create_topic(QUEUE, 1, 1, &[]);
-    reject_in_vain(&mut c, &mut member, "the dead-letter queue's topic is not enabled as one");
+    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's topic is not enabled as one");
     c.alter_config(TOPIC, QUEUE, ENABLED, Some("true"));
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", Some("dead."));
     c.run(Duration::from_secs(1));
-    reject_in_vain(&mut c, &mut member, "the dead-letter queue's name lacks the prefix that it must have");
+    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's name lacks the prefix that it must have");
     assert_eq!(letters(&mut c), [""; 0]);
     // Below share.version 2 there are no dead-letter queues.
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", None);
     update(&mut c, "share.version", 1, 2, false).expect("a supported level");
     c.run(Duration::from_secs(1));
-    reject_in_vain(&mut c, &mut member, "acknowledged");
+    reject_without_dead_letter(&mut c, &mut member, "acknowledged");
     assert_eq!(letters(&mut c), [""; 0]);
 }
 
 #[test]
-fn a_queue_is_made_where_that_is_allowed() {
-    let (mut c, leader) = cluster(1, &[MADE]);
+fn queue_topic_is_auto_created_when_enabled() {
+    let (mut c, leader) = cluster(1, &[AUTO_CREATE]);
     c.alter_config(GROUP, "g", NAME, Some(QUEUE));
     c.run(Duration::from_secs(1));
     c.produce("t", 0, "a");
@@ -184,7 +184,7 @@ fn a_queue_is_made_where_that_is_allowed() {
 }
 
 #[test]
-fn a_leader_that_crashes_before_it_archives_leaves_that_to_the_next() {
+fn next_leader_finishes_archiving_after_a_crash() {
     // Link latency leaves a window in which the leader crashes with the response in flight.
     let slow = LinkSettings { latency: Duration::from_millis(10), jitter: Duration::ZERO };
     let (mut c, leader) = with_group(Cluster::with_link(3, &[], slow), 3);

@@ -10,29 +10,29 @@ use klamm_world::{Command, FaultId};
 
 use crate::cluster::Cluster;
 use crate::share::{Member, error};
-use crate::share_groups::{beat, described_offsets, group_coordinator};
+use crate::share_groups::{heartbeat, described_offsets, group_coordinator};
 use crate::share_offsets::{alter, altered, join};
 
 /// Returns the start offset and lag of the group `g` in partition 0 of a topic.
 fn lag(c: &mut Cluster, at: i32, topic: &str) -> Result<(i64, i64), ErrorCode> {
-    let told = &described_offsets(c, at, 1, Some(&[(topic, 0)]))[0].partitions[0];
-    if told.error_code != 0 {
-        assert!(told.error_message.is_some());
-        assert_eq!((told.start_offset, told.lag), (0, -1));
-        return Err(error(told.error_code));
+    let described = &described_offsets(c, at, 1, Some(&[(topic, 0)]))[0].partitions[0];
+    if described.error_code != 0 {
+        assert!(described.error_message.is_some());
+        assert_eq!((described.start_offset, described.lag), (0, -1));
+        return Err(error(described.error_code));
     }
-    Ok((told.start_offset, told.lag))
+    Ok((described.start_offset, described.lag))
 }
 
 #[test]
-fn a_lag_is_what_is_left_to_do_wherever_it_lies() {
+fn lag_counts_all_incomplete_records() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let at = group_coordinator(&mut c);
     assert_eq!(lag(&mut c, at, "no-topic"), Ok((-1, -1)));
     join(&mut c, at, "one", &[0]);
     assert_eq!(lag(&mut c, at, "t"), Ok((-1, -1)), "no member has fetched yet");
-    assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None);
+    assert_eq!(error(heartbeat(&mut c, at, "one", -1, None).error_code), ErrorCode::None);
     for value in ["a", "b", "c", "d", "e", "f", "g", "h"] {
         c.produce("t", 0, value);
     }
@@ -79,7 +79,7 @@ fn a_lag_is_what_is_left_to_do_wherever_it_lies() {
 }
 
 #[test]
-fn a_lag_is_unknown_while_nobody_says_where_the_partition_ends() {
+fn lag_is_unavailable_without_the_partitions_end_offset() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let at = group_coordinator(&mut c);

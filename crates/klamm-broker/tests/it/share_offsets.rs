@@ -18,7 +18,7 @@ use klamm_world::{Command, FaultId, Input};
 use crate::cluster::Cluster;
 use crate::share::{Member, error};
 use crate::share_coordinator::s;
-use crate::share_groups::{assigned, beat, group_coordinator, offsets};
+use crate::share_groups::{assigned, heartbeat, group_coordinator, offsets};
 
 /// Topics with partitions and start offsets.
 type Starts<'a> = &'a [(&'a str, &'a [(i32, i64)])];
@@ -45,20 +45,20 @@ fn send_alteration(
     group: &str,
     topics: Starts<'_>,
 ) -> AlterShareGroupOffsetsResponse {
-    let ResponseKind::AlterShareGroupOffsets(answer) = c.ask(at, 0, alteration(group, topics)) else {
+    let ResponseKind::AlterShareGroupOffsets(response) = c.call(at, 0, alteration(group, topics)) else {
         panic!("unexpected response type")
     };
-    answer
+    response
 }
 
 /// Alters offsets, and returns the error code of each partition.
 pub(crate) fn alter(c: &mut Cluster, at: i32, topics: Starts<'_>) -> Result<Altered, ErrorCode> {
-    let answer = send_alteration(c, at, "g", topics);
-    if answer.error_code != 0 {
-        assert_eq!(answer.responses, []);
-        return Err(error(answer.error_code));
+    let response = send_alteration(c, at, "g", topics);
+    if response.error_code != 0 {
+        assert_eq!(response.responses, []);
+        return Err(error(response.error_code));
     }
-    let topics = answer.responses.iter().map(|topic| {
+    let topics = response.responses.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|p| (p.partition_index, error(p.error_code)));
         (topic.topic_name.to_string(), partitions.collect())
     });
@@ -75,20 +75,20 @@ fn send_deletion(c: &mut Cluster, at: i32, group: &str, topics: &[&str]) -> Dele
     let request = DeleteShareGroupOffsetsRequest::default()
         .with_group_id(GroupId(s(group)))
         .with_topics(topics.iter().map(topic).collect());
-    let ResponseKind::DeleteShareGroupOffsets(answer) = c.ask(at, 0, request) else {
+    let ResponseKind::DeleteShareGroupOffsets(response) = c.call(at, 0, request) else {
         panic!("unexpected response type")
     };
-    answer
+    response
 }
 
 /// Deletes offsets, and returns the error code of each topic.
 fn delete(c: &mut Cluster, at: i32, topics: &[&str]) -> Result<Vec<(String, ErrorCode)>, ErrorCode> {
-    let answer = send_deletion(c, at, "g", topics);
-    if answer.error_code != 0 {
-        assert_eq!(answer.responses, []);
-        return Err(error(answer.error_code));
+    let response = send_deletion(c, at, "g", topics);
+    if response.error_code != 0 {
+        assert_eq!(response.responses, []);
+        return Err(error(response.error_code));
     }
-    Ok(answer.responses.iter().map(|t| (t.topic_name.to_string(), error(t.error_code))).collect())
+    Ok(response.responses.iter().map(|t| (t.topic_name.to_string(), error(t.error_code))).collect())
 }
 
 fn starts(topic: &str, partitions: &[(i32, i64)]) -> Vec<(String, Vec<(i32, i64)>)> {
@@ -97,20 +97,20 @@ fn starts(topic: &str, partitions: &[(i32, i64)]) -> Vec<(String, Vec<(i32, i64)
 
 /// Joins the group and waits until `partitions` are assigned.
 pub(crate) fn join(c: &mut Cluster, at: i32, member: &str, partitions: &[i32]) {
-    let joined = beat(c, at, member, 0, Some(&["t"]));
+    let joined = heartbeat(c, at, member, 0, Some(&["t"]));
     let mut now = assigned(&joined);
     for _ in 0..10 {
         if now.as_deref() == Some(partitions) {
             return;
         }
         c.run(Duration::from_secs(1));
-        now = assigned(&beat(c, at, member, joined.member_epoch, None)).or(now);
+        now = assigned(&heartbeat(c, at, member, joined.member_epoch, None)).or(now);
     }
     panic!("unexpected assignment: {now:?}");
 }
 
 #[test]
-fn a_group_begins_where_it_is_told_to() {
+fn group_starts_at_the_altered_offset() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     for value in ["a", "b", "c", "d"] {
@@ -128,7 +128,7 @@ fn a_group_begins_where_it_is_told_to() {
 
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), Err(ErrorCode::NonEmptyGroup));
     assert_eq!(delete(&mut c, at, &["t"]), Err(ErrorCode::NonEmptyGroup));
-    assert_eq!(error(beat(&mut c, at, "one", -1, None).error_code), ErrorCode::None, "the member leaves");
+    assert_eq!(error(heartbeat(&mut c, at, "one", -1, None).error_code), ErrorCode::None, "the member leaves");
     assert_eq!(alter(&mut c, at, &[("t", &[(0, 1)])]), altered("t", 0));
     // The leader's cached state is fenced by the new state epoch.
     assert_eq!(one.acknowledge(&mut c, &[(3, 3, &[1])]), ErrorCode::NotLeaderOrFollower);
@@ -157,22 +157,22 @@ fn a_group_begins_where_it_is_told_to() {
 }
 
 #[test]
-fn what_is_not_there_is_not_altered() {
+fn unknown_topics_and_partitions_are_not_altered() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 2, 1, &[]);
     let at = group_coordinator(&mut c);
     let unknown = ErrorCode::UnknownTopicOrPartition;
-    let asked: Starts<'_> = &[("t", &[(1, 5), (2, 5), (-1, 5)]), ("no-topic", &[(0, 5)])];
-    let answer = alter(&mut c, at, asked).unwrap();
+    let requested: Starts<'_> = &[("t", &[(1, 5), (2, 5), (-1, 5)]), ("no-topic", &[(0, 5)])];
+    let response = alter(&mut c, at, requested).unwrap();
     assert_eq!(
-        answer,
+        response,
         [
             ("no-topic".to_owned(), vec![(0, unknown)]),
             ("t".to_owned(), vec![(1, ErrorCode::None), (2, unknown), (-1, unknown)]),
         ]
     );
     assert_eq!(offsets(&mut c, at, None), starts("t", &[(1, 5)]));
-    assert_eq!(error(send_alteration(&mut c, at, "", asked).error_code), ErrorCode::InvalidGroupId);
+    assert_eq!(error(send_alteration(&mut c, at, "", requested).error_code), ErrorCode::InvalidGroupId);
     assert_eq!(error(send_deletion(&mut c, at, "", &["t"]).error_code), ErrorCode::InvalidGroupId);
     // Out-of-range offsets are accepted, and the group then starts where there are records.
     for (nonsense, partition) in [(i64::MAX, 0), (i64::MIN, 1)] {
@@ -187,7 +187,7 @@ fn what_is_not_there_is_not_altered() {
 }
 
 #[test]
-fn forgotten_topics_are_read_as_if_for_the_first_time() {
+fn deleted_offsets_reset_the_topic() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 2, 3, &[]);
     c.create_topic("u", 1, 3, &[]);
@@ -230,19 +230,19 @@ fn fail_next(c: &mut Cluster, id: u32, api: ApiKey) {
 }
 
 #[test]
-fn what_the_share_coordinator_refuses_can_be_asked_for_again() {
+fn share_coordinator_errors_can_be_retried() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 1, 3, &[]);
     let at = group_coordinator(&mut c);
-    let refused = ErrorCode::KafkaStorageError;
+    let storage_error = ErrorCode::KafkaStorageError;
     fail_next(&mut c, 1, ApiKey::InitializeShareGroupState);
-    let asked: Starts<'_> = &[("t", &[(0, 7)])];
-    assert_eq!(alter(&mut c, at, asked), Ok(vec![("t".to_owned(), vec![(0, refused)])]));
+    let requested: Starts<'_> = &[("t", &[(0, 7)])];
+    assert_eq!(alter(&mut c, at, requested), Ok(vec![("t".to_owned(), vec![(0, storage_error)])]));
     assert_eq!(offsets(&mut c, at, None), [], "nothing was initialized");
-    assert_eq!(alter(&mut c, at, asked), altered("t", 0));
+    assert_eq!(alter(&mut c, at, requested), altered("t", 0));
 
     fail_next(&mut c, 2, ApiKey::DeleteShareGroupState);
-    assert_eq!(delete(&mut c, at, &["t"]), Ok(vec![("t".to_owned(), refused)]));
+    assert_eq!(delete(&mut c, at, &["t"]), Ok(vec![("t".to_owned(), storage_error)]));
     assert_eq!(offsets(&mut c, at, None), [], "the topic is being deleted");
     assert_eq!(offsets(&mut c, at, Some(&[("t", 0)])), starts("t", &[(0, 7)]), "its state is still stored");
     assert_eq!(delete(&mut c, at, &["t"]), Ok(vec![("t".to_owned(), ErrorCode::None)]));

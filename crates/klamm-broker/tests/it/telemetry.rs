@@ -36,26 +36,26 @@ fn subscribe(c: &mut Cluster, name: &str, set: &[(&str, Option<&str>)]) -> Error
         .with_resource_name(text(name))
         .with_configs(configs.collect());
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    let ResponseKind::IncrementalAlterConfigs(answer) = c.ask(1, 1, request) else {
+    let ResponseKind::IncrementalAlterConfigs(response) = c.call(1, 1, request) else {
         panic!("unexpected response type")
     };
     c.run(Duration::from_secs(1));
-    error(answer.responses[0].error_code)
+    error(response.responses[0].error_code)
 }
 
 fn get(c: &mut Cluster, id: Uuid) -> GetTelemetrySubscriptionsResponse {
     let request = GetTelemetrySubscriptionsRequest::default().with_client_instance_id(id);
-    let ResponseKind::GetTelemetrySubscriptions(answer) = c.ask(1, 0, request) else {
+    let ResponseKind::GetTelemetrySubscriptions(response) = c.call(1, 0, request) else {
         panic!("unexpected response type")
     };
-    answer
+    response
 }
 
 fn push(c: &mut Cluster, request: PushTelemetryRequest) -> ErrorCode {
-    let ResponseKind::PushTelemetry(answer) = c.ask(1, 0, request) else {
+    let ResponseKind::PushTelemetry(response) = c.call(1, 0, request) else {
         panic!("unexpected response type")
     };
-    error(answer.error_code)
+    error(response.error_code)
 }
 
 /// Encodes a protobuf message from (field number, bytes) pairs.
@@ -75,7 +75,7 @@ fn message(fields: &[(u8, &[u8])]) -> Vec<u8> {
 }
 
 /// Encodes an OTLP payload with one delta counter of value `since`.
-fn counted(name: &str, label: &str, since: f64) -> Bytes {
+fn counter_payload(name: &str, label: &str, since: f64) -> Bytes {
     let attribute = message(&[(1, b"node_id"), (2, &message(&[(1, label.as_bytes())]))]);
     let mut point = message(&[(7, &attribute)]);
     point.push(4 << 3 | 1);
@@ -87,13 +87,13 @@ fn counted(name: &str, label: &str, since: f64) -> Bytes {
 }
 
 /// Returns the counter values that the broker exposes.
-fn shown(c: &Cluster) -> Vec<f64> {
+fn exposed_values(c: &Cluster) -> Vec<f64> {
     let clients = c.world.client_metrics(NodeId(1)).expect("the broker runs");
     clients.iter().filter(|series| series.name == COUNT).map(|series| series.value).collect()
 }
 
 #[test]
-fn clients_push_what_somebody_subscribed_to() {
+fn clients_push_the_subscribed_metrics() {
     let mut c = Cluster::start(1, &[]);
     let idle = get(&mut c, Uuid::nil());
     assert_eq!((idle.error_code, idle.requested_metrics.len(), idle.push_interval_ms), (0, 0, 300_000));
@@ -105,60 +105,60 @@ fn clients_push_what_somebody_subscribed_to() {
     assert_eq!(subscribe(&mut c, "producers", &set), ErrorCode::None);
     let others = [("metrics", Some("*")), ("match", Some("client_id=other"))];
     assert_eq!(subscribe(&mut c, "others", &others), ErrorCode::None);
-    let told = get(&mut c, id);
-    assert_eq!((told.error_code, told.push_interval_ms), (0, 1_000));
-    assert_eq!(told.requested_metrics, [text("org.apache.kafka.producer.")]);
-    assert_ne!(told.subscription_id, idle.subscription_id);
+    let subscription = get(&mut c, id);
+    assert_eq!((subscription.error_code, subscription.push_interval_ms), (0, 1_000));
+    assert_eq!(subscription.requested_metrics, [text("org.apache.kafka.producer.")]);
+    assert_ne!(subscription.subscription_id, idle.subscription_id);
 
     let request = PushTelemetryRequest::default()
         .with_client_instance_id(id)
-        .with_subscription_id(told.subscription_id)
-        .with_metrics(counted(COUNT, "1", 2.0));
+        .with_subscription_id(subscription.subscription_id)
+        .with_metrics(counter_payload(COUNT, "1", 2.0));
     assert_eq!(push(&mut c, request.clone()), ErrorCode::None);
     assert_eq!(push(&mut c, request.clone()), ErrorCode::ThrottlingQuotaExceeded, "too early");
     c.run(Duration::from_secs(1));
-    let squeezed = compress(Compression::Gzip, &request.metrics, None).unwrap();
-    let gzip = request.clone().with_compression_type(1).with_metrics(squeezed);
+    let compressed = compress(Compression::Gzip, &request.metrics, None).unwrap();
+    let gzip = request.clone().with_compression_type(1).with_metrics(compressed);
     assert_eq!(push(&mut c, gzip), ErrorCode::None);
-    assert_eq!(shown(&c), [4.0], "delta values are summed");
+    assert_eq!(exposed_values(&c), [4.0], "delta values are summed");
     let pushed = c.world.trace().events().filter(|event| event.kind.kind() == EventKind::ClientMetricsPushed);
     let pushed: Vec<_> = pushed.map(|event| event.kind.to_string()).collect();
     assert!(pushed.len() == 2 && pushed[0].ends_with(&format!("pushed 1 metrics: {COUNT}=2")), "{pushed:?}");
 
     // The metrics of an inactive client expire.
     c.run(Duration::from_secs(61));
-    assert_eq!(shown(&c), [0.0; 0]);
+    assert_eq!(exposed_values(&c), [0.0; 0]);
 }
 
 #[test]
-fn a_client_is_told_apart_by_where_it_comes_from() {
+fn subscriptions_match_on_source_address_and_port() {
     let mut c = Cluster::start(1, &[]);
     let from = "client_source_address=10\\.0\\.0\\..*,client_source_port=5[0-9]*";
     assert_eq!(subscribe(&mut c, "some", &[("metrics", Some("*")), ("match", Some(from))]), ErrorCode::None);
-    for (id, host, port, asked) in [
+    for (id, host, port, subscribed) in [
         (1, "10.0.0.7", Some(5_100), true),
         (2, "10.0.0.7", Some(15_100), false),
         (3, "10.0.0.7", None, false),
         (4, "10.0.1.7", Some(5_100), false),
     ] {
         c.connect_from(1, Source { host: host.into(), port });
-        let told = get(&mut c, Uuid::from_u128(id));
-        assert_eq!(told.requested_metrics.len(), usize::from(asked), "{host} {port:?}");
+        let subscription = get(&mut c, Uuid::from_u128(id));
+        assert_eq!(subscription.requested_metrics.len(), usize::from(subscribed), "{host} {port:?}");
     }
 }
 
 #[test]
-fn a_push_that_is_not_in_order_is_refused() {
+fn invalid_pushes_are_rejected() {
     let mut c = Cluster::start(1, &[("telemetry.max.bytes", "1000")]);
     let set = [("metrics", Some("*")), ("interval.ms", Some("100"))];
     assert_eq!(subscribe(&mut c, "all", &set), ErrorCode::None);
     let id = Uuid::from_u128(7);
-    let told = get(&mut c, id);
-    assert_eq!((told.error_code, told.telemetry_max_bytes), (0, 1_000));
+    let subscription = get(&mut c, id);
+    assert_eq!((subscription.error_code, subscription.telemetry_max_bytes), (0, 1_000));
     let good = PushTelemetryRequest::default()
         .with_client_instance_id(id)
-        .with_subscription_id(told.subscription_id)
-        .with_metrics(counted(COUNT, "1", 1.0));
+        .with_subscription_id(subscription.subscription_id)
+        .with_metrics(counter_payload(COUNT, "1", 1.0));
     let bomb = compress(Compression::Gzip, &Bytes::from(vec![0; 100_000]), None).unwrap();
     for (request, error) in [
         (good.clone().with_client_instance_id(Uuid::nil()), ErrorCode::InvalidRequest),
@@ -168,14 +168,14 @@ fn a_push_that_is_not_in_order_is_refused() {
         (good.clone().with_metrics(vec![0xff; 100].into()), ErrorCode::InvalidRecord),
         (good.clone().with_compression_type(1).with_metrics(bomb), ErrorCode::InvalidRecord),
         // Accepted, but the oversized value is skipped.
-        (good.clone().with_metrics(counted(COUNT, &"long".repeat(100), 1.0)), ErrorCode::None),
+        (good.clone().with_metrics(counter_payload(COUNT, &"long".repeat(100), 1.0)), ErrorCode::None),
         (good.clone().with_terminating(true), ErrorCode::None),
         (good.clone(), ErrorCode::InvalidRequest),
     ] {
         c.run(Duration::from_millis(100));
         assert_eq!(push(&mut c, request.clone()), error, "{request:?}");
     }
-    assert_eq!(shown(&c), [1.0], "only the valid push is stored");
+    assert_eq!(exposed_values(&c), [1.0], "only the valid push is stored");
 }
 
 #[test]
@@ -194,10 +194,10 @@ fn a_subscription_is_configured_like_a_topic() {
         DescribeConfigsResource::default().with_resource_type(CLIENT_METRICS).with_resource_name(text("s"));
     let request =
         DescribeConfigsRequest::default().with_resources(vec![resource.with_configuration_keys(None)]);
-    let ResponseKind::DescribeConfigs(answer) = c.ask(1, 4, request) else {
+    let ResponseKind::DescribeConfigs(response) = c.call(1, 4, request) else {
         panic!("unexpected response type")
     };
-    let configs = answer.results[0].configs.iter();
+    let configs = response.results[0].configs.iter();
     let configs: Vec<_> =
         configs.map(|one| (&*one.name, one.value.as_deref().unwrap(), one.config_source)).collect();
     assert_eq!(configs, [("interval.ms", "100", 7), ("match", "", 5), ("metrics", "", 5)]);

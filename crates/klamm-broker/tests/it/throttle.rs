@@ -29,62 +29,62 @@ fn cluster() -> Cluster {
 }
 
 /// Moves a replica from broker 3 to 4 and returns the elapsed time.
-fn moving(c: &mut Cluster) -> Duration {
+fn time_reassignment(c: &mut Cluster) -> Duration {
     let from = c.now;
     assert_eq!(c.reassign(2, "t", Some(&[1, 2, 4])), ErrorCode::None);
-    c.wait_for_tuple("t", 120, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    c.wait_for_summary("t", 120, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
     c.now - from
 }
 
-fn about(expected: f64, took: Duration) {
-    let took = took.as_secs_f64();
-    assert!((expected - 1.0..=expected + 1.0).contains(&took), "expected about {expected} s, got {took}");
+fn assert_about(expected: f64, elapsed: Duration) {
+    let elapsed = elapsed.as_secs_f64();
+    assert!((expected - 1.0..=expected + 1.0).contains(&elapsed), "expected about {expected} s, got {elapsed}");
 }
 
 #[test]
-fn without_a_throttle_a_replica_moves_as_fast_as_the_network() {
-    assert_eq!(moving(&mut cluster()), Duration::ZERO);
+fn unthrottled_reassignment_is_not_delayed() {
+    assert_eq!(time_reassignment(&mut cluster()), Duration::ZERO);
 }
 
 #[test]
-fn a_throttle_on_the_leaders_side_slows_a_move_down() {
+fn leader_throttle_slows_a_reassignment() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("0:1,0:2,0:3"));
     // The replicas are selected, but no rate is set yet.
     c.alter_config(BROKER, "1", LEADER_RATE, Some("1000000"));
-    about(4.0, moving(&mut c));
+    assert_about(4.0, time_reassignment(&mut c));
 }
 
 #[test]
-fn a_throttle_on_the_followers_side_slows_a_move_down() {
+fn follower_throttle_slows_a_reassignment() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", FOLLOWER_REPLICAS, Some("0:4"));
     c.alter_config(BROKER, "4", FOLLOWER_RATE, Some("1000000"));
-    about(4.0, moving(&mut c));
+    assert_about(4.0, time_reassignment(&mut c));
 }
 
 #[test]
-fn a_throttle_for_all_brokers_and_all_replicas_is_the_slower_side() {
+fn slower_of_the_leader_and_follower_throttles_applies() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("*"));
     c.alter_config(TOPIC, "t", FOLLOWER_REPLICAS, Some("*"));
     c.alter_config(BROKER, "", LEADER_RATE, Some("2000000"));
     c.alter_config(BROKER, "", FOLLOWER_RATE, Some("500000"));
-    about(8.0, moving(&mut c));
+    assert_about(8.0, time_reassignment(&mut c));
 }
 
 #[test]
-fn a_throttle_of_others_changes_nothing() {
+fn throttles_on_other_replicas_have_no_effect() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("0:2,1:1"));
     c.alter_config(TOPIC, "t", FOLLOWER_REPLICAS, Some("0:3,1:4"));
     c.alter_config(BROKER, "", LEADER_RATE, Some("1000"));
     c.alter_config(BROKER, "", FOLLOWER_RATE, Some("1000"));
-    assert_eq!(moving(&mut c), Duration::ZERO);
+    assert_eq!(time_reassignment(&mut c), Duration::ZERO);
 }
 
 #[test]
-fn who_is_in_sync_is_never_held_back_but_counts() {
+fn in_sync_replicas_count_against_the_quota_but_are_not_throttled() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("*"));
     c.alter_config(TOPIC, "t", FOLLOWER_REPLICAS, Some("*"));
@@ -105,7 +105,7 @@ fn who_is_in_sync_is_never_held_back_but_counts() {
 }
 
 #[test]
-fn a_throttle_that_is_lifted_lets_go_at_once() {
+fn removing_a_throttle_takes_effect_immediately() {
     let mut c = cluster();
     c.alter_config(TOPIC, "t", LEADER_REPLICAS, Some("0:1"));
     c.alter_config(TOPIC, "t", FOLLOWER_REPLICAS, Some("0:4"));
@@ -116,11 +116,11 @@ fn a_throttle_that_is_lifted_lets_go_at_once() {
     assert!(c.status("t", 0).isr.len() == 3 && c.status("t", 0).adding_replicas == [NodeId(4)]);
     c.alter_config(BROKER, "1", LEADER_RATE, None);
     c.alter_config(BROKER, "4", FOLLOWER_RATE, None);
-    c.wait_for_tuple("t", 2, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
+    c.wait_for_summary("t", 2, "L=1 e=1 pe=2 isr=[1, 2, 4] elr=[] replicas=[1, 2, 4]");
 }
 
 #[test]
-fn a_follower_that_was_away_catches_up_throttled() {
+fn restarted_follower_catches_up_throttled() {
     let mut c = cluster();
     c.command(Command::Crash(NodeId(3)));
     c.wait_for("the ISR to shrink", Duration::from_secs(20), |c| c.status("t", 0).isr.len() == 2);
@@ -133,5 +133,5 @@ fn a_follower_that_was_away_catches_up_throttled() {
     let from = c.now;
     c.command(Command::Start(NodeId(3)));
     c.wait_for("all to be in sync", Duration::from_secs(30), |c| c.status("t", 0).isr.len() == 3);
-    about(4.0, c.now - from);
+    assert_about(4.0, c.now - from);
 }

@@ -21,7 +21,7 @@ use klamm_wire::{ErrorCode, Request, StrBytes};
 use klamm_world::{Command, WorldSettings};
 
 use crate::cluster::Cluster;
-use crate::login::{MECHANISMS, choose, is_served, log_in, prove, say, trace};
+use crate::sasl::{MECHANISMS, select_mechanism, is_served, authenticate_plain, prove, send_token, trace};
 
 const KEY: (&str, &str) = ("delegation.token.secret.key", "the cluster's own");
 const USERS: (&str, &str) = (
@@ -47,15 +47,15 @@ impl Secured {
 
     /// Opens a connection authenticated with a user's password.
     fn user(&mut self, broker: i32, name: &str) -> ConnectionId {
-        let connection = self.c.connect_by(broker, Some("OUTSIDE".into()));
-        log_in(&mut self.c, connection, &format!("\0{name}\0{}", &name[..1])).unwrap();
+        let connection = self.c.connect_sasl(broker, Some("OUTSIDE".into()));
+        authenticate_plain(&mut self.c, connection, &format!("\0{name}\0{}", &name[..1])).unwrap();
         connection
     }
 
-    fn ask(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
+    fn call(&mut self, connection: ConnectionId, version: i16, request: impl Into<Request>) -> ResponseKind {
         let sent = self.c.send_over(connection, version, request);
         self.c.wait_for("a response", Duration::from_secs(60), |c| c.outcome(sent).is_some());
-        self.c.answer(sent).clone()
+        self.c.response(sent).clone()
     }
 
     fn create(
@@ -63,10 +63,10 @@ impl Secured {
         by: ConnectionId,
         request: CreateDelegationTokenRequest,
     ) -> Result<CreateDelegationTokenResponse, ErrorCode> {
-        let ResponseKind::CreateDelegationToken(answer) = self.ask(by, 3, request) else { panic!() };
+        let ResponseKind::CreateDelegationToken(response) = self.call(by, 3, request) else { panic!() };
         self.c.run(Duration::from_secs(1));
-        match ErrorCode::from_code(answer.error_code).unwrap() {
-            ErrorCode::None => Ok(answer),
+        match ErrorCode::from_code(response.error_code).unwrap() {
+            ErrorCode::None => Ok(response),
             error => Err(error),
         }
     }
@@ -74,18 +74,18 @@ impl Secured {
     fn renew(&mut self, by: ConnectionId, hmac: &Bytes, period_ms: i64) -> Result<i64, ErrorCode> {
         let request =
             RenewDelegationTokenRequest::default().with_hmac(hmac.clone()).with_renew_period_ms(period_ms);
-        let ResponseKind::RenewDelegationToken(answer) = self.ask(by, 2, request) else { panic!() };
+        let ResponseKind::RenewDelegationToken(response) = self.call(by, 2, request) else { panic!() };
         self.c.run(Duration::from_secs(1));
-        ended(answer.error_code, answer.expiry_timestamp_ms)
+        expiry_or_error(response.error_code, response.expiry_timestamp_ms)
     }
 
     fn expire(&mut self, by: ConnectionId, hmac: &Bytes, period_ms: i64) -> Result<i64, ErrorCode> {
         let request = ExpireDelegationTokenRequest::default()
             .with_hmac(hmac.clone())
             .with_expiry_time_period_ms(period_ms);
-        let ResponseKind::ExpireDelegationToken(answer) = self.ask(by, 2, request) else { panic!() };
+        let ResponseKind::ExpireDelegationToken(response) = self.call(by, 2, request) else { panic!() };
         self.c.run(Duration::from_secs(1));
-        ended(answer.error_code, answer.expiry_timestamp_ms)
+        expiry_or_error(response.error_code, response.expiry_timestamp_ms)
     }
 
     /// Returns the tokens that a connection's principal may describe, optionally filtered by owner.
@@ -101,23 +101,23 @@ impl Secured {
         };
         let owners = owners.map(|owners| owners.iter().map(owner).collect());
         let request = DescribeDelegationTokenRequest::default().with_owners(owners);
-        let ResponseKind::DescribeDelegationToken(answer) = self.ask(by, 3, request) else { panic!() };
-        match ErrorCode::from_code(answer.error_code).unwrap() {
-            ErrorCode::None => Ok(answer.tokens),
+        let ResponseKind::DescribeDelegationToken(response) = self.call(by, 3, request) else { panic!() };
+        match ErrorCode::from_code(response.error_code).unwrap() {
+            ErrorCode::None => Ok(response.tokens),
             error => Err(error),
         }
     }
 
     /// Authenticates with a token. Returns the connection and session lifetime in milliseconds, or
     /// the error.
-    fn log_in_with(
+    fn authenticate_with_token(
         &mut self,
         broker: i32,
         mechanism: ScramMechanism,
         id: &str,
         hmac: &[u8],
     ) -> Result<(ConnectionId, i64), String> {
-        let connection = self.c.connect_by(broker, Some("OUTSIDE".into()));
+        let connection = self.c.connect_sasl(broker, Some("OUTSIDE".into()));
         self.prove(connection, mechanism, id, hmac).map(|lifetime| (connection, lifetime))
     }
 
@@ -128,11 +128,11 @@ impl Secured {
         id: &str,
         hmac: &[u8],
     ) -> Result<i64, String> {
-        assert_eq!(choose(&mut self.c, connection, mechanism.name()).0, ErrorCode::None);
+        assert_eq!(select_mechanism(&mut self.c, connection, mechanism.name()).0, ErrorCode::None);
         let first = format!("n={id},r=nonce,tokenauth=true");
-        let (asked, _) = say(&mut self.c, connection, format!("n,,{first}"))?;
-        let proof = prove(mechanism, &STANDARD.encode(hmac), &first, &String::from_utf8(asked).unwrap());
-        say(&mut self.c, connection, proof).map(|(_, lifetime)| lifetime)
+        let (server_first, _) = send_token(&mut self.c, connection, format!("n,,{first}"))?;
+        let proof = prove(mechanism, &STANDARD.encode(hmac), &first, &String::from_utf8(server_first).unwrap());
+        send_token(&mut self.c, connection, proof).map(|(_, lifetime)| lifetime)
     }
 
     fn allow(&mut self, user: &str, operation: AclOperation, resource: ResourceType, name: &str) {
@@ -146,13 +146,13 @@ impl Secured {
             .with_permission_type(AclPermission::Allow.code());
         let carol = self.user(1, "carol");
         let request = CreateAclsRequest::default().with_creations(vec![acl]);
-        let ResponseKind::CreateAcls(answer) = self.ask(carol, 3, request) else { panic!() };
-        assert_eq!(answer.results[0].error_code, 0, "{answer:?}");
+        let ResponseKind::CreateAcls(response) = self.call(carol, 3, request) else { panic!() };
+        assert_eq!(response.results[0].error_code, 0, "{response:?}");
         self.c.run(Duration::from_secs(1));
     }
 }
 
-fn ended(error: i16, at_ms: i64) -> Result<i64, ErrorCode> {
+fn expiry_or_error(error: i16, at_ms: i64) -> Result<i64, ErrorCode> {
     match ErrorCode::from_code(error).unwrap() {
         ErrorCode::None => Ok(at_ms),
         error => Err(error),
@@ -164,12 +164,12 @@ fn text(text: &str) -> StrBytes {
 }
 
 /// Builds a request for the caller's own token, with the default lifetime.
-fn mine() -> CreateDelegationTokenRequest {
+fn own_token() -> CreateDelegationTokenRequest {
     CreateDelegationTokenRequest::default().with_max_lifetime_ms(-1)
 }
 
-fn of(owner: &str) -> CreateDelegationTokenRequest {
-    mine().with_owner_principal_type(Some(text("User"))).with_owner_principal_name(Some(text(owner)))
+fn token_for(owner: &str) -> CreateDelegationTokenRequest {
+    own_token().with_owner_principal_type(Some(text("User"))).with_owner_principal_name(Some(text(owner)))
 }
 
 fn renewer(kind: &str, name: &str) -> CreatableRenewers {
@@ -177,32 +177,32 @@ fn renewer(kind: &str, name: &str) -> CreatableRenewers {
 }
 
 #[test]
-fn somebody_logs_in_with_a_token() {
+fn client_authenticates_with_a_delegation_token() {
     let mut s = Secured::start(&[KEY]);
     let alice = s.user(1, "alice");
-    let token = s.create(alice, mine()).unwrap();
+    let token = s.create(alice, own_token()).unwrap();
     assert_eq!((&*token.principal_type, &*token.principal_name), ("User", "alice"));
     assert_eq!((token.token_id.len(), token.hmac.len()), (22, 64));
     assert_eq!(token.expiry_timestamp_ms - token.issue_timestamp_ms, 24 * 60 * MINUTE);
     assert_eq!(token.max_timestamp_ms - token.issue_timestamp_ms, 7 * 24 * 60 * MINUTE);
     for mechanism in ScramMechanism::ALL {
         // The token also works on the other broker.
-        let (connection, lifetime) = s.log_in_with(2, mechanism, &token.token_id, &token.hmac).unwrap();
+        let (connection, lifetime) = s.authenticate_with_token(2, mechanism, &token.token_id, &token.hmac).unwrap();
         assert!((23 * 60 * MINUTE..24 * 60 * MINUTE).contains(&lifetime), "{lifetime}");
         assert!(is_served(&mut s.c, connection));
         // A token-authenticated client cannot manage tokens.
-        let refused = ErrorCode::DelegationTokenRequestNotAllowed;
-        assert_eq!(s.create(connection, mine()), Err(refused));
-        assert_eq!(s.renew(connection, &token.hmac, -1), Err(refused));
-        assert_eq!(s.expire(connection, &token.hmac, -1), Err(refused));
-        assert_eq!(s.tokens(connection, None), Err(refused));
+        let not_allowed = ErrorCode::DelegationTokenRequestNotAllowed;
+        assert_eq!(s.create(connection, own_token()), Err(not_allowed));
+        assert_eq!(s.renew(connection, &token.hmac, -1), Err(not_allowed));
+        assert_eq!(s.expire(connection, &token.hmac, -1), Err(not_allowed));
+        assert_eq!(s.tokens(connection, None), Err(not_allowed));
 
-        let vague = format!(
+        let generic_error = format!(
             "Authentication failed during authentication due to invalid credentials with SASL mechanism {}",
             mechanism.name()
         );
-        assert_eq!(s.log_in_with(1, mechanism, &token.token_id, &token.hmac[1..]), Err(vague.clone()));
-        assert_eq!(s.log_in_with(1, mechanism, "alice", &token.hmac), Err(vague));
+        assert_eq!(s.authenticate_with_token(1, mechanism, &token.token_id, &token.hmac[1..]), Err(generic_error.clone()));
+        assert_eq!(s.authenticate_with_token(1, mechanism, "alice", &token.hmac), Err(generic_error));
     }
     let trace = trace(&s.c);
     assert!(trace.contains("client logged in as User:alice with SCRAM-SHA-512 and a delegation token"));
@@ -210,12 +210,12 @@ fn somebody_logs_in_with_a_token() {
 }
 
 #[test]
-fn a_session_ends_with_its_token() {
+fn session_expires_with_its_token() {
     let config = [KEY, ("delegation.token.expiry.time.ms", "60000"), ("connections.max.reauth.ms", "40000")];
     let mut s = Secured::start(&config);
     let (alice, sha256) = (s.user(1, "alice"), ScramMechanism::Sha256);
-    let token = s.create(alice, mine()).unwrap();
-    let (connection, lifetime) = s.log_in_with(1, sha256, &token.token_id, &token.hmac).unwrap();
+    let token = s.create(alice, own_token()).unwrap();
+    let (connection, lifetime) = s.authenticate_with_token(1, sha256, &token.token_id, &token.hmac).unwrap();
     assert_eq!(lifetime, 40_000, "the earlier limit applies");
     s.c.run(Duration::from_secs(30));
     let left = s.prove(connection, sha256, &token.token_id, &token.hmac).unwrap();
@@ -225,7 +225,7 @@ fn a_session_ends_with_its_token() {
     s.c.run(Duration::from_secs(10));
     assert!(!is_served(&mut s.c, connection));
     // An expired token authenticates until it is removed, but its session has no lifetime.
-    let (connection, lifetime) = s.log_in_with(1, sha256, &token.token_id, &token.hmac).unwrap();
+    let (connection, lifetime) = s.authenticate_with_token(1, sha256, &token.token_id, &token.hmac).unwrap();
     assert_eq!(lifetime, 0);
     assert!(!is_served(&mut s.c, connection));
     let alice = s.user(1, "alice");
@@ -236,15 +236,15 @@ fn a_session_ends_with_its_token() {
     let alice = s.user(1, "alice");
     assert_eq!(s.tokens(alice, None).unwrap(), []);
     assert_eq!(s.renew(alice, &token.hmac, -1), Err(ErrorCode::DelegationTokenNotFound));
-    s.log_in_with(1, sha256, &token.token_id, &token.hmac).unwrap_err();
+    s.authenticate_with_token(1, sha256, &token.token_id, &token.hmac).unwrap_err();
     assert!(trace(&s.c).contains("Token Authentication failed: Invalid tokenId"));
 }
 
 #[test]
-fn tokens_are_renewed_and_ended_by_whom_they_are_for() {
+fn only_owners_and_renewers_can_renew_or_expire_tokens() {
     let mut s = Secured::start(&[KEY, ("delegation.token.expiry.check.interval.ms", "1000")]);
     let (alice, bob, carol) = (s.user(1, "alice"), s.user(2, "bob"), s.user(1, "carol"));
-    let short = mine().with_max_lifetime_ms(10 * MINUTE).with_renewers(vec![renewer("User", "bob")]);
+    let short = own_token().with_max_lifetime_ms(10 * MINUTE).with_renewers(vec![renewer("User", "bob")]);
     let token = s.create(alice, short).unwrap();
     assert_eq!(token.max_timestamp_ms - token.issue_timestamp_ms, 10 * MINUTE);
     assert_eq!(
@@ -268,12 +268,12 @@ fn tokens_are_renewed_and_ended_by_whom_they_are_for() {
     assert_eq!(s.tokens(alice, None).unwrap(), []);
     assert_eq!(s.expire(alice, &token.hmac, -1), Err(ErrorCode::DelegationTokenNotFound));
 
-    let nobody = mine().with_renewers(vec![renewer("Group", "g")]);
-    assert_eq!(s.create(alice, nobody), Err(ErrorCode::InvalidPrincipalType));
+    let invalid = own_token().with_renewers(vec![renewer("Group", "g")]);
+    assert_eq!(s.create(alice, invalid), Err(ErrorCode::InvalidPrincipalType));
     let crowd = (0..2_000).map(|n| renewer("User", &format!("{n:05000}")));
-    assert_eq!(s.create(alice, mine().with_renewers(crowd.collect())), Err(ErrorCode::RecordListTooLarge));
+    assert_eq!(s.create(alice, own_token().with_renewers(crowd.collect())), Err(ErrorCode::RecordListTooLarge));
     // An expired token is removed promptly.
-    let token = s.create(alice, mine().with_max_lifetime_ms(MINUTE)).unwrap();
+    let token = s.create(alice, own_token().with_max_lifetime_ms(MINUTE)).unwrap();
     s.c.run(Duration::from_secs(58));
     assert_eq!(s.tokens(alice, None).unwrap()[0].token_id, token.token_id);
     s.c.run(Duration::from_secs(3));
@@ -281,39 +281,39 @@ fn tokens_are_renewed_and_ended_by_whom_they_are_for() {
 }
 
 #[test]
-fn without_a_key_there_are_none() {
+fn tokens_are_disabled_without_a_secret_key() {
     for config in [&[][..], &[(KEY.0, "")]] {
         let mut s = Secured::start(config);
         let alice = s.user(1, "alice");
         let off = ErrorCode::DelegationTokenAuthDisabled;
-        assert_eq!(s.create(alice, mine()), Err(off));
+        assert_eq!(s.create(alice, own_token()), Err(off));
         assert_eq!(s.renew(alice, &Bytes::new(), -1), Err(off));
         assert_eq!(s.expire(alice, &Bytes::new(), -1), Err(off));
         assert_eq!(s.tokens(alice, None), Err(off));
     }
     // Unauthenticated clients are always rejected.
     let mut s = Secured::start(&[KEY]);
-    let nobody = s.c.connect(1);
-    assert_eq!(s.create(nobody, mine()), Err(ErrorCode::DelegationTokenRequestNotAllowed));
-    assert_eq!(s.tokens(nobody, None), Err(ErrorCode::DelegationTokenRequestNotAllowed));
+    let invalid = s.c.connect(1);
+    assert_eq!(s.create(invalid, own_token()), Err(ErrorCode::DelegationTokenRequestNotAllowed));
+    assert_eq!(s.tokens(invalid, None), Err(ErrorCode::DelegationTokenRequestNotAllowed));
 }
 
 #[test]
-fn tokens_for_others_need_rights() {
-    let guarded = [KEY, ("authorizer.class.name", STANDARD_AUTHORIZER), ("super.users", "User:carol")];
-    let mut s = Secured::start(&guarded);
+fn tokens_for_other_users_require_permission() {
+    let config = [KEY, ("authorizer.class.name", STANDARD_AUTHORIZER), ("super.users", "User:carol")];
+    let mut s = Secured::start(&config);
     let (alice, bob, carol) = (s.user(1, "alice"), s.user(1, "bob"), s.user(1, "carol"));
-    assert_eq!(s.create(alice, of("bob")), Err(ErrorCode::DelegationTokenAuthorizationFailed));
+    assert_eq!(s.create(alice, token_for("bob")), Err(ErrorCode::DelegationTokenAuthorizationFailed));
     s.allow("User:alice", AclOperation::CreateTokens, ResourceType::User, "User:bob");
-    let bobs = s.create(alice, of("bob")).unwrap();
+    let bobs = s.create(alice, token_for("bob")).unwrap();
     assert_eq!((&*bobs.principal_name, &*bobs.token_requester_principal_name), ("bob", "alice"));
-    let (connection, _) = s.log_in_with(1, ScramMechanism::Sha256, &bobs.token_id, &bobs.hmac).unwrap();
+    let (connection, _) = s.authenticate_with_token(1, ScramMechanism::Sha256, &bobs.token_id, &bobs.hmac).unwrap();
     assert!(is_served(&mut s.c, connection));
     assert!(trace(&s.c).contains("client logged in as User:bob with SCRAM-SHA-256 and a"));
 
     // The requester can describe the token but cannot renew it.
     assert_eq!(s.renew(alice, &bobs.hmac, -1), Err(ErrorCode::DelegationTokenOwnerMismatch));
-    let carols = s.create(carol, mine()).unwrap();
+    let carols = s.create(carol, own_token()).unwrap();
     let ids = |tokens: Result<Vec<DescribedDelegationToken>, ErrorCode>| {
         tokens.unwrap().iter().map(|token| token.principal_name.to_string()).collect::<Vec<_>>()
     };
@@ -334,10 +334,10 @@ fn tokens_for_others_need_rights() {
 }
 
 #[test]
-fn tokens_outlive_every_node() {
+fn tokens_survive_a_restart_of_every_node() {
     let mut s = Secured::start(&[KEY, ("metadata.log.max.snapshot.interval.ms", "1000")]);
     let alice = s.user(1, "alice");
-    let token = s.create(alice, mine()).unwrap();
+    let token = s.create(alice, own_token()).unwrap();
     s.c.run(Duration::from_secs(5));
     let controller = NodeId(WorldSettings::FIRST_CONTROLLER);
     for node in [NodeId(1), NodeId(2), controller] {
@@ -347,17 +347,17 @@ fn tokens_outlive_every_node() {
         s.c.command(Command::Start(node));
     }
     s.c.wait_for("the cluster to be ready", Duration::from_secs(20), |c| c.world.is_ready());
-    s.log_in_with(2, ScramMechanism::Sha512, &token.token_id, &token.hmac).unwrap();
+    s.authenticate_with_token(2, ScramMechanism::Sha512, &token.token_id, &token.hmac).unwrap();
     let alice = s.user(1, "alice");
     s.renew(alice, &token.hmac, -1).unwrap();
 }
 
 #[test]
-fn the_same_cluster_makes_the_same_tokens() {
+fn token_creation_is_deterministic() {
     let token = || {
         let mut s = Secured::start(&[KEY]);
         let alice = s.user(1, "alice");
-        s.create(alice, mine()).unwrap()
+        s.create(alice, own_token()).unwrap()
     };
     assert_eq!(token(), token());
 }

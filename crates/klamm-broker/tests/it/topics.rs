@@ -23,7 +23,7 @@ fn code(code: i16) -> ErrorCode {
 
 /// Fetches partition 0 by topic ID and returns the error code.
 fn fetch_by_id(c: &mut Cluster, broker: i32, id: Uuid) -> ErrorCode {
-    let asked = FetchPartition::default()
+    let requested = FetchPartition::default()
         .with_partition(0)
         .with_current_leader_epoch(-1)
         .with_last_fetched_epoch(-1)
@@ -31,23 +31,23 @@ fn fetch_by_id(c: &mut Cluster, broker: i32, id: Uuid) -> ErrorCode {
     let request = FetchRequest::default()
         .with_max_bytes(1 << 20)
         .with_session_epoch(-1)
-        .with_topics(vec![FetchTopic::default().with_topic_id(id).with_partitions(vec![asked])]);
+        .with_topics(vec![FetchTopic::default().with_topic_id(id).with_partitions(vec![requested])]);
     let sent = c.send(broker, 13, request);
     c.fetched(sent).topics[0].partitions[0].error_code
 }
 
-fn create(c: &mut Cluster, partitions: i32, replication: i16) -> ErrorCode {
+fn create(c: &mut Cluster, partitions: i32, replication_factor: i16) -> ErrorCode {
     let topic = CreatableTopic::default()
         .with_name(topic_name("t"))
         .with_num_partitions(partitions)
-        .with_replication_factor(replication);
+        .with_replication_factor(replication_factor);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-    let ResponseKind::CreateTopics(answer) = c.ask(1, 7, request) else { panic!("unexpected response type") };
-    code(answer.topics[0].error_code)
+    let ResponseKind::CreateTopics(response) = c.call(1, 7, request) else { panic!("unexpected response type") };
+    code(response.topics[0].error_code)
 }
 
 #[test]
-fn a_topic_is_made_once_and_only_where_it_fits() {
+fn create_topic_rejects_duplicates_and_too_many_replicas() {
     let mut c = Cluster::start(3, &[]);
     assert_eq!(create(&mut c, 1, 4), ErrorCode::InvalidReplicationFactor);
     c.command(Command::Crash(NodeId(3)));
@@ -59,29 +59,29 @@ fn a_topic_is_made_once_and_only_where_it_fits() {
 }
 
 #[test]
-fn whoever_asks_while_a_topic_is_being_made_waits_for_its_leader() {
+fn metadata_reports_an_auto_created_topic_as_unknown_until_the_broker_sees_it() {
     let mut c = Cluster::start(1, &[]);
     c.command(Command::SetLink {
         from: CONTROLLER,
         to: NodeId(1),
         link: LinkSettings { latency: Duration::from_millis(50), jitter: Duration::ZERO },
     });
-    let ask = |c: &mut Cluster| {
+    let metadata_error = |c: &mut Cluster| {
         let topic = MetadataRequestTopic::default().with_name(Some(topic_name("t")));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        let ResponseKind::Metadata(answer) = c.ask(1, 12, request) else {
+        let ResponseKind::Metadata(response) = c.call(1, 12, request) else {
             panic!("unexpected response type")
         };
-        code(answer.topics[0].error_code)
+        code(response.topics[0].error_code)
     };
     // A KRaft broker does not know a topic until it has read it from the metadata log.
-    assert_eq!(ask(&mut c), ErrorCode::UnknownTopicOrPartition);
+    assert_eq!(metadata_error(&mut c), ErrorCode::UnknownTopicOrPartition);
     c.run(Duration::from_secs(2));
-    assert_eq!(ask(&mut c), ErrorCode::None);
+    assert_eq!(metadata_error(&mut c), ErrorCode::None);
 }
 
 #[test]
-fn a_topic_made_again_is_another_topic() {
+fn recreated_topic_has_a_new_id_and_an_empty_log() {
     let mut c = Cluster::start(3, &[]);
     c.create_assigned("t", &[1, 2, 3], &[]);
     let old = c.topic_id("t");
@@ -107,15 +107,15 @@ fn a_topic_made_again_is_another_topic() {
     c.run(Duration::from_secs(1));
     assert_eq!(c.log("t", 3), Some((0, 1, 1)));
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(3, 4, request) else {
         panic!("unexpected response type")
     };
-    let topics: Vec<&str> = answer.results[0].topics.iter().map(|topic| &*topic.name.0).collect();
+    let topics: Vec<&str> = response.results[0].topics.iter().map(|topic| &*topic.name.0).collect();
     assert_eq!(topics, ["t"]);
 }
 
 #[test]
-fn a_topic_deleted_while_a_broker_is_down_is_gone_from_it_too() {
+fn topic_deleted_while_a_broker_is_down_is_removed_on_restart() {
     let mut c = Cluster::start(3, &[]);
     c.create_assigned("t", &[1, 2, 3], &[]);
     c.produce("t", 0, "v");
@@ -124,10 +124,10 @@ fn a_topic_deleted_while_a_broker_is_down_is_gone_from_it_too() {
     c.command(Command::Start(NodeId(3)));
     c.wait_for("the broker to be ready", Duration::from_secs(20), |c| c.world.is_ready());
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let ResponseKind::DescribeLogDirs(answer) = c.ask(3, 4, request) else {
+    let ResponseKind::DescribeLogDirs(response) = c.call(3, 4, request) else {
         panic!("unexpected response type")
     };
-    assert!(answer.results[0].topics.is_empty(), "{:?}", answer.results[0].topics);
+    assert!(response.results[0].topics.is_empty(), "{:?}", response.results[0].topics);
     c.create_assigned("t", &[3, 1, 2], &[]);
     assert_eq!(c.produce("t", 0, "w"), 0);
 }

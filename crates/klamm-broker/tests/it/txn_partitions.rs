@@ -62,22 +62,22 @@ impl Cluster {
         let leader = self.leader("t", 0);
         let sent = self.send_as(leader, producer, sequence, txn, value);
         self.wait_for("an ack", Duration::from_secs(10), |c| c.outcome(sent).is_some());
-        let answer = self.produced(sent);
-        (ErrorCode::from_code(answer.error_code).expect("a code"), answer.base_offset)
+        let response = self.produced(sent);
+        (ErrorCode::from_code(response.error_code).expect("a code"), response.base_offset)
     }
 
     /// Writes a transaction marker to a partition.
     fn mark(
         &mut self,
-        place: (&'static str, i32),
+        topic_partition: (&'static str, i32),
         (id, epoch): (i64, i16),
         commit: bool,
         coordinator_epoch: i32,
         version: i8,
     ) -> ErrorCode {
-        let (topic, partition) = place;
+        let (topic, partition) = topic_partition;
         let leader = self.leader(topic, partition);
-        self.mark_at(leader, place, (id, epoch), commit, coordinator_epoch, version)
+        self.mark_at(leader, topic_partition, (id, epoch), commit, coordinator_epoch, version)
     }
 
     fn mark_at(
@@ -100,11 +100,11 @@ impl Cluster {
             .with_topics(vec![topic])
             .with_transaction_version(version);
         let request = WriteTxnMarkersRequest::default().with_markers(vec![marker]);
-        let ResponseKind::WriteTxnMarkers(answer) = self.ask(broker, 2, request) else {
+        let ResponseKind::WriteTxnMarkers(response) = self.call(broker, 2, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.markers[0].producer_id.0, id);
-        let code = answer.markers[0].topics[0].partitions[0].error_code;
+        assert_eq!(response.markers[0].producer_id.0, id);
+        let code = response.markers[0].topics[0].partitions[0].error_code;
         ErrorCode::from_code(code).expect("a code")
     }
 
@@ -123,30 +123,30 @@ impl Cluster {
     }
 
     fn end_offset(&mut self, committed: bool) -> i64 {
-        let asked = ListOffsetsPartition::default()
+        let requested = ListOffsetsPartition::default()
             .with_partition_index(0)
             .with_current_leader_epoch(-1)
             .with_timestamp(-1);
-        let topic = ListOffsetsTopic::default().with_name(topic_name("t")).with_partitions(vec![asked]);
+        let topic = ListOffsetsTopic::default().with_name(topic_name("t")).with_partitions(vec![requested]);
         let request = ListOffsetsRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_isolation_level(i8::from(committed))
             .with_topics(vec![topic]);
         let leader = self.leader("t", 0);
-        let ResponseKind::ListOffsets(answer) = self.ask(leader, 6, request) else {
+        let ResponseKind::ListOffsets(response) = self.call(leader, 6, request) else {
             panic!("unexpected response type")
         };
-        answer.topics[0].partitions[0].offset
+        response.topics[0].partitions[0].offset
     }
 
     fn producers(&mut self, broker: i32) -> Vec<ProducerState> {
         let topic = TopicRequest::default().with_name(topic_name("t")).with_partition_indexes(vec![0]);
         let request = DescribeProducersRequest::default().with_topics(vec![topic]);
-        let ResponseKind::DescribeProducers(answer) = self.ask(broker, 0, request) else {
+        let ResponseKind::DescribeProducers(response) = self.call(broker, 0, request) else {
             panic!("unexpected response type")
         };
-        assert_eq!(answer.topics[0].partitions[0].error_code, 0);
-        answer.topics[0].partitions[0].active_producers.clone()
+        assert_eq!(response.topics[0].partitions[0].error_code, 0);
+        response.topics[0].partitions[0].active_producers.clone()
     }
 }
 
@@ -171,29 +171,29 @@ fn with_a_open(brokers: i32) -> Cluster {
 }
 
 #[test]
-fn an_open_transaction_holds_back_those_who_read_what_is_committed() {
+fn open_transaction_blocks_read_committed_consumers() {
     let mut c = with_a_open(3);
-    let (offsets, answer) = c.read(true);
+    let (offsets, response) = c.read(true);
     assert_eq!(offsets, [0]);
-    assert_eq!((answer.high_watermark, answer.last_stable_offset), (5, 1));
-    assert_eq!(answer.aborted_transactions, Some(vec![]));
-    let (offsets, answer) = c.read(false);
+    assert_eq!((response.high_watermark, response.last_stable_offset), (5, 1));
+    assert_eq!(response.aborted_transactions, Some(vec![]));
+    let (offsets, response) = c.read(false);
     assert_eq!(offsets, [0, 1, 2, 3]);
-    assert_eq!(answer.aborted_transactions, None, "read_uncommitted consumers get no aborted transactions");
+    assert_eq!(response.aborted_transactions, None, "read_uncommitted consumers get no aborted transactions");
     assert_eq!((c.end_offset(true), c.end_offset(false)), (1, 5));
 
     assert_eq!(c.mark(T, A, true, 0, 0), ErrorCode::None);
-    let (offsets, answer) = c.read(true);
+    let (offsets, response) = c.read(true);
     assert_eq!(offsets, [0, 1, 2, 3]);
-    assert_eq!((answer.high_watermark, answer.last_stable_offset), (6, 6));
-    assert_eq!(answer.aborted_transactions, Some(vec![]));
+    assert_eq!((response.high_watermark, response.last_stable_offset), (6, 6));
+    assert_eq!(response.aborted_transactions, Some(vec![]));
     assert_eq!(c.end_offset(true), 6);
 }
 
 #[test]
-fn a_session_that_reads_everything_from_now_on_gets_what_was_held_back() {
+fn session_switching_to_read_uncommitted_gets_the_unstable_records() {
     let mut c = with_a_open(1);
-    let mut ask = |committed, (id, epoch)| {
+    let mut fetch_in_session = |committed, (id, epoch)| {
         let mut request = consumer_fetch(1, committed, 0).with_session_id(id).with_session_epoch(epoch);
         if epoch > 0 {
             request.topics.clear();
@@ -202,39 +202,39 @@ fn a_session_that_reads_everything_from_now_on_gets_what_was_held_back() {
         c.run(Duration::from_millis(10));
         c.fetched(sent).clone()
     };
-    let first = ask(true, (0, 0));
-    let records = |answer: &FetchResponse| {
-        let partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
+    let first = fetch_in_session(true, (0, 0));
+    let records = |response: &FetchResponse| {
+        let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
         partitions.map(FetchPartition::records_len).sum::<usize>()
     };
     assert_eq!(records(&first), 0);
-    assert_eq!(records(&ask(true, (first.session_id, 1))), 0);
-    assert_ne!(records(&ask(false, (first.session_id, 2))), 0);
+    assert_eq!(records(&fetch_in_session(true, (first.session_id, 1))), 0);
+    assert_ne!(records(&fetch_in_session(false, (first.session_id, 2))), 0);
 }
 
 #[test]
-fn what_was_aborted_is_named_and_stays_so_through_a_failover() {
+fn aborted_transactions_are_listed_and_survive_a_failover() {
     let mut c = with_a_open(3);
     assert_eq!(c.mark(T, A, false, 0, 0), ErrorCode::None);
-    let aborted = |answer: &FetchPartition| -> Vec<(i64, i64)> {
-        let aborted = answer.aborted_transactions.iter().flatten();
+    let aborted = |response: &FetchPartition| -> Vec<(i64, i64)> {
+        let aborted = response.aborted_transactions.iter().flatten();
         aborted.map(|txn| (txn.producer_id.0, txn.first_offset)).collect()
     };
-    let (offsets, answer) = c.read(true);
-    assert_eq!((offsets, aborted(&answer)), (vec![0, 1, 2, 3], vec![(71, 1)]));
+    let (offsets, response) = c.read(true);
+    assert_eq!((offsets, aborted(&response)), (vec![0, 1, 2, 3], vec![(71, 1)]));
     // A follower has the same state, and reports it once it becomes leader.
     let leader = c.leader("t", 0);
     c.command(Command::Crash(NodeId(leader)));
     c.wait_for("another leader", Duration::from_secs(30), |c| {
         c.status("t", 0).leader.is_some_and(|id| id.0 != leader)
     });
-    let (offsets, answer) = c.read(true);
-    assert_eq!((offsets, aborted(&answer)), (vec![0, 1, 2, 3], vec![(71, 1)]));
-    assert_eq!(answer.last_stable_offset, 6);
+    let (offsets, response) = c.read(true);
+    assert_eq!((offsets, aborted(&response)), (vec![0, 1, 2, 3], vec![(71, 1)]));
+    assert_eq!(response.last_stable_offset, 6);
 }
 
 #[test]
-fn a_waiting_fetch_ends_when_the_transaction_does() {
+fn delayed_fetch_completes_when_the_transaction_ends() {
     let mut c = with_a_open(3);
     let leader = c.leader("t", 0);
     let waiting = c.connect(leader);
@@ -249,7 +249,7 @@ fn a_waiting_fetch_ends_when_the_transaction_does() {
 }
 
 #[test]
-fn a_marker_counts_once_the_high_watermark_has_passed_it() {
+fn marker_takes_effect_once_the_high_watermark_passes_it() {
     let mut c = with_a_open(3);
     let leader = c.leader("t", 0);
     for follower in (1..=3).filter(|id| *id != leader) {
@@ -265,14 +265,14 @@ fn a_marker_counts_once_the_high_watermark_has_passed_it() {
     c.run(Duration::from_secs(1));
     assert_eq!(c.outcome(sent), None, "only the leader has the marker");
     c.connect(leader);
-    let (offsets, answer) = c.read(true);
-    assert_eq!((offsets, answer.last_stable_offset, answer.high_watermark), (vec![0], 1, 5));
+    let (offsets, response) = c.read(true);
+    assert_eq!((offsets, response.last_stable_offset, response.high_watermark), (vec![0], 1, 5));
     c.wait_for("the marker", Duration::from_secs(20), |c| c.outcome(sent).is_some());
     assert_eq!(c.read(true).1.last_stable_offset, 6);
 }
 
 #[test]
-fn markers_are_refused_as_kafka_refuses_them() {
+fn invalid_markers_get_the_same_errors_as_in_kafka() {
     let mut c = with_a_open(3);
     // Kafka throws an unexpected exception here (verified with `cargo xtask conformance`).
     assert_eq!(c.mark(T, (71, -1), true, 0, 0), ErrorCode::UnknownServerError);
@@ -283,14 +283,14 @@ fn markers_are_refused_as_kafka_refuses_them() {
     assert_eq!(c.mark(T, A, true, 4, 0), ErrorCode::None);
     assert_eq!(c.mark(T, A, true, 3, 0), ErrorCode::TransactionCoordinatorFenced);
     assert_eq!(c.mark(T, A, true, 4, 0), ErrorCode::None, "a duplicate marker is harmless");
-    let ResponseKind::WriteTxnMarkers(answer) = c.ask(1, 1, WriteTxnMarkersRequest::default()) else {
+    let ResponseKind::WriteTxnMarkers(response) = c.call(1, 1, WriteTxnMarkersRequest::default()) else {
         panic!("unexpected response type")
     };
-    assert!(answer.markers.is_empty());
+    assert!(response.markers.is_empty());
 }
 
 #[test]
-fn from_transaction_version_2_on_a_marker_has_an_epoch_of_its_own() {
+fn with_transaction_version_2_a_marker_needs_a_bumped_epoch() {
     let mut c = with_a_open(3);
     assert_eq!(
         c.mark(T, A, true, 0, 2),
@@ -311,7 +311,7 @@ fn from_transaction_version_2_on_a_marker_has_an_epoch_of_its_own() {
 }
 
 #[test]
-fn who_produces_is_described_by_every_replica() {
+fn every_replica_describes_its_producers() {
     let mut c = with_a_open(3);
     let describe = |p: &ProducerState| {
         (p.producer_id.0, p.producer_epoch, p.last_sequence, p.coordinator_epoch, p.current_txn_start_offset)
@@ -341,27 +341,27 @@ fn a_transactional_batch_needs_a_transactional_id_and_one_producer() {
             .with_topic_data(vec![topic])
     };
     let mut codes = |request: ProduceRequest| -> Vec<i16> {
-        let ResponseKind::Produce(answer) = c.ask(1, 11, request) else { panic!("unexpected response type") };
-        answer.responses[0].partition_responses.iter().map(|p| p.error_code).collect()
+        let ResponseKind::Produce(response) = c.call(1, 11, request) else { panic!("unexpected response type") };
+        response.responses[0].partition_responses.iter().map(|p| p.error_code).collect()
     };
-    let refused = ErrorCode::TransactionalIdAuthorizationFailed.code();
-    assert_eq!(codes(request(vec![data(0, 1), data(1, 1)], None)), [refused, refused]);
+    let unauthorized = ErrorCode::TransactionalIdAuthorizationFailed.code();
+    assert_eq!(codes(request(vec![data(0, 1), data(1, 1)], None)), [unauthorized, unauthorized]);
     let mixed = ErrorCode::InvalidProducerIdMapping.code();
     assert_eq!(codes(request(vec![data(0, 1), data(1, 2)], Some("T"))), [mixed, mixed]);
     assert_eq!(codes(request(vec![data(0, 1), data(1, 1)], Some("T"))), [0, 0]);
 }
 
 #[test]
-fn records_are_not_appended_when_the_coordinator_cannot_be_asked() {
+fn records_are_not_appended_when_the_coordinator_is_unavailable() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
     // There is no __transaction_state and so no coordinator. Clients of every version retry
     // NOT_ENOUGH_REPLICAS.
     let sent = c.send_as(1, A, 0, true, "a");
     c.run(Duration::from_secs(1));
-    let answer = c.produced(sent);
-    assert_eq!(answer.error_code, ErrorCode::NotEnoughReplicas.code());
-    let message = answer.error_message.expect("an error message");
+    let response = c.produced(sent);
+    assert_eq!(response.error_code, ErrorCode::NotEnoughReplicas.code());
+    let message = response.error_message.expect("an error message");
     assert!(message.ends_with("Underlying error: COORDINATOR_NOT_AVAILABLE"), "{message}");
     assert_eq!(c.log("t", 1), Some((0, 0, 0)));
     // Once verification is disabled dynamically, the coordinator is not contacted.

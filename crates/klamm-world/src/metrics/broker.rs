@@ -1,6 +1,6 @@
 //! Broker metrics: replicas, groups and metadata.
 
-use klamm_broker::{Broker, TopicCounts};
+use klamm_broker::{Broker, TopicMetrics};
 use klamm_node::NodeId;
 
 use super::table::*;
@@ -35,7 +35,7 @@ impl World {
         }
 
         to.add(&OFFLINE_LOG_DIRECTORY_COUNT, &[], broker.offline_directories());
-        let state = match (broker.is_waiting(), broker.is_ready()) {
+        let state = match (broker.is_starting(), broker.is_ready()) {
             (true, _) => 1,
             (false, true) => 3,
             (false, false) => 6,
@@ -62,7 +62,7 @@ impl World {
 }
 
 /// Adds the `BrokerTopicMetrics` of one topic, or the totals if `tags` is empty.
-fn topic(to: &mut Gathered, counts: &TopicCounts, tags: &[(&'static str, &dyn ToString)]) {
+fn topic(to: &mut Gathered, counts: &TopicMetrics, tags: &[(&'static str, &dyn ToString)]) {
     to.add(&MESSAGES_IN, tags, counts.messages_in);
     to.add(&BYTES_IN, tags, counts.bytes_in);
     to.add(&BYTES_OUT, tags, counts.bytes_out);
@@ -108,7 +108,7 @@ fn replicas(to: &mut Gathered, broker: &Broker, now_ms: i64) {
 }
 
 fn delayed(to: &mut Gathered, broker: &Broker) {
-    for delayed in broker.delayed() {
+    for delayed in broker.purgatory_metrics() {
         let tags = [("delayedOperation", &delayed.kind as &dyn ToString)];
         to.add(&PURGATORY_SIZE, &tags, delayed.watched);
         to.add(&NUM_DELAYED_OPERATIONS, &tags, delayed.operations);
@@ -118,7 +118,7 @@ fn delayed(to: &mut Gathered, broker: &Broker) {
 
 /// Adds the per-client quota metrics, which exist only while quotas are configured.
 fn clients(to: &mut Gathered, broker: &Broker, now_ms: i64) {
-    for client in broker.client_use(now_ms) {
+    for client in broker.client_quota_usage(now_ms) {
         let (rate, throttle_time) = match client.quota {
             "Produce" => (&PRODUCE_BYTE_RATE, &PRODUCE_THROTTLE_TIME),
             "Fetch" => (&FETCH_BYTE_RATE, &FETCH_THROTTLE_TIME),

@@ -48,9 +48,9 @@ impl<'a> Inquiry<'a> {
                          (group.initial.rebalance.delay.ms).",
                     );
                 }
-                self.wait_for(coordinator, &silent, "JoinGroup", reasons.joins_until);
+                self.wait_for(coordinator, &silent, "JoinGroup", reasons.join_deadline);
                 for id in silent {
-                    let Some(ends) = reasons.sessions_until.get(id) else { continue };
+                    let Some(ends) = reasons.session_deadlines.get(id) else { continue };
                     let left = seconds(self.until(coordinator, *ends));
                     self.say(format!("Member {id} will be removed in {left} unless it sends a heartbeat."));
                 }
@@ -61,7 +61,7 @@ impl<'a> Inquiry<'a> {
                      assignment."
                 ));
                 let silent = silent(members, "SyncGroup");
-                self.wait_for(coordinator, &silent, "SyncGroup", reasons.syncs_until);
+                self.wait_for(coordinator, &silent, "SyncGroup", reasons.sync_deadline);
             }
             "Assigning" | "Reconciling" => {
                 self.say(format!(
@@ -101,7 +101,7 @@ impl<'a> Inquiry<'a> {
         let id = &member.id;
         if !member.revoking.is_empty() {
             let revoking = self.named(member.revoking.keys());
-            let left = reasons.revokes_until.get(id).map(|until| seconds(self.until(coordinator, *until)));
+            let left = reasons.revocation_deadlines.get(id).map(|until| seconds(self.until(coordinator, *until)));
             let left = left.map_or_else(String::new, |left| format!(" It has {left} left to do so."));
             return self.say(format!("Member {id} must first revoke {}.{left}", List(&revoking)));
         }

@@ -20,7 +20,7 @@ impl Inquiry<'_> {
                 ),
                 moved,
             );
-        } else if facts.is_stopped {
+        } else if facts.is_high_watermark_stalled {
             self.say_by(
                 format!(
                     "The high watermark of {at} is stuck at {high_watermark}, because only {} in the \
@@ -40,7 +40,7 @@ impl Inquiry<'_> {
     /// Explains which replicas of the maximal ISR are furthest behind.
     fn held_back(&mut self, at: &TopicPartition, leader: NodeId, facts: &LeaderReasons) {
         let LeaderReasons { high_watermark, log_end, .. } = *facts;
-        let counts = |follower: &&FollowerReasons| follower.counts && follower.log_end < log_end;
+        let counts = |follower: &&FollowerReasons| follower.limits_high_watermark && follower.log_end < log_end;
         let behind = facts.followers.iter().filter(counts);
         let least = behind.clone().map(|follower| follower.log_end).min();
         let slowest: Vec<_> = behind.filter(|follower| Some(follower.log_end) == least).collect();

@@ -11,7 +11,7 @@ impl Inquiry<'_> {
         let Some((leader, facts)) = self.led(at, &format!("Producers cannot write to {at}"))? else {
             return Some(());
         };
-        if let Some(error) = facts.refuses {
+        if let Some(error) = facts.produce_error {
             let why = match error {
                 ErrorCode::NotEnoughReplicas => format!(
                     "only {} in the ISR and min.insync.replicas is {}",
@@ -39,10 +39,10 @@ impl Inquiry<'_> {
                  does not, {each} will fail with REQUEST_TIMED_OUT in {left}."
             ));
         }
-        if facts.refuses.is_none() && facts.high_watermark < facts.log_end {
+        if facts.produce_error.is_none() && facts.high_watermark < facts.log_end {
             return self.high_watermark(at);
         }
-        if facts.refuses.is_none() {
+        if facts.produce_error.is_none() {
             self.say(format!(
                 "A Produce request to {at} with acks=all is acknowledged once the whole ISR has its \
                  records, that is, as soon as {} them.",

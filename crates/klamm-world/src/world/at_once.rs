@@ -9,7 +9,7 @@
 //! The fast path is used while messages are not observed ([`World::attach_tap`],
 //! [`World::watch_network`]), links have no latency, and no armed fault could affect them.
 
-use klamm_broker::{FETCH_VERSION, News, NextFetch};
+use klamm_broker::{FETCH_VERSION, FastFetchResponse, FollowerFetchRequest};
 use klamm_node::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo};
 use klamm_wire::{ApiKey, Response};
 
@@ -24,7 +24,7 @@ use crate::requests::{Asked, Timing};
 #[derive(Debug)]
 struct Answer {
     leader: NodeId,
-    news: News,
+    news: FastFetchResponse,
     cause: Option<EventId>,
 }
 
@@ -38,7 +38,7 @@ impl Answer {
 }
 
 /// A follower's next fetch, whose call is already open, and its cause.
-type Fetch = (NodeId, NextFetch, Option<EventId>);
+type Fetch = (NodeId, FollowerFetchRequest, Option<EventId>);
 
 /// The fetches and responses in flight on the fast path. The vectors are reused across steps.
 #[derive(Debug, Default)]
@@ -69,7 +69,7 @@ impl World {
     /// Enables or disables the fast path for a broker's next step.
     pub(super) fn tell_at_once(&mut self, slot: usize, is_open: bool) {
         if let Some(Node::Broker(broker)) = &mut self.slots[slot].node {
-            broker.tell_at_once(is_open);
+            broker.set_fast_path(is_open);
         }
     }
 
@@ -83,7 +83,7 @@ impl World {
         response: Response,
     ) -> Option<Response> {
         let Some(Node::Broker(broker)) = &mut self.slots[leader].node else { return Some(response) };
-        let Some(news) = broker.take_news(follower, call) else { return Some(response) };
+        let Some(news) = broker.take_fast_fetch_response(follower, call) else { return Some(response) };
         if self.schedule.next() <= self.now {
             // Another event is due first.
             return Some(news.into_response().into());
@@ -126,7 +126,7 @@ impl World {
         while let Some(answer) = answers.next() {
             let (follower, call) = (answer.news.follower, answer.news.call);
             let slot = self.slot(follower).filter(|slot| match &self.slots[*slot].node {
-                Some(Node::Broker(broker)) => broker.has_plain_use_for(&answer.news),
+                Some(Node::Broker(broker)) => broker.can_apply_fast(&answer.news),
                 _ => false,
             });
             let Some(slot) = slot else {
@@ -143,7 +143,7 @@ impl World {
                 return self.at_once.fetches.clear();
             }
             let (next, mut effects) = self.step_at_once(slot, |node, ctx| match node {
-                Node::Broker(broker) => broker.on_news(ctx, answer.news),
+                Node::Broker(broker) => broker.on_fast_fetch_response(ctx, answer.news),
                 _ => None,
             });
             let cause = self.schedule.cause();
@@ -185,7 +185,7 @@ impl World {
             self.tell_at_once(slot, true);
             let (_, mut effects) = self.step_at_once(slot, |node, ctx| {
                 if let Node::Broker(broker) = node {
-                    broker.on_next_fetch(ctx, reply_to, next);
+                    broker.on_fast_fetch_request(ctx, reply_to, next);
                 }
             });
             self.tell_at_once(slot, false);

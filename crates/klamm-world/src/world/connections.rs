@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-use klamm_broker::LoginStage;
+use klamm_broker::SaslState;
 use klamm_client::{self as client, ClientEvent};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
@@ -49,7 +49,7 @@ impl World {
         let now = self.slots[slot].clocks.monotonic(self.now);
         let Some(node) = &mut self.slots[slot].node else { return };
         if let (Node::Broker(node), Some(listener)) = (&mut *node, login) {
-            node.expect_login(id, listener);
+            node.require_sasl(id, listener);
         }
         let by = match node.admit(now, &host) {
             Admission::Served(by) if by.is_zero() => return,
@@ -80,7 +80,7 @@ impl World {
         let (broker, client) = (open.broker, open.source.clone());
         let Some(slot) = self.slot(broker) else { return };
         let Some(Node::Broker(node)) = &mut self.slots[slot].node else { return };
-        match node.take_certificate(id, listener, name) {
+        match node.authenticate_certificate(id, listener, name) {
             Ok(principal) => {
                 let kind = TraceKind::ClientLoggedIn { principal, mechanism: "a certificate" };
                 self.trace.record(self.now, Some(broker), kind);
@@ -110,11 +110,11 @@ impl World {
 
     /// Returns the SASL authentication stage of a connection, which determines what its client
     /// sends next.
-    pub fn login_stage(&mut self, connection: ConnectionId) -> LoginStage {
+    pub fn login_stage(&mut self, connection: ConnectionId) -> SaslState {
         let broker = self.connections.get(connection).map(|connection| connection.broker);
         match broker.and_then(|broker| self.slot(broker)).and_then(|slot| self.slots[slot].node.as_ref()) {
-            Some(Node::Broker(broker)) => broker.login_stage(connection),
-            _ => LoginStage::Over,
+            Some(Node::Broker(broker)) => broker.sasl_state(connection),
+            _ => SaslState::Over,
         }
     }
 

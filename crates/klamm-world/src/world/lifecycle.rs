@@ -112,7 +112,7 @@ impl World {
     pub(super) fn set_keys(&mut self, url: StrBytes, keys: StrBytes) {
         for slot in &mut self.slots {
             if let Some(Node::Broker(broker)) = &mut slot.node {
-                broker.set_keys(url.clone(), keys.clone());
+                broker.set_jwks(url.clone(), keys.clone());
             }
         }
         self.keys.insert(url, keys);

@@ -68,7 +68,7 @@ impl World {
         let Some((to, client_id)) = self.asked.take() else { return };
         let wall = self.slots[slot].clocks.wall(self.now);
         let Some(Node::Broker(broker)) = &mut self.slots[slot].node else { return };
-        let by = broker.charge_time(wall, to, &client_id, took);
+        let by = broker.record_request_time(wall, to, &client_id, took);
         if by.is_zero() {
             return;
         }

@@ -13,30 +13,30 @@ use klamm_wire::messages::alter_share_group_offsets_response::{
 use klamm_wire::messages::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::base::Base;
-use crate::handlers::rest::Rest;
+use crate::services::BrokerServices;
+use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::share::enabled;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::{allows_topic, take_refused};
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::{allows_topic, take_unauthorized};
 
 /// Responds once the share coordinators have reinitialized the partitions.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: AlterShareGroupOffsetsRequest,
 ) {
-    if enabled(&broker.base) {
-        let rights = broker.base.authorizer(rc);
-        let may_read = |rights: &Authorizer, topic: &AlterShareGroupOffsetsRequestTopic| {
-            allows_topic(rights, AclOperation::Read, &topic.topic_name)
+    if enabled(&broker.services) {
+        let authorizer = broker.services.authorizer(rc);
+        let may_read = |authorizer: &Authorizer, topic: &AlterShareGroupOffsetsRequestTopic| {
+            allows_topic(authorizer, AclOperation::Read, &topic.topic_name)
         };
-        let refused = take_refused(&rights, &mut request.topics, may_read);
-        if !refused.is_empty() {
-            let refused = refused.into_iter().map(|topic| refusal(&broker.base, topic));
-            waiting.rests.keep(rc.reply_to, Rest::AlterShareGroupOffsets(refused.collect()));
+        let unauthorized = take_unauthorized(&authorizer, &mut request.topics, may_read);
+        if !unauthorized.is_empty() {
+            let unauthorized = unauthorized.into_iter().map(|topic| unauthorized_topic(&broker.services, topic));
+            pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::AlterShareGroupOffsets(unauthorized.collect()));
         }
         let (groups, host) = &mut broker.groups();
         return groups.alter_share_offsets(host, ctx, rc, request);
@@ -47,7 +47,7 @@ pub(crate) fn handle(
 }
 
 /// Builds the result for a topic that the principal may not read. It still includes the topic ID.
-fn refusal(base: &Base, topic: AlterShareGroupOffsetsRequestTopic) -> AlterShareGroupOffsetsResponseTopic {
+fn unauthorized_topic(services: &BrokerServices, topic: AlterShareGroupOffsetsRequestTopic) -> AlterShareGroupOffsetsResponseTopic {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|partition| {
         AlterShareGroupOffsetsResponsePartition::default()
@@ -57,6 +57,6 @@ fn refusal(base: &Base, topic: AlterShareGroupOffsetsRequestTopic) -> AlterShare
     });
     AlterShareGroupOffsetsResponseTopic::default()
         .with_partitions(partitions.collect())
-        .with_topic_id(base.metadata().topic_id(&topic.topic_name).unwrap_or_default())
+        .with_topic_id(services.metadata().topic_id(&topic.topic_name).unwrap_or_default())
         .with_topic_name(topic.topic_name)
 }

@@ -15,28 +15,28 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::consumer_group_heartbeat::is_enabled;
-use super::describe_groups::{REFUSED, distinct};
-use crate::parts::Parts;
-use crate::rights::{sees_group, sees_topic};
+use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_group, can_describe_topic};
 
 /// The error message for a group with topics that the principal may not describe.
-pub(super) const HIDDEN_TOPICS: &str =
+pub(super) const UNAUTHORIZED_TOPICS_MESSAGE: &str =
     "The group has described topic(s) that the client is not authorized to describe.";
 
 /// Describes each requested group.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &ConsumerGroupDescribeRequest,
 ) {
-    let is_served = is_enabled(&broker.base);
-    let rights = broker.base.authorizer(rc);
+    let enabled = is_enabled(&broker.services);
+    let authorizer = broker.services.authorizer(rc);
     let (groups, host) = &mut broker.groups();
     let describe = |id: &GroupId| {
-        if is_served && !sees_group(&rights, id) {
-            DescribedGroup::default().with_group_id(id.clone()).with_error_code(REFUSED)
-        } else if is_served {
+        if enabled && !can_describe_group(&authorizer, id) {
+            DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED)
+        } else if enabled {
             groups.describe_consumer(host, id)
         } else {
             DescribedGroup::default()
@@ -46,25 +46,25 @@ pub(crate) fn handle(
     };
     let with_operations = |group: DescribedGroup| match group.error_code {
         0 if request.include_authorized_operations => {
-            let operations = rights.operations(ResourceType::Group, &group.group_id);
+            let operations = authorizer.operations(ResourceType::Group, &group.group_id);
             group.with_authorized_operations(operations)
         }
         _ => group,
     };
     let ids = distinct(&request.group_ids);
     let mut groups: Vec<_> = ids.map(describe).map(with_operations).collect();
-    if rights.is_on() {
-        groups.sort_by_key(|group| group.error_code != REFUSED);
+    if authorizer.is_on() {
+        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let assignments = group.members.iter().flat_map(|m| [&m.assignment, &m.target_assignment]);
             let mut topics = assignments.flat_map(|assignment| &assignment.topic_partitions);
-            let hides = topics.any(|topic| !sees_topic(&rights, &topic.topic_name));
+            let has_unauthorized_topics = topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
             drop(topics);
-            if hides {
+            if has_unauthorized_topics {
                 *group = DescribedGroup::default()
                     .with_group_id(group.group_id.clone())
                     .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
-                    .with_error_message(Some(StrBytes::from_static_str(HIDDEN_TOPICS)));
+                    .with_error_message(Some(StrBytes::from_static_str(UNAUTHORIZED_TOPICS_MESSAGE)));
             }
         }
     }

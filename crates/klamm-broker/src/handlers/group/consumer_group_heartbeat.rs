@@ -12,30 +12,30 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
 
-use crate::base::Base;
-use crate::parts::Parts;
+use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: ConsumerGroupHeartbeatRequest,
 ) {
-    if !is_enabled(&broker.base) {
+    if !is_enabled(&broker.services) {
         let response =
             ConsumerGroupHeartbeatResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code());
         return ctx.reply(rc.reply_to, ResponseKind::ConsumerGroupHeartbeat(response));
     }
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     let (groups, host) = &mut broker.groups();
-    host.rights = rights;
+    host.authorizer = authorizer;
     groups.consumer_heartbeat(host, ctx, rc, request);
 }
 
 /// Whether the consumer protocol is enabled both in the broker configuration and by the cluster's
 /// `group.version`.
-pub(crate) fn is_enabled(base: &Base) -> bool {
-    base.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "consumer")
-        && base.image().features.level(GROUP_VERSION) >= 1
+pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
+    services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "consumer")
+        && services.image().features.level(GROUP_VERSION) >= 1
 }

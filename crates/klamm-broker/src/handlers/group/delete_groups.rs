@@ -12,31 +12,31 @@ use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::{DeleteGroupsRequest, GroupId};
 
 use super::describe_groups::distinct;
-use crate::handlers::rest::Rest;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::take_refused;
+use crate::handlers::authorization_filter::UnauthorizedResults;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::take_unauthorized;
 
 /// Responds once every group's tombstones are committed.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: DeleteGroupsRequest,
 ) {
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     let may_delete =
-        |rights: &Authorizer, id: &GroupId| rights.allows(AclOperation::Delete, ResourceType::Group, id);
-    let refused = take_refused(&rights, &mut request.groups_names, may_delete);
-    if !refused.is_empty() {
+        |authorizer: &Authorizer, id: &GroupId| authorizer.allows(AclOperation::Delete, ResourceType::Group, id);
+    let unauthorized = take_unauthorized(&authorizer, &mut request.groups_names, may_delete);
+    if !unauthorized.is_empty() {
         // As with authorized groups, each group appears once in the response.
-        let refused = distinct(&refused).map(|id| {
+        let unauthorized = distinct(&unauthorized).map(|id| {
             DeletableGroupResult::default()
                 .with_group_id(id.clone())
                 .with_error_code(ErrorCode::GroupAuthorizationFailed.code())
         });
-        waiting.rests.keep(rc.reply_to, Rest::DeleteGroups(refused.collect()));
+        pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::DeleteGroups(unauthorized.collect()));
     }
     let (groups, host) = &mut broker.groups();
     groups.delete_groups(host, ctx, rc, request.groups_names);

@@ -11,35 +11,35 @@ use klamm_wire::messages::delete_share_group_offsets_response::DeleteShareGroupO
 use klamm_wire::messages::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::handlers::rest::Rest;
+use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::share::enabled;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::{allows_topic, take_refused};
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::{allows_topic, take_unauthorized};
 
 /// Responds once the share coordinators have deleted the topics' state and the change is committed.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: DeleteShareGroupOffsetsRequest,
 ) {
-    if enabled(&broker.base) {
-        let rights = broker.base.authorizer(rc);
-        let may_read = |rights: &Authorizer, topic: &DeleteShareGroupOffsetsRequestTopic| {
-            allows_topic(rights, AclOperation::Read, &topic.topic_name)
+    if enabled(&broker.services) {
+        let authorizer = broker.services.authorizer(rc);
+        let may_read = |authorizer: &Authorizer, topic: &DeleteShareGroupOffsetsRequestTopic| {
+            allows_topic(authorizer, AclOperation::Read, &topic.topic_name)
         };
-        let refused = take_refused(&rights, &mut request.topics, may_read);
-        if !refused.is_empty() {
+        let unauthorized = take_unauthorized(&authorizer, &mut request.topics, may_read);
+        if !unauthorized.is_empty() {
             let error = ErrorCode::TopicAuthorizationFailed;
-            let refused = refused.into_iter().map(|topic| {
+            let unauthorized = unauthorized.into_iter().map(|topic| {
                 DeleteShareGroupOffsetsResponseTopic::default()
                     .with_topic_name(topic.topic_name)
                     .with_error_code(error.code())
                     .with_error_message(error.message().map(StrBytes::from_static_str))
             });
-            waiting.rests.keep(rc.reply_to, Rest::DeleteShareGroupOffsets(refused.collect()));
+            pending_requests.authorization_filter.insert(rc.reply_to, UnauthorizedResults::DeleteShareGroupOffsets(unauthorized.collect()));
         }
         let (groups, host) = &mut broker.groups();
         return groups.delete_share_offsets(host, ctx, rc, request);

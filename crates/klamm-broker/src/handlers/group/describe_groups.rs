@@ -12,42 +12,42 @@ use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ResponseKind};
 
-use crate::parts::Parts;
-use crate::rights::sees_group;
+use crate::components::BrokerComponents;
+use crate::auth_helper::can_describe_group;
 
 /// The error code for groups that the principal may not describe. Kafka lists these groups first.
-pub(super) const REFUSED: i16 = ErrorCode::GroupAuthorizationFailed.code();
+pub(super) const GROUP_AUTHORIZATION_FAILED: i16 = ErrorCode::GroupAuthorizationFailed.code();
 
 /// Returns the requested groups without duplicates. Describing a large group a hundred thousand
 /// times would exhaust memory.
 pub(super) fn distinct(groups: &[GroupId]) -> impl Iterator<Item = &GroupId> {
-    let mut named = SortedSet::new();
-    groups.iter().filter(move |group| named.insert(*group))
+    let mut seen = SortedSet::new();
+    groups.iter().filter(move |group| seen.insert(*group))
 }
 
 /// Responds with the coordinator's current state of the groups.
 pub(crate) fn handle(
-    broker: &Parts,
+    broker: &BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &DescribeGroupsRequest,
 ) {
     let with_operations = rc.api_version >= 3 && request.include_authorized_operations;
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     let groups = distinct(&request.groups).map(|id| {
-        if !sees_group(&rights, id) {
-            return DescribedGroup::default().with_group_id(id.clone()).with_error_code(REFUSED);
+        if !can_describe_group(&authorizer, id) {
+            return DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED);
         }
         let group = broker.coordinators.groups.describe(id, rc.api_version);
         if with_operations && group.error_code == 0 {
-            group.with_authorized_operations(rights.operations(ResourceType::Group, id))
+            group.with_authorized_operations(authorizer.operations(ResourceType::Group, id))
         } else {
             group
         }
     });
     let mut groups: Vec<_> = groups.collect();
-    if rights.is_on() {
-        groups.sort_by_key(|group| group.error_code != REFUSED);
+    if authorizer.is_on() {
+        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
     }
     let response = DescribeGroupsResponse::default().with_groups(groups);
     ctx.reply(rc.reply_to, ResponseKind::DescribeGroups(response));

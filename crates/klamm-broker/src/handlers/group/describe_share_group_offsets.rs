@@ -19,61 +19,61 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::handlers::rest::Rest;
+use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::share::enabled;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::{sees_group, sees_topic, take_refused};
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
 
 /// Responds once the share coordinators have returned the state of every group.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: DescribeShareGroupOffsetsRequest,
 ) {
-    if enabled(&broker.base) {
-        let rights = broker.base.authorizer(rc);
-        if rights.is_on() {
-            waiting.rests.keep(rc.reply_to, take_rest(rights, &mut request.groups));
+    if enabled(&broker.services) {
+        let authorizer = broker.services.authorizer(rc);
+        if authorizer.is_on() {
+            pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut request.groups));
         }
         let (groups, host) = &mut broker.groups();
         return groups.describe_share_offsets(host, ctx, rc, request.groups);
     }
-    let refused = request.groups.into_iter().map(|group| {
+    let failed_groups = request.groups.into_iter().map(|group| {
         DescribeShareGroupOffsetsResponseGroup::default()
             .with_group_id(group.group_id)
             .with_error_code(ErrorCode::UnsupportedVersion.code())
     });
-    let response = DescribeShareGroupOffsetsResponse::default().with_groups(refused.collect());
+    let response = DescribeShareGroupOffsetsResponse::default().with_groups(failed_groups.collect());
     ctx.reply(rc.reply_to, ResponseKind::DescribeShareGroupOffsets(response));
 }
 
 /// Removes the groups and topics that the principal may not describe from the request, and returns
 /// their error results.
-fn take_rest(rights: Authorizer, groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>) -> Rest {
-    let (mut topics, mut refused, mut place) = (Vec::new(), Vec::new(), 0..);
+fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>) -> UnauthorizedResults {
+    let (mut topics, mut failed_groups, mut position) = (Vec::new(), Vec::new(), 0..);
     groups.retain_mut(|group| {
-        let place = place.next().unwrap_or_default();
-        if !sees_group(&rights, &group.group_id) {
-            let answer = DescribeShareGroupOffsetsResponseGroup::default()
+        let position = position.next().unwrap_or_default();
+        if !can_describe_group(&authorizer, &group.group_id) {
+            let response = DescribeShareGroupOffsetsResponseGroup::default()
                 .with_group_id(group.group_id.clone())
                 .with_error_code(ErrorCode::GroupAuthorizationFailed.code());
-            refused.push((place, answer));
+            failed_groups.push((position, response));
             return false;
         }
-        let hidden = group.topics.as_mut().map(|topics| {
-            let hidden = take_refused(&rights, topics, |rights, topic| sees_topic(rights, &topic.topic_name));
-            hidden.into_iter().map(refusal).collect()
+        let denied_topics = group.topics.as_mut().map(|topics| {
+            let denied_topics = take_unauthorized(&authorizer, topics, |authorizer, topic| can_describe_topic(authorizer, &topic.topic_name));
+            denied_topics.into_iter().map(unauthorized_topic).collect()
         });
-        topics.push(hidden);
+        topics.push(denied_topics);
         true
     });
-    Rest::DescribeShareGroupOffsets { rights, topics, refused }
+    UnauthorizedResults::DescribeShareGroupOffsets { authorizer, topics, unauthorized: failed_groups }
 }
 
-fn refusal(topic: DescribeShareGroupOffsetsRequestTopic) -> DescribeShareGroupOffsetsResponseTopic {
+fn unauthorized_topic(topic: DescribeShareGroupOffsetsRequestTopic) -> DescribeShareGroupOffsetsResponseTopic {
     let error = ErrorCode::TopicAuthorizationFailed;
     let partitions = topic.partitions.iter().map(|partition| {
         DescribeShareGroupOffsetsResponsePartition::default()

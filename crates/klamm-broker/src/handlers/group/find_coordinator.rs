@@ -17,10 +17,10 @@ use klamm_wire::messages::find_coordinator_response::Coordinator;
 use klamm_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::base::Base;
+use crate::services::BrokerServices;
 use crate::handlers::error_text::INVALID_REQUEST;
-use crate::handlers::waiting::{Timer, WaitingRequests};
-use crate::parts::Parts;
+use crate::handlers::pending_requests::{Timer, PendingRequests};
+use crate::components::BrokerComponents;
 use klamm_coordinator::host::{GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
 use klamm_coordinator::partition_for;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
@@ -34,91 +34,91 @@ const SHARE: i8 = 2;
 const TOPIC_WAIT: Duration = Duration::from_secs(1);
 
 /// The result of a coordinator lookup.
-enum Found {
+enum Lookup {
     /// The coordinator's ID, host and port.
-    At(BrokerId, StrBytes, i32),
+    Found(BrokerId, StrBytes, i32),
     /// The lookup failed with this error code and message.
-    Not(ErrorCode, &'static str),
+    Failed(ErrorCode, &'static str),
     /// The key type is not supported. Contains the error message.
-    NotServed(&'static str),
+    UnsupportedKeyType(&'static str),
 }
 
-const UNAVAILABLE: Found =
-    Found::Not(ErrorCode::CoordinatorNotAvailable, "The coordinator is not available.");
+const UNAVAILABLE: Lookup =
+    Lookup::Failed(ErrorCode::CoordinatorNotAvailable, "The coordinator is not available.");
 
 /// Responds from this broker's metadata.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: FindCoordinatorRequest,
 ) {
     if let Some(topic) = topic_of(request.key_type, rc.api_version)
-        && broker.base.metadata().partition_count(topic).is_none()
-        && may_find_any(&broker.base.authorizer(&rc), &rc, &request)
+        && broker.services.metadata().partition_count(topic).is_none()
+        && may_find_any(&broker.services.authorizer(&rc), &rc, &request)
     {
-        broker.base.control.ensure_internal_topic(&broker.base.config, ctx, topic);
+        broker.services.controller_link.ensure_internal_topic(&broker.services.config, ctx, topic);
         let deadline = ctx.now + TOPIC_WAIT;
-        if waiting.finds.is_empty() {
-            waiting.timers.set(Timer::FindCoordinator, deadline);
+        if pending_requests.find_coordinators.is_empty() {
+            pending_requests.timers.set(Timer::FindCoordinator, deadline);
         }
-        waiting.finds.push_back((deadline, rc, request));
+        pending_requests.find_coordinators.push_back((deadline, rc, request));
         return;
     }
-    answer(&broker.base, ctx, &rc, request);
+    respond(&broker.services, ctx, &rc, request);
 }
 
-impl WaitingRequests {
+impl PendingRequests {
     /// Completes the pending FindCoordinator requests whose internal topic now exists.
     #[inline]
-    pub(crate) fn answer_finds(&mut self, base: &Base, ctx: &mut Ctx<'_>) {
-        if !self.finds.is_empty() {
-            self.answer_ready_finds(base, ctx);
+    pub(crate) fn complete_find_coordinators(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>) {
+        if !self.find_coordinators.is_empty() {
+            self.complete_ready_find_coordinators(services, ctx);
         }
     }
 
-    fn answer_ready_finds(&mut self, base: &Base, ctx: &mut Ctx<'_>) {
+    fn complete_ready_find_coordinators(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>) {
         let is_ready = |(_, rc, request): &(Timestamp, RequestContext, FindCoordinatorRequest)| {
             topic_of(request.key_type, rc.api_version)
-                .is_none_or(|topic| base.metadata().partition_count(topic).is_some())
+                .is_none_or(|topic| services.metadata().partition_count(topic).is_some())
         };
-        if !self.finds.iter().any(is_ready) {
+        if !self.find_coordinators.iter().any(is_ready) {
             return;
         }
-        let (ready, not_yet): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.finds).into_iter().partition(is_ready);
-        self.finds = not_yet.into();
-        match self.finds.front() {
+        let (ready, still_pending): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut self.find_coordinators).into_iter().partition(is_ready);
+        self.find_coordinators = still_pending.into();
+        match self.find_coordinators.front() {
             Some((deadline, ..)) => self.timers.set(Timer::FindCoordinator, *deadline),
             None => drop(self.timers.cancel(&Timer::FindCoordinator)),
         }
         for (_, rc, request) in ready {
-            answer(base, ctx, &rc, request);
+            respond(services, ctx, &rc, request);
         }
     }
 
     /// Completes the pending FindCoordinator requests that have timed out.
-    pub(crate) fn expire_finds(&mut self, base: &Base, ctx: &mut Ctx<'_>) {
-        while self.finds.front().is_some_and(|(deadline, ..)| *deadline <= ctx.now) {
-            if let Some((_, rc, request)) = self.finds.pop_front() {
-                answer(base, ctx, &rc, request);
+    pub(crate) fn expire_find_coordinators(&mut self, services: &BrokerServices, ctx: &mut Ctx<'_>) {
+        while self.find_coordinators.front().is_some_and(|(deadline, ..)| *deadline <= ctx.now) {
+            if let Some((_, rc, request)) = self.find_coordinators.pop_front() {
+                respond(services, ctx, &rc, request);
             }
         }
-        if let Some((deadline, ..)) = self.finds.front() {
+        if let Some((deadline, ..)) = self.find_coordinators.front() {
             self.timers.set(Timer::FindCoordinator, *deadline);
         }
     }
 }
 
-fn answer(base: &Base, ctx: &mut Ctx<'_>, rc: &RequestContext, request: FindCoordinatorRequest) {
-    let (key_type, rights) = (request.key_type, &base.authorizer(rc));
+fn respond(services: &BrokerServices, ctx: &mut Ctx<'_>, rc: &RequestContext, request: FindCoordinatorRequest) {
+    let (key_type, authorizer) = (request.key_type, &services.authorizer(rc));
     let response = if rc.api_version < 4 {
-        single(find(base, rc, rights, key_type, &request.key))
+        unbatched_response(find(services, rc, authorizer, key_type, &request.key))
     } else {
         let coordinators = request.coordinator_keys.into_iter().map(|key| {
-            let found = find(base, rc, rights, key_type, &key);
-            one_of_many(found).with_key(key)
+            let found = find(services, rc, authorizer, key_type, &key);
+            batched_entry(found).with_key(key)
         });
         FindCoordinatorResponse::default().with_coordinators(coordinators.collect())
     };
@@ -126,28 +126,28 @@ fn answer(base: &Base, ctx: &mut Ctx<'_>, rc: &RequestContext, request: FindCoor
 }
 
 /// Whether the request looks up share coordinators, which only brokers do.
-pub(crate) fn is_about_shares(request: &FindCoordinatorRequest, version: i16) -> bool {
+pub(crate) fn is_share_lookup(request: &FindCoordinatorRequest, version: i16) -> bool {
     version >= 6 && request.key_type == SHARE && !request.coordinator_keys.is_empty()
 }
 
 /// Whether the principal may look up at least one of the keys. The internal topic is created only
 /// in that case.
-fn may_find_any(rights: &Authorizer, rc: &RequestContext, request: &FindCoordinatorRequest) -> bool {
-    let may_find = |key: &str| refusal(rights, request.key_type, key).is_none();
+fn may_find_any(authorizer: &Authorizer, rc: &RequestContext, request: &FindCoordinatorRequest) -> bool {
+    let may_find = |key: &str| authorization_error(authorizer, request.key_type, key).is_none();
     match rc.api_version {
         ..4 => may_find(&request.key),
-        _ => !rights.is_on() || request.coordinator_keys.iter().any(|key| may_find(key)),
+        _ => !authorizer.is_on() || request.coordinator_keys.iter().any(|key| may_find(key)),
     }
 }
 
 /// Returns the authorization error for looking up `key`, or `None` if it is authorized.
-fn refusal(rights: &Authorizer, key_type: i8, key: &str) -> Option<ErrorCode> {
+fn authorization_error(authorizer: &Authorizer, key_type: i8, key: &str) -> Option<ErrorCode> {
     let (resource, error) = match key_type {
         GROUP => (ResourceType::Group, ErrorCode::GroupAuthorizationFailed),
         TRANSACTION => (ResourceType::TransactionalId, ErrorCode::TransactionalIdAuthorizationFailed),
         _ => return None,
     };
-    (!rights.allows(AclOperation::Describe, resource, key)).then_some(error)
+    (!authorizer.allows(AclOperation::Describe, resource, key)).then_some(error)
 }
 
 /// Returns the internal topic whose partition leaders are the coordinators for this key type.
@@ -160,58 +160,58 @@ const fn topic_of(key_type: i8, version: i16) -> Option<&'static str> {
     }
 }
 
-fn find(base: &Base, rc: &RequestContext, rights: &Authorizer, key_type: i8, key: &str) -> Found {
-    if let Some(error) = refusal(rights, key_type, key) {
-        return Found::Not(error, error.message().unwrap_or_default());
+fn find(services: &BrokerServices, rc: &RequestContext, authorizer: &Authorizer, key_type: i8, key: &str) -> Lookup {
+    if let Some(error) = authorization_error(authorizer, key_type, key) {
+        return Lookup::Failed(error, error.message().unwrap_or_default());
     }
     let (topic, share_partition) = match key_type {
         GROUP => (GROUP_METADATA_TOPIC, None),
         TRANSACTION => (TRANSACTION_STATE_TOPIC, None),
         SHARE => match SharePartitionKey::parse(key).filter(|_| rc.api_version >= 6) {
             Some(parsed) => (SHARE_GROUP_STATE_TOPIC, Some(parsed)),
-            None => return Found::Not(ErrorCode::InvalidRequest, INVALID_REQUEST),
+            None => return Lookup::Failed(ErrorCode::InvalidRequest, INVALID_REQUEST),
         },
-        _ => return Found::NotServed(INVALID_REQUEST),
+        _ => return Lookup::UnsupportedKeyType(INVALID_REQUEST),
     };
-    let Some(partitions) = base.metadata().partition_count(topic) else { return UNAVAILABLE };
+    let Some(partitions) = services.metadata().partition_count(topic) else { return UNAVAILABLE };
     let partition = match share_partition {
         Some(parsed) => parsed.coordinator_partition(partitions),
         None => partition_for(key, partitions),
     };
-    match base.metadata().leader_endpoint(topic, partition) {
-        Some((node, host, port)) => Found::At(BrokerId(node.0), host, port),
+    match services.metadata().leader_endpoint(topic, partition) {
+        Some((node, host, port)) => Lookup::Found(BrokerId(node.0), host, port),
         None => UNAVAILABLE,
     }
 }
 
-fn single(found: Found) -> FindCoordinatorResponse {
+fn unbatched_response(found: Lookup) -> FindCoordinatorResponse {
     match found {
-        Found::At(node, host, port) => FindCoordinatorResponse::default()
+        Lookup::Found(node, host, port) => FindCoordinatorResponse::default()
             .with_node_id(node)
             .with_host(host)
             .with_port(port)
             .with_error_message(Some(StrBytes::from_static_str("NONE"))),
-        Found::Not(error, message) => FindCoordinatorResponse::default()
+        Lookup::Failed(error, message) => FindCoordinatorResponse::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)
             .with_error_code(error.code())
             .with_error_message(Some(StrBytes::from_static_str(message))),
-        Found::NotServed(message) => single(Found::Not(ErrorCode::InvalidRequest, message)),
+        Lookup::UnsupportedKeyType(message) => unbatched_response(Lookup::Failed(ErrorCode::InvalidRequest, message)),
     }
 }
 
-fn one_of_many(found: Found) -> Coordinator {
+fn batched_entry(found: Lookup) -> Coordinator {
     match found {
-        Found::At(node, host, port) => {
+        Lookup::Found(node, host, port) => {
             Coordinator::default().with_node_id(node).with_host(host).with_port(port)
         }
         // In batched responses Kafka sets an error message only for an unsupported key type.
-        Found::Not(error, _) => Coordinator::default()
+        Lookup::Failed(error, _) => Coordinator::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)
             .with_error_code(error.code())
             .with_error_message(Some(StrBytes::default())),
-        Found::NotServed(message) => Coordinator::default()
+        Lookup::UnsupportedKeyType(message) => Coordinator::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)
             .with_error_code(ErrorCode::InvalidRequest.code())

@@ -9,17 +9,17 @@ use klamm_metadata::AclOperation;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::messages::{ListGroupsRequest, ListGroupsResponse, ResponseKind};
 
-use crate::parts::Parts;
-use crate::rights::sees_group;
+use crate::components::BrokerComponents;
+use crate::auth_helper::can_describe_group;
 
 /// Responds with the groups that this broker coordinates.
-pub(crate) fn handle(broker: &Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &ListGroupsRequest) {
+pub(crate) fn handle(broker: &BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: &ListGroupsRequest) {
     let response = match broker.coordinators.groups.list(&request.states_filter, &request.types_filter) {
         Ok(mut groups) => {
             // `Describe` permission on the cluster allows listing all groups.
-            let rights = broker.base.authorizer(rc);
-            if !rights.allows_cluster(AclOperation::Describe) {
-                groups.retain(|group| sees_group(&rights, &group.group_id));
+            let authorizer = broker.services.authorizer(rc);
+            if !authorizer.allows_cluster(AclOperation::Describe) {
+                groups.retain(|group| can_describe_group(&authorizer, &group.group_id));
             }
             ListGroupsResponse::default().with_groups(groups)
         }

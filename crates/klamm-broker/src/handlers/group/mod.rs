@@ -26,39 +26,39 @@ mod sync_group;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::Request;
 
-use super::waiting::WaitingRequests;
-use crate::parts::Parts;
+use super::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
 
 /// Dispatches a group coordinator request to its handler.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
     request: Request,
 ) {
     match request {
-        Request::FindCoordinator(request) => find_coordinator::handle(broker, waiting, ctx, rc, request),
+        Request::FindCoordinator(request) => find_coordinator::handle(broker, pending_requests, ctx, rc, request),
         Request::JoinGroup(request) => join_group::handle(broker, ctx, &rc, request),
         Request::SyncGroup(request) => sync_group::handle(broker, ctx, &rc, request),
         Request::Heartbeat(request) => heartbeat::handle(broker, ctx, &rc, &request),
         Request::LeaveGroup(request) => leave_group::handle(broker, ctx, &rc, request),
         Request::DescribeGroups(request) => describe_groups::handle(broker, ctx, &rc, &request),
         Request::ListGroups(request) => list_groups::handle(broker, ctx, &rc, &request),
-        Request::DeleteGroups(request) => delete_groups::handle(broker, waiting, ctx, &rc, request),
+        Request::DeleteGroups(request) => delete_groups::handle(broker, pending_requests, ctx, &rc, request),
         Request::ShareGroupHeartbeat(request) => share_group_heartbeat::handle(broker, ctx, &rc, request),
         Request::ShareGroupDescribe(request) => share_group_describe::handle(broker, ctx, &rc, &request),
         Request::DescribeShareGroupOffsets(request) => {
-            describe_share_group_offsets::handle(broker, waiting, ctx, &rc, request);
+            describe_share_group_offsets::handle(broker, pending_requests, ctx, &rc, request);
         }
         Request::AlterShareGroupOffsets(request) => {
-            alter_share_group_offsets::handle(broker, waiting, ctx, &rc, request);
+            alter_share_group_offsets::handle(broker, pending_requests, ctx, &rc, request);
         }
         Request::DeleteShareGroupOffsets(request) => {
-            delete_share_group_offsets::handle(broker, waiting, ctx, &rc, request);
+            delete_share_group_offsets::handle(broker, pending_requests, ctx, &rc, request);
         }
         Request::OffsetCommit(request) => offset_commit::handle(broker, ctx, &rc, request),
-        Request::OffsetFetch(request) => offset_fetch::handle(broker, waiting, ctx, &rc, request),
+        Request::OffsetFetch(request) => offset_fetch::handle(broker, pending_requests, ctx, &rc, request),
         Request::OffsetDelete(request) => offset_delete::handle(broker, ctx, &rc, request),
         Request::ConsumerGroupHeartbeat(request) => {
             consumer_group_heartbeat::handle(broker, ctx, &rc, request);

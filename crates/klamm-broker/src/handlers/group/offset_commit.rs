@@ -13,62 +13,62 @@ use klamm_wire::messages::offset_commit_response::{
 use klamm_wire::messages::{OffsetCommitRequest, TopicName};
 use klamm_wire::{ErrorCode, Uuid};
 
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 
 /// Responds once the offsets are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: OffsetCommitRequest,
 ) {
-    let mut refused: Vec<OffsetCommitResponseTopic> = Vec::new();
+    let mut rejected: Vec<OffsetCommitResponseTopic> = Vec::new();
     let by_id = rc.api_version >= 10;
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     request.topics.retain_mut(|topic| {
-        let id = if by_id { Some(topic.topic_id) } else { broker.base.metadata().topic_id(&topic.name) };
-        let known = id.and_then(|id| broker.base.metadata().topic_name(id).map(|name| (name, id)));
-        let mut answer = OffsetCommitResponseTopic::default();
+        let id = if by_id { Some(topic.topic_id) } else { broker.services.metadata().topic_id(&topic.name) };
+        let known = id.and_then(|id| broker.services.metadata().topic_name(id).map(|name| (name, id)));
+        let mut topic_response = OffsetCommitResponseTopic::default();
         let name = known.as_ref().map_or(&topic.name.0, |(name, _)| name);
-        let is_hidden = (known.is_some() || !by_id) && !allows_topic(&rights, AclOperation::Read, name);
-        let is_refused = is_hidden || known.is_none();
-        if is_hidden {
+        let is_unauthorized = (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
+        let is_rejected = is_unauthorized || known.is_none();
+        if is_unauthorized {
             let error = ErrorCode::TopicAuthorizationFailed;
             let partitions = topic.partitions.drain(..);
-            answer.partitions.extend(partitions.map(|p| refusal(p.partition_index, error)));
+            topic_response.partitions.extend(partitions.map(|p| partition_error(p.partition_index, error)));
         } else if let Some((name, id)) = known {
             // Use the metadata's copy of the name. The name is stored, and the request's copy would
             // keep the whole request buffer alive.
             topic.name = TopicName::from(name);
             topic.topic_id = id;
-            let count = broker.base.metadata().partition_count(&topic.name).unwrap_or(0);
+            let count = broker.services.metadata().partition_count(&topic.name).unwrap_or(0);
             topic.partitions.retain(|partition| {
                 let exists = (0..count).contains(&partition.partition_index);
                 if !exists {
-                    answer
+                    topic_response
                         .partitions
-                        .push(refusal(partition.partition_index, ErrorCode::UnknownTopicOrPartition));
+                        .push(partition_error(partition.partition_index, ErrorCode::UnknownTopicOrPartition));
                 }
                 exists
             });
         } else {
             let error = if by_id { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
             let partitions = topic.partitions.drain(..);
-            answer.partitions.extend(partitions.map(|p| refusal(p.partition_index, error)));
+            topic_response.partitions.extend(partitions.map(|p| partition_error(p.partition_index, error)));
             if !by_id {
                 topic.topic_id = Uuid::nil();
             }
         }
-        if is_refused || !answer.partitions.is_empty() {
-            refused.push(answer.with_name(topic.name.clone()).with_topic_id(topic.topic_id));
+        if is_rejected || !topic_response.partitions.is_empty() {
+            rejected.push(topic_response.with_name(topic.name.clone()).with_topic_id(topic.topic_id));
         }
         !topic.partitions.is_empty()
     });
     let (groups, host) = &mut broker.groups();
-    groups.commit(host, ctx, rc, request, refused);
+    groups.commit(host, ctx, rc, request, rejected);
 }
 
-fn refusal(partition: i32, error: ErrorCode) -> OffsetCommitResponsePartition {
+fn partition_error(partition: i32, error: ErrorCode) -> OffsetCommitResponsePartition {
     OffsetCommitResponsePartition::default().with_partition_index(partition).with_error_code(error.code())
 }

@@ -10,22 +10,22 @@ use klamm_wire::messages::offset_delete_response::{
 };
 use klamm_wire::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 
 /// Responds once the tombstones are committed. Unknown partitions are rejected here.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     mut request: OffsetDeleteRequest,
 ) {
     let mut response = OffsetDeleteResponse::default();
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     request.topics.retain_mut(|topic| {
-        let (count, error) = match allows_topic(&rights, AclOperation::Read, &topic.name) {
+        let (count, error) = match allows_topic(&authorizer, AclOperation::Read, &topic.name) {
             true => {
-                let count = broker.base.metadata().partition_count(&topic.name).unwrap_or(0);
+                let count = broker.services.metadata().partition_count(&topic.name).unwrap_or(0);
                 (count, ErrorCode::UnknownTopicOrPartition)
             }
             false => (0, ErrorCode::TopicAuthorizationFailed),
@@ -44,10 +44,10 @@ pub(crate) fn handle(
             exists
         });
         if !partitions.is_empty() {
-            let refused = OffsetDeleteResponseTopic::default()
+            let rejected = OffsetDeleteResponseTopic::default()
                 .with_name(topic.name.clone())
                 .with_partitions(partitions);
-            response.topics.push(refused);
+            response.topics.push(rejected);
         }
         !topic.partitions.is_empty()
     });

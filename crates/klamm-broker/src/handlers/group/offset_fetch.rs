@@ -17,36 +17,36 @@ use klamm_wire::messages::offset_fetch_response::{
 use klamm_wire::messages::{GroupId, OffsetFetchRequest, TopicName};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::base::Base;
-use crate::handlers::rest::Rest;
-use crate::handlers::waiting::WaitingRequests;
-use crate::parts::Parts;
-use crate::rights::{sees_group, sees_topic, take_refused};
+use crate::services::BrokerServices;
+use crate::handlers::authorization_filter::UnauthorizedResults;
+use crate::handlers::pending_requests::PendingRequests;
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
 use klamm_coordinator::group::GroupFetch;
 
 /// Responds immediately or, if stable offsets are required, once the appended records are
 /// committed.
 pub(crate) fn handle(
-    broker: &mut Parts,
-    waiting: &mut WaitingRequests,
+    broker: &mut BrokerComponents,
+    pending_requests: &mut PendingRequests,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: OffsetFetchRequest,
 ) {
     let version = rc.api_version;
-    let rights = broker.base.authorizer(rc);
+    let authorizer = broker.services.authorizer(rc);
     let mut groups: Vec<GroupFetch> = if version >= 8 {
         // Skip duplicates: fetching all offsets of a group a hundred thousand times would exhaust
         // memory.
-        let mut named = SortedSet::new();
+        let mut seen = SortedSet::new();
         request
             .groups
             .into_iter()
-            .filter(|group| named.insert(group.group_id.clone()))
+            .filter(|group| seen.insert(group.group_id.clone()))
             .map(|group| GroupFetch {
                 member: group.member_id,
                 member_epoch: group.member_epoch,
-                ..group_fetch(&broker.base, &rights, version, group.group_id.0, group.topics)
+                ..group_fetch(&broker.services, &authorizer, version, group.group_id.0, group.topics)
             })
             .collect()
     } else {
@@ -58,10 +58,10 @@ pub(crate) fn handle(
             });
             topic.collect()
         });
-        vec![group_fetch(&broker.base, &rights, version, request.group_id.0, topics)]
+        vec![group_fetch(&broker.services, &authorizer, version, request.group_id.0, topics)]
     };
-    if rights.is_on() {
-        waiting.rests.keep(rc.reply_to, take_rest(rights, &mut groups));
+    if authorizer.is_on() {
+        pending_requests.authorization_filter.insert(rc.reply_to, split_unauthorized(authorizer, &mut groups));
     }
     let (coordinator, host) = &mut broker.groups();
     coordinator.fetch(host, ctx, rc, request.require_stable, groups);
@@ -69,55 +69,55 @@ pub(crate) fn handle(
 
 /// Removes the groups that the principal may not describe from the request, and returns their error
 /// results.
-fn take_rest(rights: Authorizer, groups: &mut Vec<GroupFetch>) -> Rest {
-    let (mut of_all, mut refused, mut place) = (Vec::new(), Vec::new(), 0..);
+fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<GroupFetch>) -> UnauthorizedResults {
+    let (mut all_topics, mut rejected, mut position) = (Vec::new(), Vec::new(), 0..);
     groups.retain(|group| {
-        let place = place.next().unwrap_or_default();
-        let sees = sees_group(&rights, &group.group);
-        if sees {
-            of_all.push(group.topics.is_none());
+        let position = position.next().unwrap_or_default();
+        let authorized = can_describe_group(&authorizer, &group.group);
+        if authorized {
+            all_topics.push(group.topics.is_none());
         } else {
-            let answer = OffsetFetchResponseGroup::default()
+            let response = OffsetFetchResponseGroup::default()
                 .with_group_id(GroupId(group.group.clone()))
                 .with_error_code(ErrorCode::GroupAuthorizationFailed.code());
-            refused.push((place, answer));
+            rejected.push((position, response));
         }
-        sees
+        authorized
     });
-    Rest::OffsetFetch { rights, of_all, refused }
+    UnauthorizedResults::OffsetFetch { authorizer, all_topics, unauthorized: rejected }
 }
 
 /// Builds the fetch for one group. Topics with an unknown ID (version 10 and later) and topics that
 /// the principal may not describe get their error results here.
 fn group_fetch(
-    base: &Base,
-    rights: &Authorizer,
+    services: &BrokerServices,
+    authorizer: &Authorizer,
     version: i16,
     group: StrBytes,
     topics: Option<Vec<OffsetFetchRequestTopics>>,
 ) -> GroupFetch {
-    let mut refused = Vec::new();
+    let mut rejected = Vec::new();
     let topics = topics.map(|mut topics| {
         if version >= 10 {
-            topics.retain_mut(|topic| match base.metadata().topic_name(topic.topic_id) {
+            topics.retain_mut(|topic| match services.metadata().topic_name(topic.topic_id) {
                 Some(name) => {
                     topic.name = TopicName::from(name);
                     true
                 }
                 None => {
-                    refused.push(refusal(topic, ErrorCode::UnknownTopicId));
+                    rejected.push(topic_error(topic, ErrorCode::UnknownTopicId));
                     false
                 }
             });
         }
-        let hidden = take_refused(rights, &mut topics, |rights, topic| sees_topic(rights, &topic.name));
-        refused.extend(hidden.iter().map(|topic| refusal(topic, ErrorCode::TopicAuthorizationFailed)));
+        let unauthorized = take_unauthorized(authorizer, &mut topics, |authorizer, topic| can_describe_topic(authorizer, &topic.name));
+        rejected.extend(unauthorized.iter().map(|topic| topic_error(topic, ErrorCode::TopicAuthorizationFailed)));
         topics
     });
-    GroupFetch { group, member: None, member_epoch: -1, topics, refused }
+    GroupFetch { group, member: None, member_epoch: -1, topics, refused: rejected }
 }
 
-fn refusal(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {
+fn topic_error(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetchResponseTopics {
     let partitions = topic.partition_indexes.iter().map(|index| {
         OffsetFetchResponsePartitions::default()
             .with_partition_index(*index)

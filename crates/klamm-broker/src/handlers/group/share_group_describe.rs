@@ -10,26 +10,26 @@ use klamm_wire::messages::share_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{GroupId, ResponseKind, ShareGroupDescribeRequest, ShareGroupDescribeResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::consumer_group_describe::HIDDEN_TOPICS;
-use super::describe_groups::{REFUSED, distinct};
+use super::consumer_group_describe::UNAUTHORIZED_TOPICS_MESSAGE;
+use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
 use crate::handlers::share::enabled;
-use crate::parts::Parts;
-use crate::rights::{sees_group, sees_topic};
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_group, can_describe_topic};
 
 /// Describes each requested group.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &ShareGroupDescribeRequest,
 ) {
-    let is_served = enabled(&broker.base);
-    let rights = broker.base.authorizer(rc);
+    let is_enabled = enabled(&broker.services);
+    let authorizer = broker.services.authorizer(rc);
     let (groups, host) = &mut broker.groups();
     let describe = |id: &GroupId| {
-        if is_served && !sees_group(&rights, id) {
-            DescribedGroup::default().with_group_id(id.clone()).with_error_code(REFUSED)
-        } else if is_served {
+        if is_enabled && !can_describe_group(&authorizer, id) {
+            DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED)
+        } else if is_enabled {
             groups.describe_share(host, id)
         } else {
             let code = ErrorCode::UnsupportedVersion.code();
@@ -38,24 +38,24 @@ pub(crate) fn handle(
     };
     let with_operations = |group: DescribedGroup| match group.error_code {
         0 if request.include_authorized_operations => {
-            let operations = rights.operations(ResourceType::Group, &group.group_id);
+            let operations = authorizer.operations(ResourceType::Group, &group.group_id);
             group.with_authorized_operations(operations)
         }
         _ => group,
     };
     let ids = distinct(&request.group_ids);
     let mut groups: Vec<_> = ids.map(describe).map(with_operations).collect();
-    if rights.is_on() {
-        groups.sort_by_key(|group| group.error_code != REFUSED);
+    if authorizer.is_on() {
+        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let mut topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
-            let hides = topics.any(|topic| !sees_topic(&rights, &topic.topic_name));
+            let has_unauthorized_topics = topics.any(|topic| !can_describe_topic(&authorizer, &topic.topic_name));
             drop(topics);
-            if hides {
+            if has_unauthorized_topics {
                 *group = DescribedGroup::default()
                     .with_group_id(group.group_id.clone())
                     .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
-                    .with_error_message(Some(StrBytes::from_static_str(HIDDEN_TOPICS)));
+                    .with_error_message(Some(StrBytes::from_static_str(UNAUTHORIZED_TOPICS_MESSAGE)));
             }
         }
     }

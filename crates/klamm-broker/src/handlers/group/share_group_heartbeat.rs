@@ -7,19 +7,19 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
-use crate::handlers::share::{enabled, is_member_id};
-use crate::parts::Parts;
+use crate::handlers::share::{enabled, is_member_id_valid};
+use crate::components::BrokerComponents;
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: ShareGroupHeartbeatRequest,
 ) {
-    let error = if !enabled(&broker.base) {
+    let error = if !enabled(&broker.services) {
         ErrorCode::UnsupportedVersion
-    } else if !is_member_id(&request.member_id) {
+    } else if !is_member_id_valid(&request.member_id) {
         ErrorCode::InvalidRequest
     } else {
         let (groups, host) = &mut broker.groups();

@@ -14,31 +14,31 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::describe_groups::{REFUSED, distinct};
+use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
 use super::streams_group_heartbeat::is_enabled;
-use crate::parts::Parts;
-use crate::rights::{sees_group, sees_topic};
+use crate::components::BrokerComponents;
+use crate::auth_helper::{can_describe_group, can_describe_topic};
 
 /// `TopologyDescriptionStatus`: no description is stored.
 const NOT_STORED: i8 = 1;
 
 /// The error message for a group with topics that the principal may not describe.
-const HIDDEN_TOPICS: &str = "The described group uses topics that the client is not authorized to describe.";
+const UNAUTHORIZED_TOPICS_MESSAGE: &str = "The described group uses topics that the client is not authorized to describe.";
 
 /// Describes each requested group.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: &StreamsGroupDescribeRequest,
 ) {
-    let is_served = is_enabled(&broker.base);
-    let rights = broker.base.authorizer(rc);
+    let enabled = is_enabled(&broker.services);
+    let authorizer = broker.services.authorizer(rc);
     let (groups, _) = &mut broker.groups();
     let describe = |id: &GroupId| {
-        if is_served && !sees_group(&rights, id) {
-            DescribedGroup::default().with_group_id(id.clone()).with_error_code(REFUSED)
-        } else if is_served {
+        if enabled && !can_describe_group(&authorizer, id) {
+            DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED)
+        } else if enabled {
             groups.describe_streams(id)
         } else {
             let code = ErrorCode::UnsupportedVersion.code();
@@ -47,7 +47,7 @@ pub(crate) fn handle(
     };
     let complete = |mut group: DescribedGroup| {
         if group.error_code == 0 && request.include_authorized_operations {
-            group.authorized_operations = rights.operations(ResourceType::Group, &group.group_id);
+            group.authorized_operations = authorizer.operations(ResourceType::Group, &group.group_id);
         }
         if group.error_code == 0 && request.include_topology_description {
             group.topology_description_status = NOT_STORED;
@@ -55,16 +55,16 @@ pub(crate) fn handle(
         group
     };
     let mut groups: Vec<_> = distinct(&request.group_ids).map(describe).map(complete).collect();
-    if rights.is_on() {
-        groups.sort_by_key(|group| group.error_code != REFUSED);
+    if authorizer.is_on() {
+        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let subtopologies =
                 group.topology.iter().flat_map(|topology| topology.subtopologies.iter().flatten());
-            if subtopologies.flat_map(topics).any(|topic| !sees_topic(&rights, topic)) {
+            if subtopologies.flat_map(topics).any(|topic| !can_describe_topic(&authorizer, topic)) {
                 *group = DescribedGroup::default()
                     .with_group_id(group.group_id.clone())
                     .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
-                    .with_error_message(Some(StrBytes::from_static_str(HIDDEN_TOPICS)));
+                    .with_error_message(Some(StrBytes::from_static_str(UNAUTHORIZED_TOPICS_MESSAGE)));
             }
         }
     }
@@ -73,8 +73,8 @@ pub(crate) fn handle(
 }
 
 /// Returns all topics of a subtopology.
-fn topics(part: &Subtopology) -> impl Iterator<Item = &TopicName> {
-    let internal = part.repartition_source_topics.iter().chain(&part.state_changelog_topics);
-    let named = part.source_topics.iter().chain(&part.repartition_sink_topics);
+fn topics(subtopology: &Subtopology) -> impl Iterator<Item = &TopicName> {
+    let internal = subtopology.repartition_source_topics.iter().chain(&subtopology.state_changelog_topics);
+    let named = subtopology.source_topics.iter().chain(&subtopology.repartition_sink_topics);
     named.chain(internal.map(|topic| &topic.name))
 }

@@ -9,12 +9,12 @@ use klamm_wire::messages::{ResponseKind, StreamsGroupTopologyDescriptionUpdateRe
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::streams_group_heartbeat::is_enabled;
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Rejects the request with `UNSUPPORTED_VERSION`.
-pub(crate) fn handle(broker: &Parts, ctx: &mut Ctx<'_>, rc: &RequestContext) {
+pub(crate) fn handle(broker: &BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext) {
     let error = ErrorCode::UnsupportedVersion;
-    let text = match is_enabled(&broker.base) {
+    let text = match is_enabled(&broker.services) {
         true => Some("The broker has no streams group topology description plugin configured."),
         false => error.message(),
     };

@@ -21,40 +21,40 @@ use klamm_wire::record::legacy;
 use klamm_wire::size::produce_request_size;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::base::Base;
-use crate::handlers::verification::Verdicts;
-use crate::parts::Parts;
-use crate::quota::{Charge, counts_produced};
-use crate::replication::counts::is_unexpected_of_append;
+use crate::services::BrokerServices;
+use crate::handlers::add_partitions_to_txn_manager::VerificationResults;
+use crate::components::BrokerComponents;
+use crate::quota::{QuotaCharge, has_produce_quota};
+use crate::replication::metrics::is_unexpected_append_error;
 use crate::replication::partition::Slot;
-use crate::replication::purgatory::produce::{Appended, Awaited, ProduceOp};
-use crate::rights::allows_topic;
+use crate::replication::purgatory::produce::{ProduceCompletion, PendingPartition, DelayedProduce};
+use crate::auth_helper::allows_topic;
 
 /// The client ID that Kafka allows to write to internal topics.
 const ADMIN_CLIENT: &str = "__admin_client";
 
 /// Appends the request's records, then responds or waits for replication.
 pub(super) fn append_all(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: ProduceRequest,
     inspected: InspectedProduce,
-    verdicts: &Verdicts,
+    verification: &VerificationResults,
 ) {
-    let as_request = AsRequest {
+    let params = AppendParams {
         acks: request.acks,
         internal_allowed: rc.client_id.as_deref() == Some(ADMIN_CLIENT),
-        verdicts,
+        verification,
     };
-    let rights = broker.base.authorizer(rc);
-    let charge = counts_produced(&broker.base.image().client_quotas).then(|| Charge {
+    let authorizer = broker.services.authorizer(rc);
+    let charge = has_produce_quota(&broker.services.image().client_quotas).then(|| QuotaCharge {
         user: rc.principal().name,
         client_id: rc.client_id(),
         bytes: produce_request_size(&request, rc.api_version, rc.client_id.as_ref()),
     });
     let mut response = ProduceResponse::default();
-    let mut awaited = Vec::new();
+    let mut pending = Vec::new();
     let mut failed = false;
     let mut inspected = inspected.into_iter();
     for topic in request.topic_data {
@@ -66,38 +66,38 @@ pub(super) fn append_all(
         let name = if rc.api_version < 13 {
             Ok(topic.name.0.clone())
         } else {
-            broker.base.metadata().topic_name(topic.topic_id).ok_or(ErrorCode::UnknownTopicId)
+            broker.services.metadata().topic_name(topic.topic_id).ok_or(ErrorCode::UnknownTopicId)
         };
-        let name = name.and_then(|name| match allows_topic(&rights, AclOperation::Write, &name) {
+        let name = name.and_then(|name| match allows_topic(&authorizer, AclOperation::Write, &name) {
             true => Ok(name),
             false => Err(ErrorCode::TopicAuthorizationFailed),
         });
-        let mut answer = TopicProduceResponse::default().with_topic_id(topic.topic_id);
+        let mut entry = TopicProduceResponse::default().with_topic_id(topic.topic_id);
         if rc.api_version < 13 {
-            answer.name = topic.name;
+            entry.name = topic.name;
         }
-        let twice = named_twice(&topic.partition_data);
+        let duplicates = duplicate_indexes(&topic.partition_data);
         for (at, data) in topic.partition_data.into_iter().enumerate() {
             let batches = batches.next().unwrap_or_else(|| {
                 Err(RecordError { code: ErrorCode::InvalidRecord, message: String::new() })
             });
-            if twice.contains(&at) {
+            if duplicates.contains(&at) {
                 continue;
             }
-            let partition_index = answer.partition_responses.len();
+            let partition_index = entry.partition_responses.len();
             let records = data.records.unwrap_or_default();
             let result = match &name {
                 Ok(name) => {
                     let partition = TopicPartition { topic: name.clone(), partition: data.index };
-                    let appended = append(broker, ctx, &partition, &records, batches, as_request);
+                    let appended = append(broker, ctx, &partition, &records, batches, params);
                     appended.map_err(|error| (error, Some(partition)))
                 }
-                Err(error) => Err((Refusal::of(*error), None)),
+                Err(error) => Err((ProduceError::of(*error), None)),
             };
-            let answered = match result {
+            let partition_response = match result {
                 Ok((slot, info)) => {
                     if request.acks == -1 {
-                        awaited.push(Awaited {
+                        pending.push(PendingPartition {
                             slot,
                             required_offset: info.last_offset + 1,
                             topic: response.responses.len(),
@@ -109,28 +109,28 @@ pub(super) fn append_all(
                         .with_log_append_time_ms(info.log_append_time)
                         .with_log_start_offset(info.log_start_offset)
                 }
-                Err((refusal, partition)) => {
+                Err((rejection, partition)) => {
                     failed = true;
                     let hint = partition.filter(|_| {
-                        rc.api_version >= 10 && refusal.error.code == ErrorCode::NotLeaderOrFollower
+                        rc.api_version >= 10 && rejection.error.code == ErrorCode::NotLeaderOrFollower
                     });
-                    let mut answer = refusal.answer();
+                    let mut entry = rejection.into_response();
                     if let Some(partition) = hint {
-                        hint_leader(&broker.base, &mut response.node_endpoints, &mut answer, &partition);
+                        add_leader_hint(&broker.services, &mut response.node_endpoints, &mut entry, &partition);
                     }
-                    answer
+                    entry
                 }
             };
-            answer.partition_responses.push(answered.with_index(data.index));
+            entry.partition_responses.push(partition_response.with_index(data.index));
         }
-        response.responses.push(answer);
+        response.responses.push(entry);
     }
 
-    if request.acks == 0 || awaited.is_empty() {
+    if request.acks == 0 || pending.is_empty() {
         // With acks=0 the client never sees the throttle time, but it is still throttled.
         if let Some(charge) = &charge {
-            response.throttle_time_ms = broker.base.quotas.clients.charge_produce(
-                &broker.base.control.metadata.image().client_quotas,
+            response.throttle_time_ms = broker.services.quotas.clients.record_produce(
+                &broker.services.controller_link.metadata.image().client_quotas,
                 ctx,
                 rc.reply_to,
                 charge,
@@ -144,18 +144,18 @@ pub(super) fn append_all(
         } else {
             ctx.effects.push(Effect::NoReply { to: rc.reply_to });
         }
-    } else if awaited.is_empty() {
+    } else if pending.is_empty() {
         ctx.reply(rc.reply_to, ResponseKind::Produce(response));
     } else {
-        let then = Appended::Produce { reply_to: rc.reply_to, response, charge };
+        let completion = ProduceCompletion::Produce { reply_to: rc.reply_to, response, charge };
         let timeout = Duration::from_millis(request.timeout_ms.max(0).unsigned_abs().into());
-        broker.replication.await_replication(&mut broker.base, ctx, ProduceOp { then, awaited }, timeout);
+        broker.replica_manager.await_replication(&mut broker.services, ctx, DelayedProduce { completion, pending }, timeout);
     }
 }
 
 /// Returns the indexes of duplicates to skip. If a request contains a partition twice, Kafka keeps
 /// the later records.
-fn named_twice(partitions: &[PartitionProduceData]) -> Vec<usize> {
+fn duplicate_indexes(partitions: &[PartitionProduceData]) -> Vec<usize> {
     if partitions.is_sorted_by(|a, b| a.index < b.index) {
         return Vec::new();
     }
@@ -166,28 +166,28 @@ fn named_twice(partitions: &[PartitionProduceData]) -> Vec<usize> {
 
 /// The request-level parameters that apply to every partition.
 #[derive(Debug, Clone, Copy)]
-struct AsRequest<'a> {
+struct AppendParams<'a> {
     acks: i16,
     internal_allowed: bool,
-    verdicts: &'a Verdicts,
+    verification: &'a VerificationResults,
 }
 
 /// The error of a failed append, with the additional fields of the partition response.
 #[derive(Debug, Clone)]
-pub(super) struct Refusal {
+pub(super) struct ProduceError {
     pub(super) error: AppendError,
     pub(super) log_start_offset: i64,
     /// Whether to include the error message. Kafka does so only for invalid records.
-    pub(super) explained: bool,
+    pub(super) include_message: bool,
 }
 
-impl Refusal {
+impl ProduceError {
     /// Creates an error without a message.
     pub(super) fn of(code: ErrorCode) -> Self {
         AppendError::new(code, "").into()
     }
 
-    fn answer(self) -> PartitionProduceResponse {
+    fn into_response(self) -> PartitionProduceResponse {
         let issues = self.error.record_issues.into_iter().map(|issue| {
             BatchIndexAndErrorMessage::default()
                 .with_batch_index(issue.batch_index)
@@ -199,89 +199,89 @@ impl Refusal {
             .with_log_append_time_ms(-1)
             .with_log_start_offset(self.log_start_offset)
             .with_record_errors(issues.collect())
-            .with_error_message(self.explained.then(|| StrBytes::from_string(self.error.message)))
+            .with_error_message(self.include_message.then(|| StrBytes::from_string(self.error.message)))
     }
 }
 
-impl From<AppendError> for Refusal {
+impl From<AppendError> for ProduceError {
     fn from(error: AppendError) -> Self {
-        let explained = !error.record_issues.is_empty();
-        Self { error, log_start_offset: -1, explained }
+        let include_message = !error.record_issues.is_empty();
+        Self { error, log_start_offset: -1, include_message }
     }
 }
 
 fn append(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     name: &TopicPartition,
     records: &Bytes,
     batches: Result<Vec<InspectedBatch>, RecordError>,
-    request: AsRequest<'_>,
-) -> Result<(Slot, LogAppendInfo), Refusal> {
+    request: AppendParams<'_>,
+) -> Result<(Slot, LogAppendInfo), ProduceError> {
     // First the checks that Kafka runs before it looks up the partition's log: the metadata and the
     // request format.
-    if !broker.base.metadata().has_partition(name) {
-        return Err(Refusal::of(ErrorCode::UnknownTopicOrPartition));
+    if !broker.services.metadata().has_partition(name) {
+        return Err(ProduceError::of(ErrorCode::UnknownTopicOrPartition));
     }
     if let Err(error) = &batches {
-        if let Some(message) = cannot_be_walked(records) {
+        if let Some(message) = framing_error(records) {
             let error = AppendError::new(ErrorCode::CorruptMessage, message);
-            return Err(Refusal { error, log_start_offset: -1, explained: true });
+            return Err(ProduceError { error, log_start_offset: -1, include_message: true });
         }
-        if is_wrong_for_a_produce(records, error.code) {
-            return Err(Refusal::of(error.code));
+        if fails_request_validation(records, error.code) {
+            return Err(ProduceError::of(error.code));
         }
     }
-    if let Some(refusal) = request.verdicts.refusal(name) {
-        return Err(refusal);
+    if let Some(rejection) = request.verification.error_for(name) {
+        return Err(rejection);
     }
     if !matches!(request.acks, -1..=1) {
-        return Err(Refusal::of(ErrorCode::InvalidRequiredAcks));
+        return Err(ProduceError::of(ErrorCode::InvalidRequiredAcks));
     }
-    let found = broker.replication.local_partition(&broker.base, name);
+    let found = broker.replica_manager.local_partition(&broker.services, name);
     if !request.internal_allowed && is_internal(&name.topic) {
-        broker.replication.count_refused(found.ok());
-        return Err(Refusal::of(ErrorCode::InvalidTopicException));
+        broker.replica_manager.record_rejected_produce(found.ok());
+        return Err(ProduceError::of(ErrorCode::InvalidTopicException));
     }
     let slot = found.map_err(|error| {
-        broker.replication.count_refused(None);
-        Refusal::of(error)
+        broker.replica_manager.record_rejected_produce(None);
+        ProduceError::of(error)
     })?;
-    let needs_all = request.acks == -1;
+    let acks_all = request.acks == -1;
     let result = match batches {
         Ok(batches) => {
-            let guard = request.verdicts.guards.get(name).copied();
-            let how = AppendAs { guard, ..AppendOrigin::Client.into() };
-            broker.replication.append(&mut broker.base, ctx, slot, &batches, how, needs_all)
+            let guard = request.verification.guards.get(name).copied();
+            let append_as = AppendAs { guard, ..AppendOrigin::Client.into() };
+            broker.replica_manager.append(&mut broker.services, ctx, slot, &batches, append_as, acks_all)
         }
         Err(error) => {
             let partition = broker
-                .replication
+                .replica_manager
                 .replicas
                 .get_mut(slot)
-                .ok_or_else(|| Refusal::of(ErrorCode::NotLeaderOrFollower))?;
-            let error = match partition.check_append(broker.base.config.settings.node, needs_all) {
+                .ok_or_else(|| ProduceError::of(ErrorCode::NotLeaderOrFollower))?;
+            let error = match partition.check_append(broker.services.config.settings.node, acks_all) {
                 Ok(()) => AppendError::new(error.code, error.message),
                 Err(error) => error,
             };
-            partition.counts.note_append(records.len(), Err(error.code));
+            partition.metrics.record_append(records.len(), Err(error.code));
             Err(error)
         }
     };
     result.map(|info| (slot, info)).map_err(|error| {
-        let mut refusal = Refusal::from(error);
+        let mut rejection = ProduceError::from(error);
         // As in Kafka, the error response includes the log start offset.
-        if is_unexpected_of_append(refusal.error.code) {
-            let partition = broker.replication.replicas.get(slot);
-            refusal.log_start_offset = partition.map_or(-1, |partition| partition.log.log_start_offset());
+        if is_unexpected_append_error(rejection.error.code) {
+            let partition = broker.replica_manager.replicas.get(slot);
+            rejection.log_start_offset = partition.map_or(-1, |partition| partition.log.log_start_offset());
         }
-        refusal
+        rejection
     })
 }
 
 /// Returns an error message if even the first batch's size or magic byte is invalid
 /// (`ByteBufferLogInputStream.nextBatchSize`).
-fn cannot_be_walked(records: &Bytes) -> Option<String> {
+fn framing_error(records: &Bytes) -> Option<String> {
     let length = i32::from_be_bytes(records.get(8..12)?.try_into().ok()?);
     if length < legacy::MIN_LENGTH {
         return Some(format!(
@@ -295,24 +295,24 @@ fn cannot_be_walked(records: &Bytes) -> Option<String> {
 
 /// Whether the records violate the format rules of a produce request, regardless of their contents
 /// (`ProduceRequest.validateRecords`).
-fn is_wrong_for_a_produce(records: &Bytes, code: ErrorCode) -> bool {
+fn fails_request_validation(records: &Bytes, code: ErrorCode) -> bool {
     code == ErrorCode::UnsupportedCompressionType
         || matches!(legacy::magic_of(records), Some(0 | 1))
         || BatchIter::new(records.clone()).take(2).filter(Result::is_ok).count() != 1
 }
 
 /// Adds the current leader and its endpoint to the response (KIP-951).
-fn hint_leader(
-    base: &Base,
+fn add_leader_hint(
+    services: &BrokerServices,
     endpoints: &mut Vec<NodeEndpoint>,
-    answer: &mut PartitionProduceResponse,
+    entry: &mut PartitionProduceResponse,
     partition: &TopicPartition,
 ) {
-    let topics = &base.image().topics;
+    let topics = &services.image().topics;
     let hint =
-        base.metadata().current_leader(topics.partition_by_name(&partition.topic, partition.partition));
+        services.metadata().current_leader(topics.partition_by_name(&partition.topic, partition.partition));
     let leader = BrokerId(hint.leader);
-    answer.current_leader = LeaderIdAndEpoch::default().with_leader_id(leader).with_leader_epoch(hint.epoch);
+    entry.current_leader = LeaderIdAndEpoch::default().with_leader_id(leader).with_leader_epoch(hint.epoch);
     if let Some(node) = hint.endpoint
         && !endpoints.iter().any(|known| known.node_id == leader)
     {

@@ -7,11 +7,11 @@ use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::record::recode::{Codec, Codecs};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Returns the codecs to recompress the batches with, or `None` if no batch needs it.
 pub(crate) fn codecs(
-    broker: &Parts,
+    broker: &BrokerComponents,
     request: &ProduceRequest,
     version: i16,
     inspected: &InspectedProduce,
@@ -22,16 +22,16 @@ pub(crate) fn codecs(
         let name = if version < 13 {
             topic.name.0.clone()
         } else {
-            broker.base.metadata().topic_name(topic.topic_id)?
+            broker.services.metadata().topic_name(topic.topic_id)?
         };
         let name = TopicPartition::new(name, topic.partition_data[at].index);
         let codec =
-            broker.replication.replicas.by_name(&name)?.log.config().codec_for(&batch.batch.header)?;
+            broker.replica_manager.replicas.by_name(&name)?.log.config().codec_for(&batch.batch.header)?;
         batch.recoded.is_none().then_some(codec)
     };
-    let places = || request.topic_data.iter().map(|topic| 0..topic.partition_data.len()).enumerate();
-    if !places().any(|(topic, mut partitions)| partitions.any(|at| codec(topic, at).is_some())) {
+    let indexes = || request.topic_data.iter().map(|topic| 0..topic.partition_data.len()).enumerate();
+    if !indexes().any(|(topic, mut partitions)| partitions.any(|at| codec(topic, at).is_some())) {
         return None;
     }
-    Some(places().map(|(topic, partitions)| partitions.map(|at| codec(topic, at)).collect()).collect())
+    Some(indexes().map(|(topic, partitions)| partitions.map(|at| codec(topic, at)).collect()).collect())
 }

@@ -7,41 +7,41 @@ use klamm_node::{Ctx, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
-use super::{checked, renews, session_key};
-use crate::parts::Parts;
+use super::{validate_acknowledgements, renews, session_key};
+use crate::components::BrokerComponents;
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH};
-use crate::share::waiting::Kind;
+use crate::share::purgatory::RequestKind;
 
 /// Applies the acknowledgements, and responds once the share coordinator has persisted them.
 pub(crate) fn handle(
-    broker: &mut Parts,
+    broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: &RequestContext,
     request: ShareAcknowledgeRequest,
 ) {
-    let Parts { base, share, .. } = broker;
-    let refuse = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+    let BrokerComponents { services, share, .. } = broker;
+    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
         let response = ShareAcknowledgeResponse::default().with_error_code(error.code());
         ctx.reply(rc.reply_to, ResponseKind::ShareAcknowledge(response));
     };
     let group = request.group_id.as_ref().map(|group| &group.0);
-    let session = match session_key(base, group, request.member_id.as_ref()) {
+    let session = match session_key(services, group, request.member_id.as_ref()) {
         Ok(session) => session,
-        Err(error) => return refuse(ctx, error),
+        Err(error) => return reject(ctx, error),
     };
     let epoch = request.share_session_epoch;
-    let going_on = match epoch {
+    let session_check = match epoch {
         INITIAL_EPOCH => Err(ErrorCode::InvalidShareSessionEpoch),
         FINAL_EPOCH if share.has_session(&session) => Ok(()),
         FINAL_EPOCH => Err(ErrorCode::ShareSessionNotFound),
-        _ => share.go_on(&session, epoch, &[], &Default::default()).map(drop),
+        _ => share.update_session(&session, epoch, &[], &Default::default()).map(drop),
     };
-    if let Err(error) = going_on {
-        return refuse(ctx, error);
+    if let Err(error) = session_check {
+        return reject(ctx, error);
     }
-    let pending = share.begin(rc.reply_to, session, epoch, Kind::Acknowledge);
-    let said = request.topics.into_iter().flat_map(|topic| {
+    let pending = share.register_request(rc.reply_to, session, epoch, RequestKind::Acknowledge);
+    let acks = request.topics.into_iter().flat_map(|topic| {
         let topic_id = topic.topic_id;
         topic.partitions.into_iter().map(move |p| {
             let batches = p.acknowledgement_batches.into_iter().map(|batch| Acknowledgement {
@@ -52,7 +52,7 @@ pub(crate) fn handle(
             ((topic_id, p.partition_index), batches.collect::<Vec<_>>())
         })
     });
-    let said = checked(base, &base.authorizer(rc), renews(rc.api_version, request.is_renew_ack), said);
-    share.acknowledge(base, ctx, pending, said);
-    share.maybe_answer(base, ctx, pending);
+    let acks = validate_acknowledgements(services, &services.authorizer(rc), renews(rc.api_version, request.is_renew_ack), acks);
+    share.acknowledge(services, ctx, pending, acks);
+    share.maybe_respond(services, ctx, pending);
 }

@@ -10,14 +10,14 @@ use klamm_wire::ErrorCode;
 use klamm_wire::messages::share_fetch_response::PartitionData;
 use klamm_wire::messages::{ResponseKind, ShareFetchRequest, ShareFetchResponse};
 
-use super::{checked, renews, session_key};
-use crate::base::Base;
-use crate::parts::Parts;
-use crate::rights::allows_topic;
+use super::{validate_acknowledgements, renews, session_key};
+use crate::services::BrokerServices;
+use crate::components::BrokerComponents;
+use crate::auth_helper::allows_topic;
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::config::isolation;
 use crate::share::session::{FINAL_EPOCH, INITIAL_EPOCH, TopicPartitionId};
-use crate::share::waiting::{Fetched, Kind, ShareFetch};
+use crate::share::purgatory::{Fetched, RequestKind, ShareFetch};
 
 /// `ShareAcquireMode.BATCH_OPTIMIZED`: acquire whole batches, even if that exceeds `MaxRecords`.
 const BATCH_OPTIMIZED: i8 = 0;
@@ -25,28 +25,28 @@ const BATCH_OPTIMIZED: i8 = 0;
 const RECORD_LIMIT: i8 = 1;
 
 /// Applies the acknowledgements and acquires records.
-pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: ShareFetchRequest) {
-    let Parts { base, share, replication, .. } = broker;
-    let refuse = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: ShareFetchRequest) {
+    let BrokerComponents { services, share, replica_manager, .. } = broker;
+    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
         let response = ShareFetchResponse::default().with_error_code(error.code());
         ctx.reply(rc.reply_to, ResponseKind::ShareFetch(response));
     };
     let group = request.group_id.as_ref().map(|group| &group.0);
-    let session = match session_key(base, group, request.member_id.as_ref()) {
+    let session = match session_key(services, group, request.member_id.as_ref()) {
         Ok(session) => session,
-        Err(error) => return refuse(ctx, error),
+        Err(error) => return reject(ctx, error),
     };
     let renews = renews(rc.api_version, request.is_renew_ack);
     // A renewal must not also fetch, because the locks could expire while the fetch waits.
     let sizes = [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms];
     if renews && sizes != [0; 4] {
-        return refuse(ctx, ErrorCode::InvalidRequest);
+        return reject(ctx, ErrorCode::InvalidRequest);
     }
     let epoch = request.share_session_epoch;
-    let named = request.topics.iter().flat_map(|topic| {
+    let requested = request.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|partition| (topic.topic_id, partition.partition_index))
     });
-    let named: Vec<TopicPartitionId> = named.collect();
+    let requested: Vec<TopicPartitionId> = requested.collect();
     let forgotten = request
         .forgotten_topics_data
         .iter()
@@ -61,34 +61,34 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
         ReplyTo::Node { .. } => None,
     };
     let partitions = match epoch {
-        INITIAL_EPOCH if acknowledges => return refuse(ctx, ErrorCode::InvalidRequest),
-        INITIAL_EPOCH => match share.begin_session(&session, &named, connection) {
+        INITIAL_EPOCH if acknowledges => return reject(ctx, ErrorCode::InvalidRequest),
+        INITIAL_EPOCH => match share.create_session(&session, &requested, connection) {
             Ok(partitions) => partitions,
-            Err(_) => return share.refuse_late(ctx, rc.reply_to, request.max_wait_ms),
+            Err(_) => return share.reject_after_delay(ctx, rc.reply_to, request.max_wait_ms),
         },
         FINAL_EPOCH if share.has_session(&session) => Vec::new(),
-        FINAL_EPOCH => return refuse(ctx, ErrorCode::ShareSessionNotFound),
-        _ => match share.go_on(&session, epoch, &named, &forgotten) {
+        FINAL_EPOCH => return reject(ctx, ErrorCode::ShareSessionNotFound),
+        _ => match share.update_session(&session, epoch, &requested, &forgotten) {
             Ok(partitions) => partitions,
-            Err(error) => return refuse(ctx, error),
+            Err(error) => return reject(ctx, error),
         },
     };
     let (group, member) = session.clone();
-    let rights = base.authorizer(rc);
-    let (known, refused) = resolve(base, &rights, partitions);
+    let authorizer = services.authorizer(rc);
+    let (known, rejected) = resolve(services, &authorizer, partitions);
     let mut op = ShareFetch {
-        pending: share.begin(rc.reply_to, session, epoch, Kind::Fetch(None)),
+        pending: share.register_request(rc.reply_to, session, epoch, RequestKind::Fetch(None)),
         connection,
         partitions: known,
         min_bytes: 0,
-        max_bytes: request.max_bytes.min(base.config.hot.fetch_max_bytes),
+        max_bytes: request.max_bytes.min(services.config.hot.fetch_max_bytes),
         max_records: request.max_records,
         strict: request.share_acquire_mode == RECORD_LIMIT,
         batch_size: request.batch_size,
-        isolation: isolation(&base.image().configs, &group),
+        isolation: isolation(&services.image().configs, &group),
         group,
         member,
-        refused,
+        rejected,
         failed: SortedMap::new(),
     };
     op.min_bytes = request.min_bytes.min(op.max_bytes);
@@ -98,7 +98,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
         op.partitions.rotate_left(first);
     }
     if acknowledges {
-        let said = request.topics.into_iter().flat_map(|topic| {
+        let acks = request.topics.into_iter().flat_map(|topic| {
             let topic_id = topic.topic_id;
             topic.partitions.into_iter().map(move |p| {
                 let batches = p.acknowledgement_batches.into_iter().map(|batch| Acknowledgement {
@@ -109,31 +109,31 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
                 ((topic_id, p.partition_index), batches.collect::<Vec<_>>())
             })
         });
-        let said = checked(base, &rights, renews, said);
-        share.acknowledge(base, ctx, op.pending, said);
+        let acks = validate_acknowledgements(services, &authorizer, renews, acks);
+        share.acknowledge(services, ctx, op.pending, acks);
     }
     if renews {
-        return share.fetched(base, ctx, op.pending, Vec::new());
+        return share.on_fetch_complete(services, ctx, op.pending, Vec::new());
     }
     if !(BATCH_OPTIMIZED..=RECORD_LIMIT).contains(&request.share_acquire_mode) && !op.partitions.is_empty() {
         return share.fail(ctx, op.pending, ErrorCode::UnknownServerError);
     }
-    share.start_fetch(replication, base, ctx, op, request.max_wait_ms);
+    share.start_fetch(replica_manager, services, ctx, op, request.max_wait_ms);
 }
 
 /// Returns the partitions that exist and that the principal may read, and error results for the
 /// others.
 fn resolve(
-    base: &Base,
-    rights: &Authorizer,
+    services: &BrokerServices,
+    authorizer: &Authorizer,
     partitions: Vec<TopicPartitionId>,
 ) -> (Vec<TopicPartitionId>, Vec<Fetched>) {
     let (mut known, mut unknown) = (Vec::new(), Vec::new());
     for (topic, partition) in partitions {
-        let topics = &base.image().topics;
+        let topics = &services.image().topics;
         let error = match topics.by_id(topic) {
             None => ErrorCode::UnknownTopicId,
-            Some(known) if !allows_topic(rights, AclOperation::Read, &known.name) => {
+            Some(known) if !allows_topic(authorizer, AclOperation::Read, &known.name) => {
                 ErrorCode::TopicAuthorizationFailed
             }
             Some(_) if topics.partition(topic, partition).is_none() => ErrorCode::UnknownTopicOrPartition,
@@ -142,11 +142,11 @@ fn resolve(
                 continue;
             }
         };
-        let answer = PartitionData::default()
+        let response = PartitionData::default()
             .with_partition_index(partition)
             .with_error_code(error.code())
             .with_records(Some(bytes::Bytes::new()));
-        unknown.push((topic, answer));
+        unknown.push((topic, response));
     }
     (known, unknown)
 }

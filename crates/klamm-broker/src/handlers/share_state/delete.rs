@@ -14,5 +14,5 @@ state_handler!(
     DeleteStateResult,
     PartitionResult,
     p => Ask::Delete,
-    (told, answer) => told,
+    (result, response) => result,
 );

@@ -14,5 +14,5 @@ state_handler!(
     InitializeStateResult,
     PartitionResult,
     p => Ask::Initialize { state_epoch: p.state_epoch, start_offset: p.start_offset },
-    (told, answer) => told,
+    (result, response) => result,
 );

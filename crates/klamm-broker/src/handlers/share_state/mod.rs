@@ -11,14 +11,14 @@ macro_rules! state_handler {
     ) => {
         /// Passes the request to the share coordinator.
         pub(crate) fn handle(
-            broker: &mut crate::parts::Parts,
+            broker: &mut crate::components::BrokerComponents,
             ctx: &mut klamm_node::Ctx<'_>,
             rc: &klamm_node::RequestContext,
             request: &$request,
         ) {
-            if !broker.base.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
+            if !broker.services.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
                 let refused = request.topics.iter().map(|topic| {
-                    let partitions = topic.partitions.iter().map(|p| super::refusal(p.partition));
+                    let partitions = topic.partitions.iter().map(|p| super::unauthorized_partition(p.partition));
                     (topic.topic_id, partitions.collect())
                 });
                 return ctx.reply(rc.reply_to, respond(refused.collect()));
@@ -61,10 +61,10 @@ use klamm_coordinator::share_coordinator::ask::Answer;
 use klamm_node::{Ctx, RequestContext};
 use klamm_wire::{ErrorCode, Request};
 
-use crate::parts::Parts;
+use crate::components::BrokerComponents;
 
 /// Dispatches a share coordinator request to its handler.
-pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext, request: Request) {
+pub(crate) fn handle(broker: &mut BrokerComponents, ctx: &mut Ctx<'_>, rc: &RequestContext, request: Request) {
     match request {
         Request::InitializeShareGroupState(request) => initialize::handle(broker, ctx, rc, &request),
         Request::ReadShareGroupState(request) => read::handle(broker, ctx, rc, &request),
@@ -76,7 +76,7 @@ pub(crate) fn handle(broker: &mut Parts, ctx: &mut Ctx<'_>, rc: &RequestContext,
 }
 
 /// Builds the result for a principal without `ClusterAction` permission.
-fn refusal(partition: i32) -> Answer {
+fn unauthorized_partition(partition: i32) -> Answer {
     let error = ErrorCode::ClusterAuthorizationFailed;
     Answer::error(partition, error, error.message().unwrap_or_default())
 }

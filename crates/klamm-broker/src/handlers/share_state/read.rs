@@ -15,10 +15,10 @@ state_handler!(
     ReadStateResult,
     PartitionResult,
     p => Ask::Read { leader_epoch: p.leader_epoch },
-    (told, answer) => told
-        .with_state_epoch(answer.state_epoch)
-        .with_start_offset(answer.start_offset)
-        .with_state_batches(answer.batches.iter().map(batch).collect()),
+    (result, response) => result
+        .with_state_epoch(response.state_epoch)
+        .with_start_offset(response.start_offset)
+        .with_state_batches(response.batches.iter().map(batch).collect()),
 );
 
 fn batch(batch: &state::StateBatch) -> StateBatch {

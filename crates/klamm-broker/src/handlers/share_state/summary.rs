@@ -18,9 +18,9 @@ state_handler!(
     ReadStateSummaryResult,
     PartitionResult,
     p => Ask::Summary,
-    (told, answer) => told
-        .with_state_epoch(answer.state_epoch)
-        .with_leader_epoch(answer.leader_epoch)
-        .with_start_offset(answer.start_offset)
-        .with_delivery_complete_count(answer.delivery_complete_count),
+    (result, response) => result
+        .with_state_epoch(response.state_epoch)
+        .with_leader_epoch(response.leader_epoch)
+        .with_start_offset(response.start_offset)
+        .with_delivery_complete_count(response.delivery_complete_count),
 );

@@ -24,7 +24,7 @@ state_handler!(
         delivery_complete_count: p.delivery_complete_count,
         batches: p.state_batches.iter().map(batch).collect(),
     },
-    (told, answer) => told,
+    (result, response) => result,
 );
 
 const fn batch(batch: &StateBatch) -> state::StateBatch {

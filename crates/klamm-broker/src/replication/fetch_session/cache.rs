@@ -37,9 +37,9 @@ pub(crate) struct FetchSessionCache {
     evictable_by_all: SortedSet<EvictableKey>,
     evictable_by_privileged: SortedSet<EvictableKey>,
     /// The number of sessions in each shard.
-    held: [usize; SHARDS],
+    shard_sizes: [usize; SHARDS],
     /// The capacity of each shard.
-    slots: usize,
+    shard_capacity: usize,
     /// The shard for the next session.
     next_shard: usize,
     eviction_ms: i64,
@@ -59,8 +59,8 @@ impl FetchSessionCache {
             sessions: FxHashMap::default(),
             evictable_by_all: SortedSet::new(),
             evictable_by_privileged: SortedSet::new(),
-            held: [0; SHARDS],
-            slots: max_entries / SHARDS,
+            shard_sizes: [0; SHARDS],
+            shard_capacity: max_entries / SHARDS,
             next_shard: 0,
             eviction_ms,
         }
@@ -109,7 +109,7 @@ impl FetchSessionCache {
         let shard = self.next_shard;
         self.next_shard = (shard + 1) % SHARDS;
         let mut evicted = None;
-        if self.held[shard] >= self.slots {
+        if self.shard_sizes[shard] >= self.shard_capacity {
             evicted = self.remove(self.evictable(shard, privileged, size, now_ms)?);
         }
         let id = loop {
@@ -132,15 +132,15 @@ impl FetchSessionCache {
             free: Vec::new(),
             index: FxHashMap::default(),
             queue: Vec::new(),
-            next_turn: 0,
+            next_order: 0,
             created_ms: now_ms,
             last_used_ms: now_ms,
             cached_size: size,
-            filed: None,
+            eviction_entry: None,
         };
         self.sessions.insert(id, session);
-        self.held[shard] += 1;
-        self.note_use(id, now_ms);
+        self.shard_sizes[shard] += 1;
+        self.touch(id, now_ms);
         Some(Created { id, evicted })
     }
 
@@ -149,8 +149,8 @@ impl FetchSessionCache {
     fn evictable(&self, shard: usize, privileged: bool, size: usize, now_ms: i64) -> Option<i32> {
         // Search for the least recently used session only when the shard is full, so that fetches
         // need not maintain an order.
-        let here = self.sessions.iter().filter(|(_, session)| session.shard == shard);
-        let (used, id) = here.map(|(id, session)| (session.last_used_ms, *id)).min()?;
+        let in_shard = self.sessions.iter().filter(|(_, session)| session.shard == shard);
+        let (used, id) = in_shard.map(|(id, session)| (session.last_used_ms, *id)).min()?;
         if now_ms - used > self.eviction_ms {
             return Some(id);
         }
@@ -160,7 +160,7 @@ impl FetchSessionCache {
     }
 
     /// Updates a session's last-used time and cached size.
-    pub(crate) fn note_use(&mut self, id: i32, now_ms: i64) {
+    pub(crate) fn touch(&mut self, id: i32, now_ms: i64) {
         let Some(session) = self.sessions.get_mut(&id) else { return };
         session.last_used_ms = now_ms;
         let old = session.evictable_key(id);
@@ -169,23 +169,23 @@ impl FetchSessionCache {
             session.cached_size = session.len();
         }
         let key = session.evictable_key(id);
-        let settled = now_ms - session.created_ms > self.eviction_ms;
-        if session.filed.replace((session.cached_size, settled)) == Some((session.cached_size, settled)) {
+        let is_old_enough = now_ms - session.created_ms > self.eviction_ms;
+        if session.eviction_entry.replace((session.cached_size, is_old_enough)) == Some((session.cached_size, is_old_enough)) {
             return;
         }
         self.evictable_by_all.remove(&old);
         self.evictable_by_privileged.remove(&old);
-        if !session.privileged || settled {
+        if !session.privileged || is_old_enough {
             self.evictable_by_privileged.insert(key);
         }
-        if settled {
+        if is_old_enough {
             self.evictable_by_all.insert(key);
         }
     }
 
     pub(crate) fn remove(&mut self, id: i32) -> Option<FetchSession> {
         let session = self.sessions.remove(&id)?;
-        self.held[session.shard] -= 1;
+        self.shard_sizes[session.shard] -= 1;
         let key = session.evictable_key(id);
         self.evictable_by_all.remove(&key);
         self.evictable_by_privileged.remove(&key);

@@ -13,7 +13,7 @@ use crate::replication::partition::{Changes, LeaderEnv, Partition};
 impl Partition {
     /// Checks that this broker is the leader and, for acks=all, that the committed ISR is large
     /// enough.
-    pub(crate) fn check_append(&self, me: NodeId, needs_all: bool) -> Result<(), AppendError> {
+    pub(crate) fn check_append(&self, me: NodeId, acks_all: bool) -> Result<(), AppendError> {
         if !self.is_leader() {
             return Err(AppendError::new(
                 ErrorCode::NotLeaderOrFollower,
@@ -21,7 +21,7 @@ impl Partition {
             ));
         }
         let min_isr = self.effective_min_isr();
-        if needs_all && self.isr.len() < min_isr {
+        if acks_all && self.isr.len() < min_isr {
             let isr: Vec<String> = self.isr.iter().map(ToString::to_string).collect();
             return Err(AppendError::new(
                 ErrorCode::NotEnoughReplicas,
@@ -44,20 +44,20 @@ impl Partition {
         &mut self,
         disk: &mut dyn Disk,
         batches: &[InspectedBatch],
-        how: AppendAs,
-        needs_all: bool,
+        append_as: AppendAs,
+        acks_all: bool,
         sessions: &FetchSessionCache,
         env: LeaderEnv<'_>,
     ) -> Result<LogAppendInfo, AppendError> {
-        self.check_append(env.me, needs_all)?;
+        self.check_append(env.me, acks_all)?;
         let log_end = self.log.log_end_offset();
-        let remotes = self.leading.iter_mut().flat_map(|state| &mut state.remotes);
+        let remotes = self.leader_state.iter_mut().flat_map(|state| &mut state.remotes);
         for replica in remotes.filter(|r| r.session_id != 0) {
             if let Some(at) = sessions.last_fetch_ms(replica.session_id) {
-                replica.note_session_fetch(log_end, at);
+                replica.record_session_fetch(log_end, at);
             }
         }
-        let info = self.log.append_as_leader(disk, batches, self.leader_epoch, env.now_ms, how)?;
+        let info = self.log.append_as_leader(disk, batches, self.leader_epoch, env.now_ms, append_as)?;
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);
         }

@@ -24,7 +24,7 @@ pub(crate) struct PartitionRef {
 
 impl PartitionRef {
     /// Whether this refers to `partition`.
-    pub(crate) fn names(&self, partition: &Partition) -> bool {
+    pub(crate) fn matches(&self, partition: &Partition) -> bool {
         self.partition == partition.name.partition
             && match &self.topic {
                 TopicRef::Id(id) => *id == partition.topic_id,
@@ -86,7 +86,7 @@ pub(crate) struct ReadInfo {
 #[derive(Debug, Clone)]
 pub(crate) enum ReadFailure {
     /// The fetch is rejected with this error.
-    Refused(ErrorCode),
+    Rejected(ErrorCode),
     /// A storage error occurred.
     Storage(LogError),
 }
@@ -95,21 +95,21 @@ impl From<ReadError> for ReadFailure {
     fn from(error: ReadError) -> Self {
         match error {
             ReadError::Log(error) => Self::Storage(error),
-            error => Self::Refused(error.code()),
+            error => Self::Rejected(error.code()),
         }
     }
 }
 
 impl From<ErrorCode> for ReadFailure {
     fn from(error: ErrorCode) -> Self {
-        Self::Refused(error)
+        Self::Rejected(error)
     }
 }
 
 impl LeaderEnv<'_> {
     /// Whether the fetch carries a stale broker epoch, because the follower has registered again
     /// since. Such a fetch must not update the replica's state (KIP-903).
-    pub(crate) fn knows_later_life(&self, params: &FetchParams) -> bool {
+    pub(crate) fn is_stale_broker_epoch(&self, params: &FetchParams) -> bool {
         params.replica_epoch != -1
             && self.cluster.is_unfenced(params.replica)
             && self.cluster.epoch(params.replica).is_some_and(|cached| cached > params.replica_epoch)
@@ -170,7 +170,7 @@ impl Partition {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         let is_replica = |state: &LeaderState| state.remote(params.replica).is_some();
-        if params.is_from_follower() && !self.leading.as_ref().is_some_and(is_replica) {
+        if params.is_from_follower() && !self.leader_state.as_ref().is_some_and(is_replica) {
             // If the epoch matches, the follower has newer metadata and should retry.
             return Err(match fetch.current_leader_epoch {
                 Some(_) => ErrorCode::UnknownLeaderEpoch,
@@ -186,7 +186,7 @@ impl Partition {
 
     /// Updates a follower's state from its fetch (`Partition.updateFollowerFetchState`), which may
     /// advance the high watermark. Returns an ISR proposal if the follower can join the ISR.
-    pub(crate) fn update_follower(
+    pub(crate) fn update_follower_fetch_state(
         &mut self,
         params: &FetchParams,
         fetch: &PartitionFetch,
@@ -194,10 +194,10 @@ impl Partition {
         session_id: i32,
         env: LeaderEnv<'_>,
     ) -> Result<Option<IsrProposal>, ErrorCode> {
-        if env.knows_later_life(params) {
+        if env.is_stale_broker_epoch(params) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        let Some(replica) = self.leading.as_mut().and_then(|l| l.remote_mut(params.replica)) else {
+        let Some(replica) = self.leader_state.as_mut().and_then(|l| l.remote_mut(params.replica)) else {
             return Err(ErrorCode::NotLeaderOrFollower);
         };
         let (end_before, start_before) = (replica.log_end_offset, replica.log_start_offset);
@@ -221,7 +221,7 @@ impl Partition {
 
     /// Whether the follower is in the ISR with no ISR change in flight, so that repeating its fetch
     /// would change nothing.
-    pub(crate) fn follower_is_settled(&self, follower: NodeId) -> bool {
-        self.isr.contains(&follower) && self.leading.as_ref().is_some_and(|l| !l.isr_state.is_inflight())
+    pub(crate) fn is_follower_stable(&self, follower: NodeId) -> bool {
+        self.isr.contains(&follower) && self.leader_state.as_ref().is_some_and(|l| !l.isr_state.is_inflight())
     }
 }

@@ -20,7 +20,7 @@ pub(crate) fn is_eligible(cluster: &ClusterImage, replica: &Replica, eras: Eras)
 impl Partition {
     /// Whether a replica is in the maximal ISR: committed, or proposed to join.
     pub(crate) fn in_maximal_isr(&self, id: NodeId) -> bool {
-        let state = self.leading.as_ref().map(|l| &l.isr_state);
+        let state = self.leader_state.as_ref().map(|l| &l.isr_state);
         if self.eras.on(Era::NoMaximalIsr) {
             let kept =
                 state.and_then(IsrState::sent).is_none_or(|sent| sent.isr.iter().any(|(m, _)| *m == id));
@@ -32,7 +32,7 @@ impl Partition {
 
     /// Returns the size of the maximal ISR.
     pub(crate) fn maximal_isr_len(&self) -> usize {
-        let Some(state) = &self.leading else { return self.isr.len() };
+        let Some(state) = &self.leader_state else { return self.isr.len() };
         match &state.isr_state {
             IsrState::PendingExpand { .. } if !self.eras.on(Era::NoMaximalIsr) => self.isr.len() + 1,
             IsrState::PendingShrink { sent } if self.eras.on(Era::NoMaximalIsr) => sent.isr.len(),
@@ -54,7 +54,7 @@ impl Partition {
     /// Proposes adding `follower` to the ISR after its fetch, if it is in sync and eligible
     /// (`Partition.maybeExpandIsr`).
     pub(crate) fn maybe_expand_isr(&mut self, follower: NodeId, env: LeaderEnv<'_>) -> Option<IsrProposal> {
-        let state = self.leading.as_ref()?;
+        let state = self.leader_state.as_ref()?;
         if state.isr_state.is_inflight() || self.isr.contains(&follower) {
             return None;
         }
@@ -67,7 +67,7 @@ impl Partition {
         let mut isr = self.isr.clone();
         isr.push(follower);
         let sent = self.proposal(&isr, env);
-        self.leading.as_mut()?.isr_state = IsrState::PendingExpand { replica: follower, sent: sent.clone() };
+        self.leader_state.as_mut()?.isr_state = IsrState::PendingExpand { replica: follower, sent: sent.clone() };
         Some(sent)
     }
 
@@ -84,7 +84,7 @@ impl Partition {
     /// Proposes removing lagging members from the ISR (`Partition.maybeShrinkIsr`), unless another
     /// proposal is in flight.
     pub(crate) fn maybe_shrink_isr(&mut self, env: LeaderEnv<'_>) -> Option<IsrProposal> {
-        let state = self.leading.as_ref()?;
+        let state = self.leader_state.as_ref()?;
         if state.isr_state.is_inflight() {
             return None;
         }
@@ -98,7 +98,7 @@ impl Partition {
             return None;
         }
         let sent = self.proposal(&isr, env);
-        self.leading.as_mut()?.isr_state = IsrState::PendingShrink { sent: sent.clone() };
+        self.leader_state.as_mut()?.isr_state = IsrState::PendingShrink { sent: sent.clone() };
         if self.eras.on(Era::NoMaximalIsr) {
             self.maybe_increment_high_watermark(env);
         }
@@ -110,7 +110,7 @@ impl Partition {
             if id == env.me {
                 env.my_epoch
             } else {
-                let remote = self.leading.as_ref().and_then(|l| l.remote(id));
+                let remote = self.leader_state.as_ref().and_then(|l| l.remote(id));
                 remote.and_then(|r| r.broker_epoch).unwrap_or(-1)
             }
         };
@@ -124,10 +124,10 @@ impl Partition {
 
     /// Handles the controller's rejection of a proposal. Returns `true` if it should be retried.
     pub(crate) fn on_alter_partition_error(&mut self, sent: &IsrProposal, error: ErrorCode) -> bool {
-        let Some(state) = self.leading.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else {
+        let Some(state) = self.leader_state.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else {
             return false;
         };
-        self.counts.failed_isr_updates += 1;
+        self.metrics.failed_isr_updates += 1;
         match error {
             // These errors mean that the epochs are current and nothing was applied.
             ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica => {
@@ -156,13 +156,13 @@ impl Partition {
         recovery: LeaderRecoveryState,
         env: LeaderEnv<'_>,
     ) {
-        let Some(state) = self.leading.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else { return };
+        let Some(state) = self.leader_state.as_mut().filter(|l| l.isr_state.sent() == Some(sent)) else { return };
         if leader_epoch != self.leader_epoch || partition_epoch < self.partition_epoch {
-            self.counts.failed_isr_updates += 1;
+            self.metrics.failed_isr_updates += 1;
             return;
         }
-        let was = std::mem::replace(&mut state.isr_state, IsrState::Committed);
-        self.counts.note_isr(&was, &isr);
+        let previous = std::mem::replace(&mut state.isr_state, IsrState::Committed);
+        self.metrics.record_isr_change(&previous, &isr);
         self.changes.add(Changes::ISR);
         self.isr = isr.into();
         self.leader_recovery_state = recovery;

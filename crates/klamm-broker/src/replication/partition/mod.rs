@@ -21,9 +21,9 @@ use self::future::FutureReplica;
 use self::proposal::IsrState;
 use self::replica::Replica;
 use crate::config::BrokerConfig;
-use crate::control::Control;
+use crate::controller_link::ControllerLink;
 use crate::quota::replication::Throttled;
-use crate::replication::counts::TopicCounts;
+use crate::replication::metrics::TopicMetrics;
 use crate::storage::log_dirs::Dir;
 
 /// A partition's index in the replica manager's table.
@@ -82,11 +82,11 @@ pub(crate) struct LeaderEnv<'a> {
 }
 
 impl<'a> LeaderEnv<'a> {
-    pub(crate) fn new(config: &BrokerConfig, control: &'a Control, ctx: &Ctx<'_>) -> Self {
+    pub(crate) fn new(config: &BrokerConfig, controller_link: &'a ControllerLink, ctx: &Ctx<'_>) -> Self {
         Self {
             me: config.settings.node,
-            my_epoch: control.epoch(),
-            cluster: &control.metadata.image().cluster,
+            my_epoch: controller_link.epoch(),
+            cluster: &controller_link.metadata.image().cluster,
             now_ms: ctx.wall.millis(),
             max_lag_ms: config.hot.replica_lag_time_max_ms,
         }
@@ -151,13 +151,13 @@ pub(crate) struct Partition {
     /// Whether the leader is recovering from an unclean election.
     pub(crate) leader_recovery_state: LeaderRecoveryState,
     /// The leader-only state, while this broker is the leader.
-    pub(crate) leading: Option<LeaderState>,
+    pub(crate) leader_state: Option<LeaderState>,
     /// The replication throttles on this broker.
     pub(crate) throttled: Throttled,
     /// Changes that have not been processed yet.
     pub(crate) changes: Changes,
     /// Counters since the broker started.
-    pub(crate) counts: TopicCounts,
+    pub(crate) metrics: TopicMetrics,
     /// Whether the partition is queued for change processing.
     pub(crate) queued: bool,
     /// The log end offset that was last traced.
@@ -193,21 +193,21 @@ impl Partition {
             replicas: SmallVec::new(),
             isr: SmallVec::new(),
             leader_recovery_state: LeaderRecoveryState::Recovered,
-            leading: None,
+            leader_state: None,
             throttled: Throttled::default(),
             changes: Changes::default(),
-            counts: TopicCounts::default(),
+            metrics: TopicMetrics::default(),
             subscribers: SmallVec::new(),
         }
     }
 
     /// Updates the replication throttles for broker `me` from the topic configuration.
-    pub(crate) fn note_throttles(&mut self, me: NodeId) {
+    pub(crate) fn update_throttles(&mut self, me: NodeId) {
         self.throttled = Throttled::of(self.log.config(), self.name.partition, me);
     }
 
     pub(crate) const fn is_leader(&self) -> bool {
-        self.leading.is_some()
+        self.leader_state.is_some()
     }
 
     /// Checks a request's leader epoch against the local one (`Partition.checkCurrentLeaderEpoch`,
@@ -234,7 +234,7 @@ impl Partition {
             return Ok(None);
         }
         debug_assert!(registration.isr.contains(&env.me), "the leader of {} is not in its ISR", self.name);
-        let new_role = self.leading.is_none();
+        let new_role = self.leader_state.is_none();
         let new_epoch = registration.leader_epoch > self.leader_epoch;
         if self.isr[..] != registration.isr {
             self.changes.add(Changes::ISR);
@@ -244,14 +244,14 @@ impl Partition {
         // Kafka immediately marks an uncleanly elected leader as recovered.
         self.leader_recovery_state = LeaderRecoveryState::Recovered;
         let log_end = self.log.log_end_offset();
-        let mut state = self.leading.take().unwrap_or_else(|| LeaderState {
+        let mut state = self.leader_state.take().unwrap_or_else(|| LeaderState {
             epoch_start_offset: log_end,
             remotes: SmallVec::new(),
             isr_state: IsrState::Committed,
         });
         // The metadata may arrive before the AlterPartition response.
-        let was = std::mem::replace(&mut state.isr_state, IsrState::Committed);
-        self.counts.note_isr(&was, &registration.isr);
+        let previous = std::mem::replace(&mut state.isr_state, IsrState::Committed);
+        self.metrics.record_isr_change(&previous, &registration.isr);
         state.remotes.retain(|r| registration.replicas.contains(&r.id));
         for id in registration.replicas.iter().filter(|id| **id != env.me) {
             if state.remote(*id).is_none() {
@@ -267,7 +267,7 @@ impl Partition {
             self.leader_epoch = registration.leader_epoch;
             state.epoch_start_offset = log_end;
         }
-        self.leading = Some(state);
+        self.leader_state = Some(state);
         self.partition_epoch = registration.partition_epoch;
         self.leader = env.me;
         self.maybe_increment_high_watermark(env);
@@ -282,9 +282,9 @@ impl Partition {
         if registration.partition_epoch < self.partition_epoch {
             return None;
         }
-        let new_role = self.leading.is_some();
+        let new_role = self.leader_state.is_some();
         let new_epoch = registration.leader_epoch > self.leader_epoch;
-        self.leading = None;
+        self.leader_state = None;
         self.leader = registration.leader;
         self.leader_epoch = registration.leader_epoch;
         self.partition_epoch = registration.partition_epoch;

@@ -90,7 +90,7 @@ impl Replica {
     /// session's last fetch, even if that fetch omitted this partition. Kafka updates every
     /// partition of a session on each fetch; this gives the same result while touching only the
     /// changed ones.
-    pub(crate) fn note_session_fetch(&mut self, leader_end_offset: i64, session_fetch_ms: i64) {
+    pub(crate) fn record_session_fetch(&mut self, leader_end_offset: i64, session_fetch_ms: i64) {
         if self.log_end_offset >= leader_end_offset {
             self.last_caught_up_time_ms = self.last_caught_up_time_ms.max(session_fetch_ms);
             self.last_fetch_time_ms = self.last_fetch_time_ms.max(session_fetch_ms);

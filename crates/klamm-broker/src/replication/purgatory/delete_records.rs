@@ -10,7 +10,7 @@ use crate::replication::partition::Slot;
 
 /// A partition that the request is waiting for.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Awaited {
+pub(crate) struct PendingPartition {
     pub(crate) slot: Slot,
     /// The low watermark to wait for.
     pub(crate) required_offset: i64,
@@ -22,25 +22,25 @@ pub(crate) struct Awaited {
 
 /// A delayed DeleteRecords request.
 #[derive(Debug, Clone)]
-pub(crate) struct DeleteRecordsOp {
+pub(crate) struct DelayedDeleteRecords {
     pub(crate) reply_to: ReplyTo,
     /// The response, complete except for the pending partitions.
     pub(crate) response: DeleteRecordsResponse,
-    pub(crate) awaited: Vec<Awaited>,
+    pub(crate) pending: Vec<PendingPartition>,
 }
 
-impl DeleteRecordsOp {
+impl DelayedDeleteRecords {
     /// Completes one partition if its low watermark has reached the required offset, or on error.
     /// Returns `true` if no partitions remain.
-    pub(crate) fn settle(&mut self, slot: Slot, low_watermark: Result<i64, ErrorCode>) -> bool {
+    pub(crate) fn complete_partition(&mut self, slot: Slot, low_watermark: Result<i64, ErrorCode>) -> bool {
         let response = &mut self.response;
-        self.awaited.retain(|awaited| {
-            if awaited.slot != slot {
+        self.pending.retain(|pending| {
+            if pending.slot != slot {
                 return true;
             }
-            let partition = &mut response.topics[awaited.topic].partitions[awaited.partition];
+            let partition = &mut response.topics[pending.topic].partitions[pending.partition];
             match low_watermark {
-                Ok(low) if low < awaited.required_offset => return true,
+                Ok(low) if low < pending.required_offset => return true,
                 Ok(low) => partition.low_watermark = low,
                 Err(error) => {
                     partition.low_watermark = -1;
@@ -49,13 +49,13 @@ impl DeleteRecordsOp {
             }
             false
         });
-        self.awaited.is_empty()
+        self.pending.is_empty()
     }
 
     /// Fails the pending partitions with a timeout.
     pub(crate) fn expire(&mut self) {
-        for awaited in std::mem::take(&mut self.awaited) {
-            let partition = &mut self.response.topics[awaited.topic].partitions[awaited.partition];
+        for pending in std::mem::take(&mut self.pending) {
+            let partition = &mut self.response.topics[pending.topic].partitions[pending.partition];
             partition.error_code = ErrorCode::RequestTimedOut.code();
         }
     }

@@ -55,7 +55,7 @@ pub(crate) enum FetchScope {
 
 /// The identity and request-level parameters of a fetcher.
 #[derive(Debug, Clone)]
-pub(crate) struct Asker {
+pub(crate) struct FetchRequester {
     pub(crate) reply_to: ReplyTo,
     pub(crate) api_version: i16,
     pub(crate) params: FetchParams,
@@ -66,21 +66,21 @@ pub(crate) struct Asker {
     /// The consumer's rack, if this broker uses rack-aware replica selection.
     pub(crate) rack: Option<StrBytes>,
     /// The topics that the fetcher may read, or `None` for all.
-    pub(crate) reads: Option<Reads>,
+    pub(crate) read_access: Option<ReadAccess>,
 }
 
 /// The topics that a fetcher may read.
 #[derive(Debug, Clone)]
-pub(crate) enum Reads {
+pub(crate) enum ReadAccess {
     /// No topics: the fetcher claims to be a follower but lacks `ClusterAction` permission.
-    Nothing,
+    Denied,
     /// The topics that the authorizer allowed when the fetch arrived.
     Allowed(Box<Authorizer>),
 }
 
 /// A fetch, which either completes immediately or is delayed.
 #[derive(Debug, Clone)]
-pub(crate) struct FetchOp {
-    pub(crate) asker: Asker,
+pub(crate) struct DelayedFetch {
+    pub(crate) requester: FetchRequester,
     pub(crate) scope: FetchScope,
 }

@@ -11,7 +11,7 @@ use klamm_wire::messages::{ProducerId, ResponseKind, TopicName, WriteTxnMarkersR
 
 /// A request with markers that are not committed yet.
 #[derive(Debug, Clone)]
-struct Waiting {
+struct PendingRequest {
     reply_to: ReplyTo,
     /// The results so far, by producer and partition.
     errors: SortedMap<i64, SortedMap<TopicPartition, ErrorCode>>,
@@ -23,7 +23,7 @@ struct Waiting {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct MarkerRequests {
     next: u64,
-    waiting: SortedMap<MarkersId, Waiting>,
+    waiting: SortedMap<MarkersId, PendingRequest>,
 }
 
 impl MarkerRequests {
@@ -32,15 +32,15 @@ impl MarkerRequests {
     }
 
     /// Registers a request that completes after `outstanding` calls to `on_written`.
-    pub(crate) fn begin(&mut self, reply_to: ReplyTo, outstanding: usize) -> MarkersId {
+    pub(crate) fn register(&mut self, reply_to: ReplyTo, outstanding: usize) -> MarkersId {
         let id = MarkersId(self.next);
         self.next += 1;
-        self.waiting.insert(id, Waiting { reply_to, errors: SortedMap::new(), outstanding });
+        self.waiting.insert(id, PendingRequest { reply_to, errors: SortedMap::new(), outstanding });
         id
     }
 
     /// Records the outcome of some of a request's markers, and responds if they were the last.
-    pub(crate) fn written(
+    pub(crate) fn on_written(
         &mut self,
         ctx: &mut Ctx<'_>,
         id: MarkersId,

@@ -17,7 +17,7 @@ use rustc_hash::FxHashMap;
 pub(crate) struct OpId(pub(crate) u64);
 
 #[derive(Debug, Clone)]
-struct Waiting<K, O> {
+struct Entry<K, O> {
     /// `None` while the operation is checked out.
     op: Option<O>,
     keys: Vec<K>,
@@ -33,7 +33,7 @@ struct Waiting<K, O> {
 #[derive(Debug, Clone)]
 pub(crate) struct Purgatory<K, O> {
     next_id: u64,
-    ops: FxHashMap<OpId, Waiting<K, O>>,
+    ops: FxHashMap<OpId, Entry<K, O>>,
     watched: SortedSet<(K, OpId)>,
     deadlines: SortedSet<(Timestamp, OpId)>,
 }
@@ -60,7 +60,7 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
             self.watched.insert((key.clone(), id));
         }
         self.deadlines.insert((deadline, id));
-        self.ops.insert(id, Waiting { op: Some(op), keys, deadline, cause });
+        self.ops.insert(id, Entry { op: Some(op), keys, deadline, cause });
         id
     }
 
@@ -75,16 +75,16 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
 
     /// Changes an operation's deadline.
     pub(crate) fn set_deadline(&mut self, id: OpId, deadline: Timestamp) {
-        if let Some(waiting) = self.ops.get_mut(&id) {
-            self.deadlines.remove(&(waiting.deadline, id));
-            waiting.deadline = deadline;
+        if let Some(entry) = self.ops.get_mut(&id) {
+            self.deadlines.remove(&(entry.deadline, id));
+            entry.deadline = deadline;
             self.deadlines.insert((deadline, id));
         }
     }
 
     /// Removes an operation so that it can be completed.
     pub(crate) fn take(&mut self, id: OpId) -> Option<O> {
-        let Waiting { op, keys, deadline, .. } = self.ops.remove(&id)?;
+        let Entry { op, keys, deadline, .. } = self.ops.remove(&id)?;
         for key in keys {
             self.watched.remove(&(key, id));
         }
@@ -94,22 +94,22 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
 
     /// Checks an operation out to test whether it can complete. It keeps its ID, keys and deadline.
     /// The caller must then call [`Purgatory::check_in`] or [`Purgatory::take`].
-    pub(crate) fn lend(&mut self, id: OpId) -> Option<O> {
+    pub(crate) fn check_out(&mut self, id: OpId) -> Option<O> {
         self.ops.get_mut(&id)?.op.take()
     }
 
     /// Returns a checked-out operation that could not complete.
-    pub(crate) fn give_back(&mut self, id: OpId, op: O) {
-        if let Some(waiting) = self.ops.get_mut(&id) {
-            debug_assert!(waiting.op.is_none(), "checked in an operation that was not checked out");
-            waiting.op = Some(op);
+    pub(crate) fn check_in(&mut self, id: OpId, op: O) {
+        if let Some(entry) = self.ops.get_mut(&id) {
+            debug_assert!(entry.op.is_none(), "checked in an operation that was not checked out");
+            entry.op = Some(op);
         }
     }
 
     /// Removes one watch key from an operation.
     pub(crate) fn unwatch(&mut self, id: OpId, key: &K) {
-        if let Some(waiting) = self.ops.get_mut(&id) {
-            waiting.keys.retain(|k| k != key);
+        if let Some(entry) = self.ops.get_mut(&id) {
+            entry.keys.retain(|k| k != key);
         }
         self.watched.remove(&(key.clone(), id));
     }
@@ -141,10 +141,10 @@ impl<K: Ord + Clone, O> Purgatory<K, O> {
     /// Returns the earliest expired operation and the trace cause of its timeout.
     pub(crate) fn first_due(&self, now: Timestamp) -> Option<(OpId, Option<EventId>)> {
         let (_, id) = self.deadlines.first().filter(|(at, _)| *at <= now)?;
-        Some((*id, self.ops.get(id).and_then(|waiting| waiting.cause)))
+        Some((*id, self.ops.get(id).and_then(|entry| entry.cause)))
     }
 
-    pub(crate) fn is_idle(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.ops.is_empty()
     }
 
@@ -169,7 +169,7 @@ mod tests {
     enum Step {
         Insert { keys: Vec<u8>, deadline: u64 },
         Take(u8),
-        LendAndGiveBack(u8),
+        CheckOutAndIn(u8),
         Unwatch { at: u8, key: u8 },
         Expire(u64),
     }
@@ -179,7 +179,7 @@ mod tests {
             (prop::collection::vec(0_u8..6, 0..4), 0_u64..100)
                 .prop_map(|(keys, deadline)| Step::Insert { keys, deadline }),
             any::<u8>().prop_map(Step::Take),
-            any::<u8>().prop_map(Step::LendAndGiveBack),
+            any::<u8>().prop_map(Step::CheckOutAndIn),
             (any::<u8>(), 0_u8..6).prop_map(|(at, key)| Step::Unwatch { at, key }),
             (0_u64..100).prop_map(Step::Expire),
         ]
@@ -189,7 +189,7 @@ mod tests {
         /// Compares against a simple model: no operation completes twice, is lost, or leaves
         /// entries behind.
         #[test]
-        fn operations_complete_once_and_leave_nothing_behind(steps in prop::collection::vec(step(), 1..60)) {
+        fn operations_complete_once_and_do_not_leak(steps in prop::collection::vec(step(), 1..60)) {
             let mut purgatory: Purgatory<u8, usize> = Purgatory::default();
             let mut model: SortedMap<OpId, (usize, Vec<u8>, u64)> = SortedMap::new();
             let nth = |model: &SortedMap<OpId, _>, at: u8| {
@@ -207,10 +207,10 @@ mod tests {
                         prop_assert_eq!(purgatory.take(id), Some(op));
                         prop_assert_eq!(purgatory.take(id), None);
                     },
-                    Step::LendAndGiveBack(at) => if let Some(id) = nth(&model, at) {
-                        let op = purgatory.lend(id).unwrap();
-                        prop_assert_eq!(purgatory.lend(id), None);
-                        purgatory.give_back(id, op);
+                    Step::CheckOutAndIn(at) => if let Some(id) = nth(&model, at) {
+                        let op = purgatory.check_out(id).unwrap();
+                        prop_assert_eq!(purgatory.check_out(id), None);
+                        purgatory.check_in(id, op);
                     },
                     Step::Unwatch { at, key } => if let Some(id) = nth(&model, at) {
                         purgatory.unwatch(id, &key);
@@ -233,7 +233,7 @@ mod tests {
             for id in model.into_keys() {
                 prop_assert!(purgatory.take(id).is_some());
             }
-            prop_assert!(purgatory.is_idle() && purgatory.watched.is_empty() && purgatory.deadlines.is_empty());
+            prop_assert!(purgatory.is_empty() && purgatory.watched.is_empty() && purgatory.deadlines.is_empty());
         }
     }
 }

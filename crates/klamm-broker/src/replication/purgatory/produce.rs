@@ -7,12 +7,12 @@ use klamm_node::ReplyTo;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::produce_response::ProduceResponse;
 
-use crate::quota::Charge;
+use crate::quota::QuotaCharge;
 use crate::replication::partition::Slot;
 
 /// A partition that a produce is waiting for.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Awaited {
+pub(crate) struct PendingPartition {
     pub(crate) slot: Slot,
     /// The high watermark to wait for.
     pub(crate) required_offset: i64,
@@ -24,13 +24,13 @@ pub(crate) struct Awaited {
 
 /// The result to deliver once no partitions are pending.
 #[derive(Debug, Clone)]
-pub(crate) enum Appended {
+pub(crate) enum ProduceCompletion {
     /// A Produce response, complete except for the pending partitions.
     Produce {
         reply_to: ReplyTo,
         response: ProduceResponse,
         /// The quota usage to record, if a quota applies.
-        charge: Option<Charge>,
+        charge: Option<QuotaCharge>,
     },
     /// The outcomes of a request's markers. A pending marker's `partition` is its index in
     /// `outcomes`.
@@ -39,42 +39,42 @@ pub(crate) enum Appended {
 
 /// A delayed produce.
 #[derive(Debug, Clone)]
-pub(crate) struct ProduceOp {
-    pub(crate) then: Appended,
-    pub(crate) awaited: Vec<Awaited>,
+pub(crate) struct DelayedProduce {
+    pub(crate) completion: ProduceCompletion,
+    pub(crate) pending: Vec<PendingPartition>,
 }
 
-impl ProduceOp {
+impl DelayedProduce {
     /// Completes one partition if `reached` is at least its required offset. Returns `true` if no
     /// partitions remain.
-    pub(crate) fn settle(&mut self, slot: Slot, reached: i64, error: ErrorCode) -> bool {
-        let then = &mut self.then;
-        self.awaited.retain(|awaited| {
-            let done = awaited.slot == slot && awaited.required_offset <= reached;
+    pub(crate) fn complete_partition(&mut self, slot: Slot, reached: i64, error: ErrorCode) -> bool {
+        let completion = &mut self.completion;
+        self.pending.retain(|pending| {
+            let done = pending.slot == slot && pending.required_offset <= reached;
             if done && error != ErrorCode::None {
-                then.fail(awaited, error);
+                completion.fail(pending, error);
             }
             !done
         });
-        self.awaited.is_empty()
+        self.pending.is_empty()
     }
 
     /// Fails the pending partitions with a timeout.
     pub(crate) fn expire(&mut self) {
-        for awaited in std::mem::take(&mut self.awaited) {
-            self.then.fail(&awaited, ErrorCode::RequestTimedOut);
+        for pending in std::mem::take(&mut self.pending) {
+            self.completion.fail(&pending, ErrorCode::RequestTimedOut);
         }
     }
 }
 
-impl Appended {
-    fn fail(&mut self, awaited: &Awaited, error: ErrorCode) {
+impl ProduceCompletion {
+    fn fail(&mut self, pending: &PendingPartition, error: ErrorCode) {
         match self {
             Self::Produce { response, .. } => {
-                let partitions = &mut response.responses[awaited.topic].partition_responses;
-                partitions[awaited.partition].error_code = error.code();
+                let partitions = &mut response.responses[pending.topic].partition_responses;
+                partitions[pending.partition].error_code = error.code();
             }
-            Self::Markers { outcomes, .. } => outcomes[awaited.partition].error = error,
+            Self::Markers { outcomes, .. } => outcomes[pending.partition].error = error,
         }
     }
 }

@@ -17,10 +17,10 @@ fn one() -> Cluster {
 }
 
 #[test]
-fn the_first_find_makes_the_topic_as_kafka_does() {
+fn first_find_coordinator_creates_the_state_topic_with_kafkas_settings() {
     let mut c = Cluster::start(3, &[]);
     let sent = send_find(&mut c, 1, "tid");
-    let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.answer(sent) else {
+    let ResponseKind::FindCoordinator(FindCoordinatorResponse { coordinators, .. }) = c.response(sent) else {
         panic!("unexpected response type")
     };
     let found = &coordinators[0];
@@ -48,7 +48,7 @@ fn the_first_find_makes_the_topic_as_kafka_does() {
 }
 
 #[test]
-fn a_producer_begins_and_another_one_takes_its_place() {
+fn new_producer_fences_the_previous_one() {
     let mut c = one();
     let (id, epoch) = init(&mut c, 1, "tid");
     assert_eq!(epoch, 0);
@@ -69,7 +69,7 @@ fn a_producer_begins_and_another_one_takes_its_place() {
 }
 
 #[test]
-fn a_producer_recovers_with_its_own_epoch_and_no_other() {
+fn producer_can_bump_only_its_own_epoch() {
     let mut c = one();
     let (id, _) = init(&mut c, 1, "tid");
     let mut recover = |version, producer| init_as(&mut c, 1, version, init_request("tid", 60_000, producer));
@@ -87,7 +87,7 @@ fn a_producer_recovers_with_its_own_epoch_and_no_other() {
 }
 
 #[test]
-fn timeouts_have_bounds() {
+fn transaction_timeout_is_validated() {
     let mut c = Cluster::start(1, &[("transaction.max.timeout.ms", "1000")]);
     assert_eq!(coordinator(&mut c, 1, "tid"), 1);
     for (timeout, expected) in [
@@ -108,7 +108,7 @@ fn timeouts_have_bounds() {
 }
 
 #[test]
-fn requests_that_make_no_sense_change_nothing() {
+fn invalid_requests_change_nothing() {
     let mut c = one();
     let producer = init(&mut c, 1, "tid");
     let before = state(&mut c, 1, "tid");
@@ -146,12 +146,12 @@ fn requests_that_make_no_sense_change_nothing() {
 }
 
 #[test]
-fn brokers_ask_about_several_transactions_at_once() {
+fn add_partitions_handles_batched_transactions() {
     let mut c = one();
     let first = init(&mut c, 1, "first");
     let second = init(&mut c, 1, "second");
     assert_eq!(add(&mut c, 1, "first", first, "t"), ErrorCode::None);
-    let answers = add_batch(
+    let responses = add_batch(
         &mut c,
         1,
         vec![
@@ -173,13 +173,13 @@ fn brokers_ask_about_several_transactions_at_once() {
         ("first", &[E::UnknownTopicOrPartition, E::OperationNotAttempted]),
     ];
     let expected: Vec<_> = expected.iter().map(|(id, errors)| ((*id).to_owned(), errors.to_vec())).collect();
-    assert_eq!(answers, expected);
+    assert_eq!(responses, expected);
     assert_eq!(state(&mut c, 1, "first"), format!("Ongoing {}:0 t[0]", first.0));
     assert_eq!(state(&mut c, 1, "second"), format!("Ongoing {}:0 t[1]", second.0));
 }
 
 #[test]
-fn offsets_join_as_a_partition_of_their_topic() {
+fn add_offsets_adds_the_groups_offsets_partition() {
     let mut c = Cluster::start(1, &[("offsets.topic.num.partitions", "5")]);
     assert_eq!(coordinator(&mut c, 1, "tid"), 1);
     let producer = init(&mut c, 1, "tid");
@@ -189,7 +189,7 @@ fn offsets_join_as_a_partition_of_their_topic() {
 }
 
 #[test]
-fn with_kip_890_a_producer_aborts_what_never_began() {
+fn with_kip_890_an_empty_transaction_can_be_aborted() {
     let mut c = one();
     let (id, _) = init(&mut c, 1, "tid");
     assert_eq!(end_as(&mut c, 1, 5, "tid", (id, 0), false), Ok((id, 1)));
@@ -231,7 +231,7 @@ fn transactions_are_listed_by_state_producer_duration_and_pattern() {
 }
 
 #[test]
-fn an_id_that_nobody_uses_is_forgotten() {
+fn unused_transactional_id_expires() {
     let hour = Duration::from_secs(3600);
     let mut c = Cluster::start(1, &[("transactional.id.expiration.ms", "7200000")]);
     c.create_topic("t", 1, 1, &[]);

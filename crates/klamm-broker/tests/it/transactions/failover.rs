@@ -23,19 +23,19 @@ fn others(broker: i32) -> [i32; 2] {
 }
 
 #[test]
-fn the_next_coordinator_knows_what_was_committed() {
+fn next_coordinator_loads_the_committed_state() {
     let (mut c, at) = three();
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(add(&mut c, at, "tid", (id, 0), "t"), ErrorCode::None);
     let before = state(&mut c, at, "tid");
     assert_eq!(before, format!("Ongoing {id}:0 t[0]"));
     c.command(Command::Crash(NodeId(at)));
-    let [ask, other] = others(at);
+    let [via, other] = others(at);
     c.run(Duration::from_secs(20));
-    let next = coordinator(&mut c, ask, "tid");
+    let next = coordinator(&mut c, via, "tid");
     assert_ne!(next, at);
     assert_eq!(state(&mut c, next, "tid"), before);
-    let not_it = if next == ask { other } else { ask };
+    let not_it = if next == via { other } else { via };
     assert_eq!(state(&mut c, not_it, "tid"), "NOT_COORDINATOR");
     assert_eq!(
         init_as(&mut c, not_it, 5, init_request("tid", 1000, (-1, -1))),
@@ -46,7 +46,7 @@ fn the_next_coordinator_knows_what_was_committed() {
 }
 
 #[test]
-fn below_min_isr_nothing_is_decided() {
+fn coordinator_is_unavailable_below_min_isr() {
     let (mut c, at) = three();
     let (id, _) = init(&mut c, at, "tid");
     for other in others(at) {
@@ -70,7 +70,7 @@ fn below_min_isr_nothing_is_decided() {
 }
 
 #[test]
-fn a_change_that_is_not_committed_in_time_fails_and_may_be_tried_again() {
+fn uncommitted_transition_times_out_and_can_be_retried() {
     let (mut c, at) = three();
     let (id, _) = init(&mut c, at, "tid");
     // The followers are in the ISR but paused, so the record is appended but not committed.

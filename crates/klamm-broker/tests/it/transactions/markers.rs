@@ -30,7 +30,7 @@ fn hold_markers(c: &mut Cluster) {
 }
 
 #[test]
-fn a_transaction_is_seen_once_it_is_committed() {
+fn transaction_is_visible_once_committed() {
     for version in [0, 1, 2] {
         let (mut c, at, _) = three();
         set_transaction_version(&mut c, version);
@@ -52,7 +52,7 @@ fn a_transaction_is_seen_once_it_is_committed() {
 }
 
 #[test]
-fn with_kip_890_partitions_join_by_being_produced_to_and_each_transaction_has_its_epoch() {
+fn with_kip_890_partitions_are_added_implicitly_and_each_transaction_bumps_the_epoch() {
     let (mut c, at, _) = three();
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
@@ -70,7 +70,7 @@ fn with_kip_890_partitions_join_by_being_produced_to_and_each_transaction_has_it
 }
 
 #[test]
-fn without_kip_890_a_late_end_tears_the_next_transaction() {
+fn without_kip_890_a_late_end_txn_ends_the_next_transaction() {
     let (mut c, at, _) = three();
     set_transaction_version(&mut c, 1);
     let producer = init(&mut c, at, "tid");
@@ -86,7 +86,7 @@ fn without_kip_890_a_late_end_tears_the_next_transaction() {
 }
 
 #[test]
-fn a_new_producer_ends_the_transaction_of_the_old_one_and_fences_it() {
+fn new_producer_aborts_the_old_transaction_and_fences_its_producer() {
     for version in [0, 1, 2] {
         let (mut c, at, _) = three();
         set_transaction_version(&mut c, version);
@@ -108,7 +108,7 @@ fn a_new_producer_ends_the_transaction_of_the_old_one_and_fences_it() {
 }
 
 #[test]
-fn a_transaction_that_is_open_for_too_long_is_aborted() {
+fn transaction_is_aborted_after_its_timeout() {
     for version in [0, 2] {
         let (mut c, at, _) = three();
         set_transaction_version(&mut c, version);
@@ -129,7 +129,7 @@ fn a_transaction_that_is_open_for_too_long_is_aborted() {
 }
 
 #[test]
-fn the_next_coordinator_carries_a_decision_out() {
+fn next_coordinator_completes_a_prepared_transaction() {
     let (mut c, at, leader) = three();
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
@@ -170,7 +170,7 @@ fn markers_follow_a_partition_to_its_next_leader() {
 }
 
 #[test]
-fn a_partition_without_a_leader_gets_its_marker_when_it_has_one_again() {
+fn leaderless_partition_gets_its_marker_once_it_has_a_leader() {
     let mut c = Cluster::start(3, &[]);
     let at = coordinator(&mut c, 1, "tid");
     let alone = at % 3 + 1;
@@ -190,7 +190,7 @@ fn a_partition_without_a_leader_gets_its_marker_when_it_has_one_again() {
 }
 
 #[test]
-fn a_partition_that_is_gone_needs_no_marker() {
+fn deleted_partition_needs_no_marker() {
     let (mut c, at, leader) = three();
     c.create_assigned("gone", &[leader], &[]);
     let (id, _) = init(&mut c, at, "tid");
@@ -203,20 +203,20 @@ fn a_partition_that_is_gone_needs_no_marker() {
 }
 
 #[test]
-fn what_one_partition_refuses_for_good_the_others_get_nevertheless() {
+fn fatal_marker_error_on_one_partition_does_not_block_the_others() {
     let (mut c, at, leader) = three();
     let other = leader % 3 + 1;
     c.create_assigned("refuses", &[other, leader, at], &[]);
     let (id, _) = init(&mut c, at, "tid");
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "refuses"), ErrorCode::None);
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
-    let mut answer = |fault, to, error| {
+    let mut inject_error = |fault, to, error| {
         let on = RequestMatch::api(ApiKey::WriteTxnMarkers).to(NodeId(to));
         let fault_of = RequestFault { on, action: RequestAction::Error(error) };
         c.command(Command::Inject { id: FaultId(fault), fault: Box::new(Fault::Request(fault_of)) });
     };
-    answer(1, other, ErrorCode::InvalidProducerEpoch);
-    answer(2, leader, ErrorCode::NotEnoughReplicas);
+    inject_error(1, other, ErrorCode::InvalidProducerEpoch);
+    inject_error(2, leader, ErrorCode::NotEnoughReplicas);
     assert_eq!(end_as(&mut c, at, 5, "tid", (id, 0), true), Ok((id, 1)));
     c.run(Duration::from_secs(5));
     assert_eq!(committed(&mut c, "t"), (0, 0));

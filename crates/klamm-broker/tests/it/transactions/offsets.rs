@@ -36,14 +36,14 @@ fn commit(producer: Producer, topics: Vec<TxnOffsetCommitRequestTopic>) -> TxnOf
 }
 
 /// Sends a commit and returns each partition's error code.
-fn said(c: &mut Cluster, at: i32, request: TxnOffsetCommitRequest) -> Vec<(Uuid, i32, ErrorCode)> {
-    let ResponseKind::TxnOffsetCommit(answer) = c.ask(at, 6, request) else {
+fn commit_errors(c: &mut Cluster, at: i32, request: TxnOffsetCommitRequest) -> Vec<(Uuid, i32, ErrorCode)> {
+    let ResponseKind::TxnOffsetCommit(response) = c.call(at, 6, request) else {
         panic!("unexpected response type")
     };
-    let told = answer.topics.iter().flat_map(|topic| {
+    let errors = response.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|p| (topic.topic_id, p.partition_index, error(p.error_code)))
     });
-    told.collect()
+    errors.collect()
 }
 
 fn committed(c: &mut Cluster, at: i32) -> i64 {
@@ -52,12 +52,12 @@ fn committed(c: &mut Cluster, at: i32) -> i64 {
     let group =
         OffsetFetchRequestGroup::default().with_group_id(GroupId(s("g"))).with_topics(Some(vec![topic]));
     let request = OffsetFetchRequest::default().with_groups(vec![group]);
-    let ResponseKind::OffsetFetch(answer) = c.ask(at, 9, request) else { panic!("unexpected response type") };
-    answer.groups[0].topics[0].partitions[0].committed_offset
+    let ResponseKind::OffsetFetch(response) = c.call(at, 9, request) else { panic!("unexpected response type") };
+    response.groups[0].topics[0].partitions[0].committed_offset
 }
 
 #[test]
-fn topics_are_named_by_their_ids() {
+fn txn_offset_commit_resolves_topic_ids() {
     let mut c = Cluster::start(3, &[]);
     c.create_topic("t", 2, 3, &[]);
     let t = c.topic_id("t");
@@ -68,7 +68,7 @@ fn topics_are_named_by_their_ids() {
     // No partition exists, so the request does not reach the coordinators.
     let nothing = commit(producer, vec![topic(NOWHERE, &[0]), topic(t, &[5]), topic(Uuid::nil(), &[0])]);
     assert_eq!(
-        said(&mut c, at, nothing),
+        commit_errors(&mut c, at, nothing),
         [
             (NOWHERE, 0, ErrorCode::UnknownTopicId),
             (t, 5, ErrorCode::UnknownTopicOrPartition),
@@ -77,7 +77,7 @@ fn topics_are_named_by_their_ids() {
     );
     let some = commit(producer, vec![topic(NOWHERE, &[0]), topic(t, &[0, 5])]);
     assert_eq!(
-        said(&mut c, at, some),
+        commit_errors(&mut c, at, some),
         [
             (NOWHERE, 0, ErrorCode::UnknownTopicId),
             (t, 5, ErrorCode::UnknownTopicOrPartition),
@@ -96,7 +96,7 @@ fn topics_are_named_by_their_ids() {
 }
 
 #[test]
-fn a_group_that_is_not_there_is_called_that() {
+fn commit_to_an_unknown_group_gets_group_id_not_found() {
     let mut c = Cluster::start(1, &[]);
     c.create_topic("t", 1, 1, &[]);
     let t = c.topic_id("t");
@@ -106,5 +106,5 @@ fn a_group_that_is_not_there_is_called_that() {
     let of_a_member = commit(producer, vec![topic(t, &[0])])
         .with_generation_id_or_member_epoch(3)
         .with_member_id(s("somebody"));
-    assert_eq!(said(&mut c, at, of_a_member), [(t, 0, ErrorCode::GroupIdNotFound)]);
+    assert_eq!(commit_errors(&mut c, at, of_a_member), [(t, 0, ErrorCode::GroupIdNotFound)]);
 }

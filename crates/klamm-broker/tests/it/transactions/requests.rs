@@ -44,14 +44,14 @@ pub(super) fn send_find(c: &mut Cluster, broker: i32, id: &str) -> Sent {
 }
 
 /// Returns a transactional ID's coordinator, retrying until one is available.
-pub(super) fn coordinator(c: &mut Cluster, ask: i32, id: &str) -> i32 {
+pub(super) fn coordinator(c: &mut Cluster, via: i32, id: &str) -> i32 {
     for _ in 0..200 {
-        let sent = send_find(c, ask, id);
+        let sent = send_find(c, via, id);
         c.wait_for("a response", Duration::from_secs(5), |c| c.outcome(sent).is_some());
-        let ResponseKind::FindCoordinator(answer) = c.answer(sent) else {
+        let ResponseKind::FindCoordinator(response) = c.response(sent) else {
             panic!("unexpected response type")
         };
-        let found = &answer.coordinators[0];
+        let found = &response.coordinators[0];
         if found.error_code == 0 {
             return found.node_id.0;
         }
@@ -76,10 +76,10 @@ pub(super) fn init_as(
     version: i16,
     request: InitProducerIdRequest,
 ) -> Result<Producer, ErrorCode> {
-    match c.ask(broker, version, request) {
-        ResponseKind::InitProducerId(answer) => {
-            let producer = (answer.producer_id.0, answer.producer_epoch);
-            match error(answer.error_code) {
+    match c.call(broker, version, request) {
+        ResponseKind::InitProducerId(response) => {
+            let producer = (response.producer_id.0, response.producer_epoch);
+            match error(response.error_code) {
                 ErrorCode::None => Ok(producer),
                 error => {
                     assert_eq!(producer, (-1, -1));
@@ -125,11 +125,11 @@ pub(super) fn add_as(
         .with_v3_and_below_producer_id(ProducerId(producer.0))
         .with_v3_and_below_producer_epoch(producer.1)
         .with_v3_and_below_topics(topics(partitions));
-    let ResponseKind::AddPartitionsToTxn(answer) = c.ask(broker, version, request) else {
+    let ResponseKind::AddPartitionsToTxn(response) = c.call(broker, version, request) else {
         panic!("unexpected response type")
     };
-    assert!(answer.results_by_transaction.is_empty());
-    let results = answer.results_by_topic_v3_and_below.iter().flat_map(|t| &t.results_by_partition);
+    assert!(response.results_by_transaction.is_empty());
+    let results = response.results_by_topic_v3_and_below.iter().flat_map(|t| &t.results_by_partition);
     results.map(|partition| error(partition.partition_error_code)).collect()
 }
 
@@ -167,16 +167,16 @@ pub(super) fn add_batch(
     transactions: Vec<AddPartitionsToTxnTransaction>,
 ) -> Vec<(String, Vec<ErrorCode>)> {
     let request = AddPartitionsToTxnRequest::default().with_transactions(transactions);
-    let ResponseKind::AddPartitionsToTxn(answer) = c.ask(broker, 5, request) else {
+    let ResponseKind::AddPartitionsToTxn(response) = c.call(broker, 5, request) else {
         panic!("unexpected response type")
     };
-    assert_eq!(answer.error_code, 0);
+    assert_eq!(response.error_code, 0);
     let one = |result: &klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult| {
         let partitions = result.topic_results.iter().flat_map(|t| &t.results_by_partition);
         let errors = partitions.map(|partition| error(partition.partition_error_code)).collect();
         (result.transactional_id.to_string(), errors)
     };
-    answer.results_by_transaction.iter().map(one).collect()
+    response.results_by_transaction.iter().map(one).collect()
 }
 
 pub(super) fn add_offsets(
@@ -192,8 +192,8 @@ pub(super) fn add_offsets(
         .with_producer_id(ProducerId(producer.0))
         .with_producer_epoch(producer.1)
         .with_group_id(GroupId(s(group)));
-    match c.ask(broker, version, request) {
-        ResponseKind::AddOffsetsToTxn(answer) => error(answer.error_code),
+    match c.call(broker, version, request) {
+        ResponseKind::AddOffsetsToTxn(response) => error(response.error_code),
         other => panic!("{other:?}"),
     }
 }
@@ -215,10 +215,10 @@ pub(super) fn end_as(
     producer: Producer,
     commit: bool,
 ) -> Result<Producer, ErrorCode> {
-    match c.ask(broker, version, end_request(id, producer, commit)) {
-        ResponseKind::EndTxn(answer) => {
-            let producer = (answer.producer_id.0, answer.producer_epoch);
-            match error(answer.error_code) {
+    match c.call(broker, version, end_request(id, producer, commit)) {
+        ResponseKind::EndTxn(response) => {
+            let producer = (response.producer_id.0, response.producer_epoch);
+            match error(response.error_code) {
                 ErrorCode::None => Ok(producer),
                 error => {
                     assert_eq!(producer, (-1, -1));
@@ -232,8 +232,8 @@ pub(super) fn end_as(
 
 pub(super) fn describe(c: &mut Cluster, broker: i32, id: &str) -> TransactionState {
     let request = DescribeTransactionsRequest::default().with_transactional_ids(vec![tid(id)]);
-    match c.ask(broker, 0, request) {
-        ResponseKind::DescribeTransactions(mut answer) => answer.transaction_states.remove(0),
+    match c.call(broker, 0, request) {
+        ResponseKind::DescribeTransactions(mut response) => response.transaction_states.remove(0),
         other => panic!("{other:?}"),
     }
 }
@@ -280,17 +280,17 @@ pub(super) fn list(
         .with_producer_id_filters(producers.iter().copied().map(ProducerId).collect())
         .with_duration_filter(duration)
         .with_transactional_id_pattern(pattern.map(s));
-    let ResponseKind::ListTransactions(answer) = c.ask(broker, 2, request) else {
+    let ResponseKind::ListTransactions(response) = c.call(broker, 2, request) else {
         panic!("unexpected response type")
     };
-    error(answer.error_code).into_result()?;
-    let mut listed: Vec<String> = answer
+    error(response.error_code).into_result()?;
+    let mut listed: Vec<String> = response
         .transaction_states
         .iter()
         .map(|t| format!("{} {} {}", &*t.transactional_id, t.producer_id.0, t.transaction_state))
         .collect();
     listed.sort();
-    Ok((listed, answer.unknown_state_filters.iter().map(ToString::to_string).collect()))
+    Ok((listed, response.unknown_state_filters.iter().map(ToString::to_string).collect()))
 }
 
 /// Sends one transactional record. In version 11 the partition must already have been added;

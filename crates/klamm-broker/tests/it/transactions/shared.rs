@@ -41,7 +41,7 @@ fn log(c: &mut Cluster) -> (i32, (i64, i16)) {
 }
 
 #[test]
-fn a_group_that_reads_committed_gets_no_aborted_and_no_open_transaction() {
+fn read_committed_group_skips_aborted_and_open_transactions() {
     let (mut c, leader) = cluster(3, &[]);
     c.alter_config(32, "g", "share.isolation.level", Some("read_committed"));
     let (at, open) = log(&mut c);
@@ -60,7 +60,7 @@ fn a_group_that_reads_committed_gets_no_aborted_and_no_open_transaction() {
 }
 
 #[test]
-fn a_group_gets_every_record_unless_it_is_told_otherwise() {
+fn group_reads_uncommitted_records_by_default() {
     let (mut c, leader) = cluster(3, &[]);
     log(&mut c);
     let mut member = Member::new(&mut c, "one", leader);

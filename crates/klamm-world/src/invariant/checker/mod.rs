@@ -67,7 +67,7 @@ impl NodeGhost {
         let marks = self.marks.iter().map(|((topic_id, partition), _, mark)| (*topic_id, *partition, *mark));
         marks.eq(broker
             .inspect()
-            .map(|replica| (replica.topic_id(), replica.name().partition, replica.mark())))
+            .map(|replica| (replica.topic_id(), replica.name().partition, replica.fingerprint())))
     }
 }
 

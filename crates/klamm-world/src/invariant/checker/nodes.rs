@@ -300,7 +300,7 @@ impl Checker {
         let ghost = self.nodes.entry(node).or_default();
         let fresh = std::mem::replace(&mut ghost.registered, registered) != registered;
         let learned = std::mem::replace(&mut ghost.applied, broker.applied_metadata()) < ghost.applied;
-        let since = ghost.touches.replace(broker.touches());
+        let since = ghost.touches.replace(broker.modification_count());
         if !fresh && since == ghost.touches {
             debug_assert!(
                 ghost.is_marked(broker),
@@ -311,10 +311,10 @@ impl Checker {
         let mut marks = std::mem::take(&mut ghost.marks);
         let wall_ms = world.wall_clock(node).map_or(0, WallTime::millis);
         let seen = Seen { running: registered, learned, wall_ms };
-        if let Some(touched) = since.filter(|_| !fresh).and_then(|since| broker.inspect_touched(since)) {
+        if let Some(touched) = since.filter(|_| !fresh).and_then(|since| broker.inspect_modified(since)) {
             for (at, inspection) in touched {
                 let (_, index, mark) = &mut marks[at];
-                if std::mem::replace(mark, inspection.mark()) != *mark {
+                if std::mem::replace(mark, inspection.fingerprint()) != *mark {
                     self.follow_replica(*index, node, &inspection, seen);
                 }
             }
@@ -342,7 +342,7 @@ impl Checker {
         let mut at = 0;
         for inspection in broker.inspect() {
             let key = (inspection.topic_id(), inspection.name().partition);
-            let mark = inspection.mark();
+            let mark = inspection.fingerprint();
             match marks.get(at) {
                 Some((known, _, seen)) if *known == key && *seen == mark && !fresh => {}
                 Some((known, index, _)) if *known == key => {
@@ -387,7 +387,7 @@ impl Checker {
             return;
         }
         let mut view = self.before.spare();
-        inspection.read(&mut view);
+        inspection.read_into(&mut view);
         self.touched.push((index, Some(node)));
         let known = partition.replicas.get(&node).filter(|replica| replica.running);
         let Some(before) = known.map(|replica| &replica.view) else {

@@ -89,7 +89,7 @@ impl World {
     fn holders<'a>(&'a self, partition: &'a TopicPartition) -> impl Iterator<Item = (usize, &'a Broker)> {
         let now = self.now();
         self.slots.iter().enumerate().filter_map(move |(slot, place)| match &place.node {
-            Some(Node::Broker(broker)) if place.door.can_step(now) && broker.holds(partition) => {
+            Some(Node::Broker(broker)) if place.door.can_step(now) && broker.hosts_replica(partition) => {
                 Some((slot, &**broker))
             }
             _ => None,

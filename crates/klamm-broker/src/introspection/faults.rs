@@ -1,0 +1,123 @@
+//! Hooks through which injected faults act on a broker.
+
+use klamm_node::pause::PausePoint;
+use klamm_node::{Ctx, TopicPartition};
+use klamm_wire::StrBytes;
+
+use crate::broker::Broker;
+use crate::components::BrokerComponents;
+use crate::replication::partition::fetch::TopicRef;
+use klamm_coordinator::group::GroupTimer;
+use klamm_coordinator::host::{CoordinatorTimer, GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
+use klamm_coordinator::partition_for;
+use klamm_coordinator::share_coordinator::ShareCoordinatorTimer;
+use klamm_coordinator::transaction::TransactionTimer;
+
+impl Broker {
+    /// Whether the broker hosts a replica of the partition.
+    pub fn hosts_replica(&self, partition: &TopicPartition) -> bool {
+        self.components.replica_manager.replicas.slot_by_name(partition).is_some()
+    }
+
+    /// Whether the broker hosts a replica of the partition and its topic is compacted.
+    pub fn is_compacted(&self, partition: &TopicPartition) -> bool {
+        self.components.replica_manager.replicas.by_name(partition).is_some_and(|replica| replica.log.config().compact)
+    }
+
+    /// Rolls a new segment in a replica's log, unless the active segment is empty.
+    pub fn roll_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
+        self.components.replica_manager.roll_log(&mut self.components.services, ctx, partition);
+        self.drain_actions(ctx);
+    }
+
+    /// Applies retention to a replica's log.
+    pub fn apply_retention(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
+        if let Some(slot) = self.components.replica_manager.replicas.slot_by_name(partition) {
+            let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+            self.log_maintenance.delete_old_segments(replica_manager, services, ctx, slot);
+        }
+        self.drain_actions(ctx);
+    }
+
+    /// Compacts a replica's log, regardless of its dirty ratio.
+    pub fn compact_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
+        let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+        self.log_maintenance.compact_now(replica_manager, services, ctx, partition);
+        self.drain_actions(ctx);
+    }
+
+    /// Triggers a rebalance of a group that this broker coordinates.
+    pub fn force_rebalance(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes) {
+        let (groups, host) = &mut self.components.groups();
+        groups.force_rebalance(host, ctx, group);
+        self.drain_actions(ctx);
+    }
+
+    /// Expires the session of a member (by member ID) of a group that this broker coordinates.
+    pub fn expire_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
+        let (groups, host) = &mut self.components.groups();
+        groups.expire_member(host, ctx, group, member);
+        self.drain_actions(ctx);
+    }
+
+    /// Returns the partitions of a fetch session, or an empty list if the session does not exist.
+    pub fn fetch_session_partitions(&self, session: i32) -> Vec<TopicPartition> {
+        let Some(session) = self.components.replica_manager.sessions.get(session) else { return Vec::new() };
+        let partitions = session.iter().filter_map(|(_, cached)| {
+            let target = &cached.target;
+            let topic = match &target.topic {
+                TopicRef::Name(name) => name.clone(),
+                TopicRef::Id(id) => self.components.services.metadata().topic_name(*id)?,
+            };
+            Some(TopicPartition::new(topic, target.partition))
+        });
+        partitions.collect()
+    }
+
+    /// Arms a breakpoint, at which the broker either reports that it was reached or pauses the
+    /// operation.
+    pub fn arm_breakpoint(
+        &mut self,
+        fault: u32,
+        at: PausePoint,
+        partition: Option<TopicPartition>,
+        nth: u32,
+    ) {
+        self.components.replica_manager.breakpoints.arm(fault, at, partition, nth);
+    }
+
+    /// Removes a breakpoint and resumes the operations paused at it.
+    pub fn release_breakpoint(&mut self, ctx: &mut Ctx<'_>, fault: u32) {
+        if let Some((at, paused)) = self.components.replica_manager.breakpoints.disarm(fault) {
+            for partition in paused {
+                match at {
+                    PausePoint::CoordinatorLoading => self.resume_loading(ctx, &partition),
+                    _ => self.components.replica_manager.resume_after_high_watermark(&partition),
+                }
+            }
+        }
+        self.drain_actions(ctx);
+    }
+
+    /// Resumes loading a coordinator partition.
+    fn resume_loading(&mut self, ctx: &Ctx<'_>, name: &TopicPartition) {
+        let partition = name.partition;
+        let load: CoordinatorTimer = match name.topic.as_str() {
+            TRANSACTION_STATE_TOPIC => TransactionTimer::Load { partition }.into(),
+            GROUP_METADATA_TOPIC => GroupTimer::Load { partition }.into(),
+            _ => ShareCoordinatorTimer::Load(partition).into(),
+        };
+        self.components.coordinator_work.timers.set(load, ctx.now);
+    }
+
+    /// Returns the number of operations paused at a breakpoint.
+    pub fn held_by_breakpoint(&self, fault: u32) -> usize {
+        self.components.replica_manager.breakpoints.held(fault)
+    }
+}
+
+/// Returns the `__consumer_offsets` partition that stores a group, given that topic's partition
+/// count (`GroupMetadataManager.partitionFor`).
+pub fn partition_for_group(group: &str, partitions: i32) -> i32 {
+    partition_for(group, partitions)
+}

@@ -1,0 +1,149 @@
+//! Validates signed JWTs (`BrokerJwtValidator`, and the defaults of jose4j, which it uses).
+
+use klamm_node::WallTime;
+use klamm_node::config::SignedTokens;
+use serde_json::{Map, Value};
+
+use super::jwks::{Algorithm, Key};
+use super::{Token, JwtValidationError, json, jwks, quote_for_log};
+
+/// Verifies a JWT's signature and validates its claims. `jwks` is the issuer's key set, or `None`
+/// if it has not been fetched yet.
+pub(super) fn validate(
+    rules: &SignedTokens,
+    jwks: Option<&str>,
+    now: WallTime,
+    token: &str,
+) -> Result<Token, JwtValidationError> {
+    let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
+    let parts: Vec<&str> = token.split('.').take(4).collect();
+    let [head, payload, signature] = parts[..] else { return Err(invalid("it does not have three parts")) };
+    let header = json::object(head).ok_or_else(|| invalid("its header is no JSON in base64"))?;
+    let algorithm = match header.get("alg") {
+        Some(Value::String(name)) => Algorithm::of(name).ok_or_else(|| {
+            JwtValidationError::Invalid(format!("it is signed with {}, which is not taken", quote_for_log(name)))
+        })?,
+        _ => return Err(invalid("it names no algorithm")),
+    };
+    if header.contains_key("crit") {
+        return Err(invalid("its header has extensions that must be understood (crit)"));
+    }
+    let id = match header.get("kid") {
+        None | Some(Value::Null) => None,
+        Some(Value::String(id)) => Some(&**id),
+        Some(_) => return Err(invalid("the id of its key is no text")),
+    };
+    let jwks = jwks.ok_or_else(|| invalid("the authority's keys could not be read yet"))?;
+    let jwks = jwks::parse(jwks).unwrap_or_default();
+    let key =
+        Key::select(&jwks, algorithm, id).ok_or_else(|| JwtValidationError::UnknownKey { key: id.map(str::to_owned) })?;
+    let signature = json::decode(signature).unwrap_or_default();
+    let signed = &token.as_bytes()[..head.len() + 1 + payload.len()];
+    if !key.verify(algorithm, signed, &signature) {
+        return Err(invalid("its signature is wrong"));
+    }
+    let claims = json::object(payload).ok_or_else(|| invalid("its claims are no JSON in base64"))?;
+    Claims(claims).validate(rules, now)
+}
+
+struct Claims(Map<String, Value>);
+
+impl Claims {
+    fn validate(&self, rules: &SignedTokens, now: WallTime) -> Result<Token, JwtValidationError> {
+        let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
+        self.check_audience(rules)?;
+        let issuer = self.string("iss")?;
+        if let Some(expected) = &rules.issuer
+            && issuer != Some(&**expected)
+        {
+            let issuer = issuer.map_or_else(|| "nobody".to_owned(), quote_for_log);
+            return Err(JwtValidationError::Invalid(format!("it is issued by {issuer} (iss), not by {expected}")));
+        }
+        self.string("sub")?;
+        self.string("jti")?;
+        let expires = self.seconds("exp")?.ok_or_else(|| invalid("it does not say when it expires (exp)"))?;
+        let issued =
+            self.seconds("iat")?.ok_or_else(|| invalid("it does not say when it was issued (iat)"))?;
+        let not_before = self.seconds("nbf")?;
+        let (now, skew) = (now.millis().div_euclid(1000), i64::from(rules.clock_skew_seconds));
+        if now.saturating_sub(skew) >= expires {
+            return Err(invalid("it has expired (exp)"));
+        }
+        if expires < issued || not_before.is_some_and(|from| expires < from) {
+            return Err(invalid("it expires before it is valid"));
+        }
+        if not_before.is_some_and(|from| now.saturating_add(skew) < from) {
+            return Err(invalid("it is not valid yet (nbf)"));
+        }
+        if expires < 0 || issued < 0 {
+            return Err(invalid("it is from before 1970"));
+        }
+        self.check_scopes(&rules.scope_claim)?;
+        let user = self.string(&rules.sub_claim)?.unwrap_or_default().trim();
+        if user.is_empty() {
+            return Err(JwtValidationError::Invalid(format!("its claim {} names nobody", rules.sub_claim)));
+        }
+        Ok(Token { user: user.to_owned(), expires: WallTime(expires.saturating_mul(1000)) })
+    }
+
+    fn check_audience(&self, rules: &SignedTokens) -> Result<(), JwtValidationError> {
+        if rules.audiences.is_empty() {
+            return Ok(());
+        }
+        let is_expected = |value: &Value| rules.audiences.iter().any(|one| value.as_str() == Some(one));
+        let found = match self.0.get("aud") {
+            Some(Value::Array(all)) => all.iter().all(Value::is_string) && all.iter().any(is_expected),
+            Some(one) => is_expected(one),
+            None => false,
+        };
+        if found {
+            return Ok(());
+        }
+        let audience = self.0.get("aud").map_or_else(|| "nobody".to_owned(), |aud| quote_for_log(&aud.to_string()));
+        Err(JwtValidationError::Invalid(format!("it is for {audience} (aud), not for {}", rules.audiences.join(" or "))))
+    }
+
+    /// Checks that the scopes are well-formed. They are not otherwise used.
+    fn check_scopes(&self, name: &str) -> Result<(), JwtValidationError> {
+        let scopes = match self.0.get(name) {
+            Some(Value::String(scope)) => vec![&**scope],
+            Some(Value::Array(scopes)) => scopes
+                .iter()
+                .map(|scope| match scope {
+                    Value::String(scope) => Ok(&**scope),
+                    Value::Null => Ok(""),
+                    _ => Err(JwtValidationError::Fatal(format!("a scope of its token ({name}) is no text"))),
+                })
+                .collect::<Result<_, _>>()?,
+            _ => return Ok(()),
+        };
+        let mut scopes: Vec<_> = scopes.into_iter().map(str::trim).collect();
+        scopes.sort_unstable();
+        if scopes.first().is_some_and(|scope| scope.is_empty())
+            || scopes.windows(2).any(|two| two[0] == two[1])
+        {
+            return Err(JwtValidationError::Invalid(format!("a scope ({name}) is empty or there twice")));
+        }
+        Ok(())
+    }
+
+    fn string(&self, name: &str) -> Result<Option<&str>, JwtValidationError> {
+        match self.0.get(name) {
+            None | Some(Value::Null) => Ok(None),
+            Some(Value::String(text)) => Ok(Some(text)),
+            Some(_) => Err(JwtValidationError::Invalid(format!("its claim {name} is no text"))),
+        }
+    }
+
+    /// Returns a numeric date claim in seconds, dropping any fractional part.
+    fn seconds(&self, name: &str) -> Result<Option<i64>, JwtValidationError> {
+        match self.0.get(name) {
+            None | Some(Value::Null) => Ok(None),
+            Some(Value::Number(number)) => {
+                let whole = number.as_i64().or_else(|| number.as_f64().map(|seconds| seconds as i64));
+                Ok(Some(whole.unwrap_or(i64::MAX)))
+            }
+            Some(_) => Err(JwtValidationError::Invalid(format!("its claim {name} is no number"))),
+        }
+    }
+}

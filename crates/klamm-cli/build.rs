@@ -18,11 +18,11 @@ const PROFILES: [&str; 2] = ["dist", "measured"];
 fn main() {
     println!("cargo::rerun-if-changed={LIST}");
     println!("cargo::rerun-if-changed=build.rs");
-    let folder = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
+    let out_dir = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let is_linux = env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux");
-    if is_linux && PROFILES.iter().any(|name| is_of(&folder, name)) && has_usual_linker() {
+    if is_linux && PROFILES.iter().any(|name| is_profile(&out_dir, name)) && has_default_linker() {
         let list = fs::read_to_string(LIST).expect("functions.txt is next to build.rs");
-        let script = folder.join("functions.ld");
+        let script = out_dir.join("functions.ld");
         fs::write(&script, linker_script(&list)).expect("OUT_DIR is writable");
         println!("cargo::rustc-link-arg-bin=klamm=-T{}", script.display());
     }
@@ -30,13 +30,13 @@ fn main() {
 
 /// Returns whether the build uses `profile`. Cargo reports only the built-in profile that it
 /// inherits from, so this checks the path `target/PROFILE/build/PACKAGE/out`.
-fn is_of(folder: &Path, profile: &str) -> bool {
-    folder.ancestors().nth(3).is_some_and(|folder| folder.ends_with(profile))
+fn is_profile(out_dir: &Path, profile: &str) -> bool {
+    out_dir.ancestors().nth(3).is_some_and(|out_dir| out_dir.ends_with(profile))
 }
 
 /// Returns whether the default linker is used. GNU ld and LLD understand the script, but a custom
 /// linker such as mold may not.
-fn has_usual_linker() -> bool {
+fn has_default_linker() -> bool {
     let flags = env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
     env::var_os("RUSTC_LINKER").is_none() && !["link", "ld="].iter().any(|word| flags.contains(word))
 }

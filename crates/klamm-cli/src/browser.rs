@@ -9,44 +9,44 @@ use std::time::{Duration, Instant};
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
 /// Time to wait for the command to fail. If it is still running after that, it is assumed to have
 /// opened the file.
-const PATIENCE: Duration = Duration::from_secs(2);
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const LAUNCH_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Opens an HTML file. Returns `false` if no browser could open it.
 ///
 /// `BROWSER` is a colon-separated list of commands to try first, in which `%s` stands for the file.
 pub(crate) fn open(page: &Path) -> bool {
-    let wished = env::var("BROWSER").unwrap_or_default();
-    let mut commands = wished.split(':').chain([OPENER]).filter_map(|words| command(words, page));
-    commands.any(takes)
+    let preferred = env::var("BROWSER").unwrap_or_default();
+    let mut commands = preferred.split(':').chain([OPENER]).filter_map(|words| command(words, page));
+    commands.any(launch)
 }
 
 /// Parses a command line. Returns `None` if it is empty.
 fn command(words: &str, page: &Path) -> Option<Command> {
     let mut words = words.split_whitespace();
     let mut command = Command::new(words.next()?);
-    let mut is_named = false;
+    let mut has_placeholder = false;
     for word in words {
         match word {
             "%s" => command.arg(page),
             _ => command.arg(word),
         };
-        is_named |= word == "%s";
+        has_placeholder |= word == "%s";
     }
-    if !is_named {
+    if !has_placeholder {
         command.arg(page);
     }
     Some(command)
 }
 
-fn takes(mut command: Command) -> bool {
+fn launch(mut command: Command) -> bool {
     // Discard the browser's output, which is of no use to the user.
-    let started = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-    let Ok(mut browser) = started else { return false };
-    let began = Instant::now();
-    while began.elapsed() < PATIENCE {
+    let spawned = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+    let Ok(mut browser) = spawned else { return false };
+    let start = Instant::now();
+    while start.elapsed() < LAUNCH_TIMEOUT {
         match browser.try_wait() {
-            Ok(None) => std::thread::sleep(LOOK_EVERY),
+            Ok(None) => std::thread::sleep(POLL_INTERVAL),
             Ok(Some(status)) => return status.success(),
             Err(_) => return false,
         }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 pub(crate) use klamm_doctor::client::{ClientSecurityConfig, Cluster, Connection, Position, Topic, check};
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 
 /// Options for connecting to a cluster.
 #[derive(Args)]
@@ -21,20 +21,20 @@ pub(crate) struct Bootstrap {
 
 impl Bootstrap {
     pub(crate) fn connect(&self) -> anyhow::Result<Cluster> {
-        let (at, access) = self.place()?;
-        Cluster::enter(&at, access)
+        let (servers, security) = self.resolve()?;
+        Cluster::enter(&servers, security)
     }
 
     /// Returns the bootstrap servers and the security settings.
-    pub(crate) fn place(&self) -> Result<(String, ClientSecurityConfig), Mistake> {
-        let access = access(self.command_config.as_deref())?;
-        let named = self.bootstrap.as_deref().or_else(|| access.bootstrap());
-        Ok((named.unwrap_or("127.0.0.1:9092").to_owned(), access))
+    pub(crate) fn resolve(&self) -> Result<(String, ClientSecurityConfig), UsageError> {
+        let security = security(self.command_config.as_deref())?;
+        let configured = self.bootstrap.as_deref().or_else(|| security.bootstrap());
+        Ok((configured.unwrap_or("127.0.0.1:9092").to_owned(), security))
     }
 }
 
 /// Reads the `--command-config` file.
-pub(crate) fn access(file: Option<&Path>) -> Result<ClientSecurityConfig, Mistake> {
+pub(crate) fn security(file: Option<&Path>) -> Result<ClientSecurityConfig, UsageError> {
     let read = file.map_or_else(|| Ok(ClientSecurityConfig::default()), ClientSecurityConfig::read);
-    read.map_err(|error| Mistake(format!("--command-config: {error}")))
+    read.map_err(|error| UsageError(format!("--command-config: {error}")))
 }

@@ -13,11 +13,11 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, Record};
 
 use crate::client::{Bootstrap, Cluster, Position, Topic, check};
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::record::to_json;
 
 /// Maximum decompressed size of a batch.
-const BATCH_LIMIT: usize = 1 << 30;
+const MAX_DECOMPRESSED_BYTES: usize = 1 << 30;
 
 /// Print the records of a topic in any Kafka cluster, and wait for new ones until Ctrl-C
 #[derive(Args)]
@@ -48,7 +48,7 @@ pub(crate) struct Arguments {
 
 /// The output format for records.
 #[derive(Clone, Copy)]
-enum Style {
+enum OutputFormat {
     /// Partition, offset, key and value.
     Text,
     /// One JSON object per record.
@@ -65,21 +65,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         topic: Topic { partitions: Vec::new() },
         partition: arguments.partition,
         positions: BTreeMap::new(),
-        left: arguments.count.unwrap_or(u64::MAX),
-        style: match (arguments.json, arguments.raw) {
-            (true, _) => Style::Json,
-            (false, true) => Style::Raw,
-            (false, false) => Style::Text,
+        remaining: arguments.count.unwrap_or(u64::MAX),
+        format: match (arguments.json, arguments.raw) {
+            (true, _) => OutputFormat::Json,
+            (false, true) => OutputFormat::Raw,
+            (false, false) => OutputFormat::Text,
         },
     };
     consumer.refresh()?;
     let name = &arguments.topic;
     if let Some(partition) = arguments.partition.filter(|_| consumer.topic.partitions.is_empty()) {
-        return Err(Mistake(format!("topic {name} has no partition {partition}")).into());
+        return Err(UsageError(format!("topic {name} has no partition {partition}")).into());
     }
-    consumer.begin(&arguments.from)?;
+    consumer.seek(&arguments.from)?;
     let ends = if arguments.exit { Some(consumer.offsets(Position::Latest)?) } else { None };
-    while consumer.left > 0 && !ends.as_ref().is_some_and(|ends| consumer.is_past(ends)) {
+    while consumer.remaining > 0 && !ends.as_ref().is_some_and(|ends| consumer.has_reached(ends)) {
         consumer.poll()?;
     }
     Ok(())
@@ -91,8 +91,8 @@ struct Consumer {
     topic: Topic,
     partition: Option<i32>,
     positions: BTreeMap<i32, i64>,
-    left: u64,
-    style: Style,
+    remaining: u64,
+    format: OutputFormat,
 }
 
 impl Consumer {
@@ -108,7 +108,7 @@ impl Consumer {
         self.cluster.offsets(&self.name, &self.topic.partitions, position)
     }
 
-    fn begin(&mut self, from: &str) -> anyhow::Result<()> {
+    fn seek(&mut self, from: &str) -> anyhow::Result<()> {
         self.positions = match from {
             "earliest" => self.offsets(Position::Earliest)?,
             "latest" => self.offsets(Position::Latest)?,
@@ -117,7 +117,7 @@ impl Consumer {
                     let message = format!(
                         "invalid value {offset:?} for --from: expected earliest, latest or an offset"
                     );
-                    return Err(Mistake(message).into());
+                    return Err(UsageError(message).into());
                 };
                 self.topic.partitions.iter().map(|partition| (partition.index, offset)).collect()
             }
@@ -125,7 +125,7 @@ impl Consumer {
         Ok(())
     }
 
-    fn is_past(&self, ends: &BTreeMap<i32, i64>) -> bool {
+    fn has_reached(&self, ends: &BTreeMap<i32, i64>) -> bool {
         ends.iter()
             .all(|(partition, end)| self.positions.get(partition).is_none_or(|position| position >= end))
     }
@@ -135,15 +135,15 @@ impl Consumer {
         let mut by_leader: BTreeMap<i32, Vec<FetchPartition>> = BTreeMap::new();
         for partition in &self.topic.partitions {
             let position = self.positions.get(&partition.index).copied().unwrap_or(0);
-            let asked = FetchPartition::default()
+            let fetch_partition = FetchPartition::default()
                 .with_partition(partition.index)
                 .with_fetch_offset(position)
                 .with_partition_max_bytes(1 << 20);
-            by_leader.entry(partition.led_by(&self.name)?).or_default().push(asked);
+            by_leader.entry(partition.led_by(&self.name)?).or_default().push(fetch_partition);
         }
         // With several leaders, a long poll on one would delay the others.
         let wait = if by_leader.len() == 1 { 1_000 } else { 100 };
-        let mut moved = false;
+        let mut leader_changed = false;
         for (leader, partitions) in by_leader {
             let request = FetchRequest::default()
                 .with_replica_id(BrokerId(-1))
@@ -158,10 +158,10 @@ impl Consumer {
             let response = self.cluster.broker(leader)?.ask(12, &request)?;
             check(response.error_code, None)?;
             for partition in response.responses.into_iter().flat_map(|topic| topic.partitions) {
-                moved |= self.take(partition)?;
+                leader_changed |= self.handle_partition(partition)?;
             }
         }
-        if moved {
+        if leader_changed {
             self.cluster.reconnect();
             self.refresh()?;
         }
@@ -169,7 +169,7 @@ impl Consumer {
     }
 
     /// Prints the records fetched from one partition. Returns `true` if its leader has changed.
-    fn take(&mut self, data: PartitionData) -> anyhow::Result<bool> {
+    fn handle_partition(&mut self, data: PartitionData) -> anyhow::Result<bool> {
         let index = data.partition_index;
         match ErrorCode::from_code(data.error_code) {
             Some(ErrorCode::None) => {}
@@ -188,17 +188,17 @@ impl Consumer {
         for batch in BatchIter::new(data.records.unwrap_or_default()) {
             let batch = batch?;
             let position = self.positions.entry(index).or_insert(0);
-            let begin = *position;
-            *position = batch.header.next_offset().max(begin);
+            let start_offset = *position;
+            *position = batch.header.next_offset().max(start_offset);
             if batch.header.is_control() {
                 continue;
             }
-            let records = batch.records(BATCH_LIMIT)?;
+            let records = batch.records(MAX_DECOMPRESSED_BYTES)?;
             for record in records.iter() {
                 let record = record?;
                 let offset = batch.header.base_offset + i64::from(record.offset_delta);
-                if offset >= begin && self.left > 0 {
-                    self.left -= 1;
+                if offset >= start_offset && self.remaining > 0 {
+                    self.remaining -= 1;
                     let timestamp = batch.header.base_timestamp + record.timestamp_delta;
                     self.print(index, offset, timestamp, &record)?;
                 }
@@ -209,13 +209,13 @@ impl Consumer {
 
     fn print(&self, partition: i32, offset: i64, timestamp: i64, record: &Record<'_>) -> anyhow::Result<()> {
         let mut stdout = std::io::stdout().lock();
-        match self.style {
-            Style::Json => writeln!(stdout, "{}", to_json(partition, offset, timestamp, record))?,
-            Style::Raw => {
+        match self.format {
+            OutputFormat::Json => writeln!(stdout, "{}", to_json(partition, offset, timestamp, record))?,
+            OutputFormat::Raw => {
                 stdout.write_all(record.value.unwrap_or_default())?;
                 stdout.write_all(b"\n")?;
             }
-            Style::Text => {
+            OutputFormat::Text => {
                 let key = record.key.map_or_else(|| "-".into(), String::from_utf8_lossy);
                 let value = record.value.map_or_else(|| "(tombstone)".into(), String::from_utf8_lossy);
                 writeln!(stdout, "{partition}:{offset}\t{key}\t{value}")?;

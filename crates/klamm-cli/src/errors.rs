@@ -6,7 +6,7 @@ use std::process::ExitCode;
 /// Invalid input, or another problem that only the user can fix. Exits with code 2.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct Mistake(pub(crate) String);
+pub(crate) struct UsageError(pub(crate) String);
 
 /// Prints an error as one line on stderr and returns the exit code: 0 for success, 2 for a
 /// [`UsageError`], 1 otherwise.
@@ -20,7 +20,7 @@ pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     }
     let line = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");
     eprintln!("klamm: {line}");
-    if error.is::<Mistake>() { ExitCode::from(2) } else { ExitCode::FAILURE }
+    if error.is::<UsageError>() { ExitCode::from(2) } else { ExitCode::FAILURE }
 }
 
 /// Calls `action` on every item, continuing after failures.
@@ -28,13 +28,13 @@ pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
 /// # Errors
 ///
 /// Returns the last error. Earlier errors are printed.
-pub(crate) fn each<T>(
-    things: impl IntoIterator<Item = T>,
-    mut act: impl FnMut(T) -> anyhow::Result<()>,
+pub(crate) fn for_each_reporting<T>(
+    items: impl IntoIterator<Item = T>,
+    mut action: impl FnMut(T) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let mut result = Ok(());
-    for thing in things {
-        if let Err(error) = act(thing) {
+    for item in items {
+        if let Err(error) = action(item) {
             report(std::mem::replace(&mut result, Err(error)));
         }
     }

@@ -14,7 +14,7 @@ use klamm_wire::messages::{
 use serde_json::json;
 
 use crate::client::{Bootstrap, Cluster, Connection, Position, check};
-use crate::errors::each;
+use crate::errors::for_each_reporting;
 use crate::output::{self, Table};
 
 /// List, describe and delete consumer groups in any Kafka cluster
@@ -52,9 +52,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     match arguments.action.unwrap_or(Action::List) {
         Action::List => list(&mut cluster)?.print(json),
         Action::Describe { group } => describe(&mut cluster, &group, json),
-        Action::Delete { groups } => each(groups, |group| {
+        Action::Delete { groups } => for_each_reporting(groups, |group| {
             let result = delete(&mut cluster, &group);
-            output::deleted("group", &group, result, json)
+            output::report_deletion("group", &group, result, json)
         }),
     }
 }
@@ -109,9 +109,9 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     let mut rows = Vec::new();
     for topic in committed.topics {
         let topic_name = topic.name.to_string();
-        let mut known = cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
-        known.retain(|partition| partition.leader >= 0);
-        let ends = cluster.offsets(&topic_name, &known, Position::Latest).unwrap_or_default();
+        let mut partitions = cluster.topic(&topic_name, false).map(|topic| topic.partitions).unwrap_or_default();
+        partitions.retain(|partition| partition.leader >= 0);
+        let ends = cluster.offsets(&topic_name, &partitions, Position::Latest).unwrap_or_default();
         for partition in topic.partitions {
             let index = partition.partition_index;
             let owner = owners.remove(&(topic_name.clone(), index));
@@ -172,10 +172,10 @@ fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Op
 fn consumer_owners(group: &ConsumerGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
     for member in &group.members {
-        let who = format!("{} {} epoch {}", member.client_id, member.client_host, member.member_epoch);
+        let label = format!("{} {} epoch {}", member.client_id, member.client_host, member.member_epoch);
         for topic in &member.assignment.topic_partitions {
             for partition in &topic.partitions {
-                owners.insert((topic.topic_name.to_string(), *partition), who.clone());
+                owners.insert((topic.topic_name.to_string(), *partition), label.clone());
             }
         }
     }
@@ -186,9 +186,9 @@ fn consumer_owners(group: &ConsumerGroup) -> BTreeMap<(String, i32), String> {
 fn owners(group: &DescribedGroup) -> BTreeMap<(String, i32), String> {
     let mut owners = BTreeMap::new();
     for member in &group.members {
-        let who = format!("{} {}", member.client_id, member.client_host);
+        let label = format!("{} {}", member.client_id, member.client_host);
         for partition in assigned(&member.member_assignment) {
-            owners.insert((partition.topic, partition.index), who.clone());
+            owners.insert((partition.topic, partition.index), label.clone());
         }
     }
     owners

@@ -36,12 +36,12 @@ pub(crate) struct Arguments {
 }
 
 /// A `--topic` filter. An empty `partitions` matches all partitions.
-struct Wanted {
+struct TopicFilter {
     topic: String,
     partitions: BTreeSet<i32>,
 }
 
-impl Wanted {
+impl TopicFilter {
     fn parse(text: &str) -> anyhow::Result<Self> {
         let (topic, partitions) = text.split_once(':').unwrap_or((text, ""));
         let numbers = partitions.split(',').filter(|number| !number.is_empty());
@@ -52,7 +52,7 @@ impl Wanted {
         Ok(Self { topic: topic.to_owned(), partitions })
     }
 
-    fn has(&self, partition: &PartitionId) -> bool {
+    fn matches(&self, partition: &PartitionId) -> bool {
         self.topic == partition.topic
             && (self.partitions.is_empty() || self.partitions.contains(&partition.index))
     }
@@ -60,68 +60,68 @@ impl Wanted {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     ensure!(!arguments.timeout.is_zero(), "--timeout must be greater than 0s");
-    let wanted = arguments.topic.iter().map(|text| Wanted::parse(text)).collect::<Result<Vec<_>, _>>()?;
-    let (at, access) = arguments.bootstrap.place()?;
-    let wishes = Wishes {
-        access,
+    let filter = arguments.topic.iter().map(|text| TopicFilter::parse(text)).collect::<Result<Vec<_>, _>>()?;
+    let (servers, security) = arguments.bootstrap.resolve()?;
+    let options = Wishes {
+        access: security,
         patience: arguments.timeout,
         watch: arguments.watched,
         groups: arguments.group.iter().cloned().collect(),
         ..Wishes::default()
     };
-    let mut seen = look_at_groups(&at, &wishes)?;
-    for broker in &seen.brokers {
-        if let Some(why) = &broker.unreachable {
+    let mut observed = look_at_groups(&servers, &options)?;
+    for broker in &observed.brokers {
+        if let Some(reason) = &broker.unreachable {
             eprintln!(
-                "klamm: broker {} is unreachable, so its groups and partitions are missing: {why}",
+                "klamm: broker {} is unreachable, so its groups and partitions are missing: {reason}",
                 broker.id
             );
         }
     }
-    for gap in &seen.gaps {
+    for gap in &observed.gaps {
         eprintln!("klamm: not inspected: {}: {}", gap.what, gap.why);
     }
-    check(&seen, &wishes.groups, &wanted)?;
-    if !wanted.is_empty() {
-        for group in seen.groups.iter_mut().flat_map(|look| &mut look.groups) {
-            group.positions.retain(|partition, _| wanted.iter().any(|wanted| wanted.has(partition)));
+    ensure_exist(&observed, &options.groups, &filter)?;
+    if !filter.is_empty() {
+        for group in observed.groups.iter_mut().flat_map(|sample| &mut sample.groups) {
+            group.positions.retain(|partition, _| filter.iter().any(|filter| filter.matches(partition)));
         }
     }
-    let mut groups: Vec<_> = seen.groups_now().iter().collect();
-    groups.retain(|group| wanted.is_empty() || !group.positions.is_empty());
+    let mut groups: Vec<_> = observed.groups_now().iter().collect();
+    groups.retain(|group| filter.is_empty() || !group.positions.is_empty());
     groups.sort_by_key(|group| std::cmp::Reverse(group.lag()));
     if arguments.json {
-        return groups.iter().try_for_each(|group| output::line(&object(&seen, group).to_string()));
+        return groups.iter().try_for_each(|group| output::line(&object(&observed, group).to_string()));
     }
-    overview(&seen, &groups).print(false)?;
+    overview(&observed, &groups).print(false)?;
     if groups.iter().any(|group| !group.positions.is_empty()) {
         output::line("")?;
-        partitions(&seen, &groups).print(false)?;
+        partitions(&observed, &groups).print(false)?;
     }
     Ok(())
 }
 
 /// Checks that the groups, topics and partitions named on the command line exist.
-fn check(seen: &Observed, groups: &BTreeSet<String>, topics: &[Wanted]) -> anyhow::Result<()> {
+fn ensure_exist(observed: &Observed, groups: &BTreeSet<String>, topics: &[TopicFilter]) -> anyhow::Result<()> {
     for name in groups {
-        ensure!(seen.groups_now().iter().any(|group| group.name == *name), "group {name} does not exist");
+        ensure!(observed.groups_now().iter().any(|group| group.name == *name), "group {name} does not exist");
     }
-    for wanted in topics {
-        let topic = seen.topics.iter().find(|topic| topic.name == wanted.topic);
-        let Some(topic) = topic else { bail!("topic {} does not exist", wanted.topic) };
-        for index in &wanted.partitions {
-            let has = topic.partitions.iter().any(|partition| partition.index == *index);
+    for filter in topics {
+        let topic = observed.topics.iter().find(|topic| topic.name == filter.topic);
+        let Some(topic) = topic else { bail!("topic {} does not exist", filter.topic) };
+        for index in &filter.partitions {
+            let exists = topic.partitions.iter().any(|partition| partition.index == *index);
             let (name, number) = (&topic.name, topic.partitions.len());
-            ensure!(has, "topic {name} has no partition {index} (partition count: {number})");
+            ensure!(exists, "topic {name} has no partition {index} (partition count: {number})");
         }
     }
     Ok(())
 }
 
 /// Returns the lag growth in records per second, rounded to one decimal place.
-fn growth(seen: &Observed, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
+fn growth(observed: &Observed, group: &Group, partition: Option<&PartitionId>) -> Option<f64> {
     // Adding 0.0 turns -0.0 into 0.0.
-    seen.growth(group, partition).map(|growth| (growth * 10.0).round() / 10.0 + 0.0)
+    observed.growth(group, partition).map(|growth| (growth * 10.0).round() / 10.0 + 0.0)
 }
 
 /// Formats a growth rate for a table.
@@ -130,51 +130,51 @@ fn rate(growth: Option<f64>) -> Value {
         .map_or(Value::Null, |growth| if growth == 0.0 { "0".into() } else { format!("{growth:+}/s").into() })
 }
 
-fn overview(seen: &Observed, groups: &[&Group]) -> Table {
+fn overview(observed: &Observed, groups: &[&Group]) -> Table {
     let row = |group: &&Group| {
         vec![
-            output::plain(&group.name).into(),
+            output::sanitize(&group.name).into(),
             group.kind.as_str().into(),
             group.state.as_str().into(),
             group.members.len().into(),
             group.lag().into(),
-            rate(growth(seen, group, None)),
+            rate(growth(observed, group, None)),
         ]
     };
     let columns = &["group", "type", "state", "members", "lag", "growth"];
     Table { columns, rows: groups.iter().map(row).collect() }
 }
 
-fn partitions(seen: &Observed, groups: &[&Group]) -> Table {
-    let row = |group: &Group, partition: &PartitionId, place: &Place| {
+fn partitions(observed: &Observed, groups: &[&Group]) -> Table {
+    let row = |group: &Group, partition: &PartitionId, position: &Place| {
         vec![
-            output::plain(&group.name).into(),
+            output::sanitize(&group.name).into(),
             partition.topic.as_str().into(),
             partition.index.into(),
-            place.committed.into(),
-            place.end.into(),
-            place.lag.into(),
-            rate(growth(seen, group, Some(partition))),
-            output::plain(place.member.as_deref().unwrap_or_default()).into(),
+            position.committed.into(),
+            position.end.into(),
+            position.lag.into(),
+            rate(growth(observed, group, Some(partition))),
+            output::sanitize(position.member.as_deref().unwrap_or_default()).into(),
         ]
     };
     let rows = groups
         .iter()
-        .flat_map(|group| group.positions.iter().map(move |(partition, place)| row(group, partition, place)));
+        .flat_map(|group| group.positions.iter().map(move |(partition, position)| row(group, partition, position)));
     let columns = &["group", "topic", "partition", "committed", "end", "lag", "growth", "member"];
     Table { columns, rows: rows.collect() }
 }
 
-fn object(seen: &Observed, group: &Group) -> Value {
-    let partition = |(partition, place): (&PartitionId, &Place)| {
+fn object(observed: &Observed, group: &Group) -> Value {
+    let partition = |(partition, position): (&PartitionId, &Place)| {
         json!({
-            "topic": partition.topic, "partition": partition.index, "committed": place.committed, "end": place.end,
-            "lag": place.lag, "growth": growth(seen, group, Some(partition)), "member": place.member,
+            "topic": partition.topic, "partition": partition.index, "committed": position.committed, "end": position.end,
+            "lag": position.lag, "growth": growth(observed, group, Some(partition)), "member": position.member,
         })
     };
     json!({
         "group": group.name, "type": group.kind, "state": group.state, "members": group.members.len(),
-        "coordinator": group.coordinator, "lag": group.lag(), "growth": growth(seen, group, None),
+        "coordinator": group.coordinator, "lag": group.lag(), "growth": growth(observed, group, None),
         "partitions": group.positions.iter().map(partition).collect::<Vec<_>>(),
     })
 }

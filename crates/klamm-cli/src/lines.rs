@@ -12,11 +12,11 @@ pub(crate) struct Lines<R> {
     /// The number of lines read so far.
     count: u64,
     /// `None` unless the input is UTF-16.
-    unit: Option<Unit>,
+    unit: Option<DecodeUnit>,
 }
 
 /// Decodes a UTF-16 code unit in the input's byte order.
-type Unit = fn([u8; 2]) -> u16;
+type DecodeUnit = fn([u8; 2]) -> u16;
 
 impl<R: Read> Lines<R> {
     /// Creates a reader with a buffer of `capacity` bytes.
@@ -36,14 +36,14 @@ impl<R: Read> Lines<R> {
             return Ok(false);
         }
         if self.count == 0 {
-            self.take_mark(line);
+            self.strip_bom(line);
             if line.is_empty() {
                 return Ok(false);
             }
         }
         self.count += 1;
         if let Some(unit) = self.unit {
-            self.widen(unit, line)?;
+            self.read_utf16_line(unit, line)?;
         }
         if line.last() == Some(&b'\n') {
             line.pop();
@@ -61,13 +61,13 @@ impl<R: Read> Lines<R> {
 
     /// Returns whether the buffer is empty, so that the next read may block, for example on
     /// interactive input.
-    pub(crate) fn may_wait(&self) -> bool {
+    pub(crate) fn may_block(&self) -> bool {
         self.input.buffer().is_empty()
     }
 
     /// Removes a byte-order mark and records the encoding that it indicates.
-    fn take_mark(&mut self, line: &mut Vec<u8>) {
-        let (len, unit): (usize, Option<Unit>) = match line.as_slice() {
+    fn strip_bom(&mut self, line: &mut Vec<u8>) {
+        let (len, unit): (usize, Option<DecodeUnit>) = match line.as_slice() {
             [0xEF, 0xBB, 0xBF, ..] => (3, None),
             [0xFF, 0xFE, ..] => (2, Some(u16::from_le_bytes)),
             [0xFE, 0xFF, ..] => (2, Some(u16::from_be_bytes)),
@@ -79,7 +79,7 @@ impl<R: Read> Lines<R> {
 
     /// Reads the rest of a UTF-16 line and converts it to UTF-8. On entry, `line` ends at the first
     /// `0x0A` byte, which may be part of another character.
-    fn widen(&mut self, unit: Unit, line: &mut Vec<u8>) -> io::Result<()> {
+    fn read_utf16_line(&mut self, unit: DecodeUnit, line: &mut Vec<u8>) -> io::Result<()> {
         loop {
             if line.len() % 2 == 1 {
                 self.input.by_ref().take(1).read_to_end(line)?;
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn line_ends_and_marks_are_no_part_of_a_line() {
+    fn line_endings_and_bom_are_stripped() {
         assert_eq!(lines(b"a\nb\n\nc"), ["a", "b", "", "c"]);
         assert_eq!(lines(b"a\r\nb\r\n\r\nc\r\n"), ["a", "b", "", "c"]);
         assert_eq!(lines(b"a\rb\r\r\n"), ["a\rb\r"]);
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn utf_16_becomes_utf_8() {
+    fn utf_16_is_converted_to_utf_8() {
         // 0x0A is the low byte of the first character and the high byte of the second.
         let text = "\u{feff}\u{010a}\u{0a05} 🦀\r\n\nend";
         let bytes = |unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<_>>();
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_stay_as_they_are() {
+    fn non_utf_8_bytes_are_preserved() {
         let mut line = Vec::new();
         Lines::new(8, &b"caf\xe9 \0\xff\n"[..]).next(&mut line).unwrap();
         assert_eq!(line, b"caf\xe9 \0\xff");

@@ -19,16 +19,16 @@ impl Table {
         }
         let header = self.columns.iter().map(|name| name.to_uppercase().replace('_', "-")).collect();
         let rows = self.rows.iter().map(|row| row.iter().map(cell).collect());
-        aligned(&std::iter::once(header).chain(rows).collect::<Vec<_>>())
+        print_aligned(&std::iter::once(header).chain(rows).collect::<Vec<_>>())
     }
 
     /// Converts each row to a JSON object.
     pub(crate) fn objects(self) -> Vec<Value> {
-        let named = |row: Vec<Value>| {
+        let to_object = |row: Vec<Value>| {
             let names = self.columns.iter().map(|name| (*name).to_owned());
             Value::Object(names.zip(row).collect::<Map<_, _>>())
         };
-        self.rows.into_iter().map(named).collect()
+        self.rows.into_iter().map(to_object).collect()
     }
 }
 
@@ -43,7 +43,7 @@ fn cell(value: &Value) -> String {
 }
 
 /// Prints rows with each column padded to its widest cell.
-fn aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
+fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
     let width =
         |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
@@ -58,7 +58,7 @@ fn aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
 
 /// Replaces control characters, so that client-chosen names such as group ids cannot inject
 /// terminal escape sequences.
-pub(crate) fn plain(text: &str) -> String {
+pub(crate) fn sanitize(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect()
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn line(text: &str) -> anyhow::Result<()> {
 
 /// Reports the result of deleting the `kind` (topic or group) called `name`. Returns the error, if
 /// any, with the name as context.
-pub(crate) fn deleted(kind: &str, name: &str, result: anyhow::Result<()>, json: bool) -> anyhow::Result<()> {
+pub(crate) fn report_deletion(kind: &str, name: &str, result: anyhow::Result<()>, json: bool) -> anyhow::Result<()> {
     if json {
         let error = result.as_ref().err().map(|error| format!("{error:#}"));
         line(&serde_json::json!({ kind: name, "deleted": error.is_none(), "error": error }).to_string())?;
@@ -84,5 +84,5 @@ pub(crate) fn deleted(kind: &str, name: &str, result: anyhow::Result<()>, json: 
 /// Returns whether to use colors: `stream` is a terminal and `NO_COLOR` is not set
 /// (<https://no-color.org>).
 pub(crate) fn has_colours(stream: &impl IsTerminal) -> bool {
-    stream.is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|wish| wish.is_empty())
+    stream.is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }

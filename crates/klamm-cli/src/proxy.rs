@@ -10,9 +10,9 @@ use std::sync::Arc;
 use clap::Args;
 use klamm_proxy::{Proxy, ProxyError, ProxySettings};
 
-use crate::client::access;
-use crate::errors::Mistake;
-use crate::serve::{End, listen, log_to_stderr, mistake, ready};
+use crate::client::security;
+use crate::errors::UsageError;
+use crate::serve::{ShutdownSignal, listen, log_to_stderr, start_error, ready_line};
 
 /// Run a fault-injection proxy in front of an existing Kafka cluster
 #[derive(Args)]
@@ -59,10 +59,10 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let api = http.as_ref().map(std::net::TcpListener::local_addr).transpose()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
-    let mut end = End::awaited(parent)?;
+    let mut shutdown = ShutdownSignal::install(parent)?;
     log_to_stderr();
     let settings = ProxySettings {
-        access: access(arguments.command_config.as_deref())?,
+        access: security(arguments.command_config.as_deref())?,
         upstream: arguments.upstream,
         host: arguments.host,
         advertise: arguments.advertise,
@@ -71,40 +71,40 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     };
     // Startup blocks on the upstream cluster. Run it on another thread, so that signals are still
     // handled.
-    let (tell, started) = tokio::sync::oneshot::channel();
+    let (sender, started) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name("klamm start".to_owned()).spawn(move || {
         // The receiver is gone if a signal arrived first.
-        let _ = tell.send(Proxy::start(&settings));
+        let _ = sender.send(Proxy::start(&settings));
     })?;
     let started = runtime.block_on(async {
         tokio::select! {
             started = started => Some(started),
-            () = end.come() => None,
+            () = shutdown.recv() => None,
         }
     });
     let Some(started) = started else { return Ok(()) };
-    let proxy = Arc::new(started?.map_err(refused)?);
+    let proxy = Arc::new(started?.map_err(proxy_error)?);
     #[cfg(feature = "http")]
     let _api = http.map(|http| klamm_control::Control::open_before(http, proxy.clone())).transpose()?;
-    announce(&proxy, api, arguments.json)?;
-    runtime.block_on(end.come());
+    print_banner(&proxy, api, arguments.json)?;
+    runtime.block_on(shutdown.recv());
     Ok(())
 }
 
 /// Converts a startup error. Problems that the user can fix become usage errors.
-fn refused(error: ProxyError) -> anyhow::Error {
+fn proxy_error(error: ProxyError) -> anyhow::Error {
     match error {
-        ProxyError::Listen(error) => mistake(error),
-        error @ ProxyError::Address(_) => Mistake(format!("--upstream: {error}")).into(),
+        ProxyError::Listen(error) => start_error(error),
+        error @ ProxyError::Address(_) => UsageError(format!("--upstream: {error}")).into(),
         error @ (ProxyError::Upstream { .. } | ProxyError::System(_)) => error.into(),
     }
 }
 
-fn announce(proxy: &Proxy, api: Option<SocketAddr>, json: bool) -> anyhow::Result<()> {
+fn print_banner(proxy: &Proxy, api: Option<SocketAddr>, json: bool) -> anyhow::Result<()> {
     let (bootstrap, brokers) = (proxy.bootstrap_servers(), proxy.brokers());
     let mut stdout = std::io::stdout().lock();
     if json {
-        let mut line = ready(&bootstrap, &brokers);
+        let mut line = ready_line(&bootstrap, &brokers);
         if let Some(api) = api {
             line["http"] = format!("http://{api}").into();
         }

@@ -16,7 +16,7 @@ pub(crate) type Header = (Vec<u8>, Option<Vec<u8>>);
 
 /// A record to be produced.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Draft<'a> {
+pub(crate) struct ProducerRecord<'a> {
     /// The partition, if the input specifies one.
     pub(crate) partition: Option<i32>,
     /// Milliseconds since the Unix epoch, if the input specifies a timestamp.
@@ -61,7 +61,7 @@ pub(crate) fn to_json(partition: i32, offset: i64, timestamp: i64, record: &Reco
 /// # Errors
 ///
 /// Returns a human-readable message if the input is invalid.
-pub(crate) fn from_json(text: &[u8]) -> Result<Draft<'static>, String> {
+pub(crate) fn from_json(text: &[u8]) -> Result<ProducerRecord<'static>, String> {
     let value: Value = serde_json::from_slice(text).map_err(|error| format!("invalid JSON: {error}"))?;
     let Value::Object(mut object) = value else {
         return Err("a record must be a JSON object, such as {\"key\": \"k\", \"value\": \"v\"}".to_owned());
@@ -70,7 +70,7 @@ pub(crate) fn from_json(text: &[u8]) -> Result<Draft<'static>, String> {
     let Some(value) = value else {
         return Err("missing field \"value\"; use null for a tombstone".to_owned());
     };
-    let draft = Draft {
+    let record = ProducerRecord {
         partition: number(&mut object, "partition")?,
         timestamp: number(&mut object, "timestamp")?,
         key: bytes(&mut object, "key")?.flatten().map(Cow::Owned),
@@ -79,7 +79,7 @@ pub(crate) fn from_json(text: &[u8]) -> Result<Draft<'static>, String> {
     };
     object.remove("offset");
     match object.keys().next() {
-        None => Ok(draft),
+        None => Ok(record),
         Some(unknown) => Err(format!(
             "unknown field {unknown:?}: expected key, value, headers, partition or timestamp, or \
              key_base64, value_base64 or headers_base64 for binary data"
@@ -102,8 +102,8 @@ fn number<T: TryFrom<i64>>(object: &mut Map<String, Value>, name: &str) -> Resul
 fn bytes(object: &mut Map<String, Value>, name: &str) -> Result<Option<Option<Vec<u8>>>, String> {
     let text = object.remove(name);
     match object.remove(&format!("{name}_base64")) {
-        None | Some(Value::Null) => text.map(|text| plain(text, name)).transpose(),
-        Some(encoded) => decoded(encoded, name).map(Some),
+        None | Some(Value::Null) => text.map(|text| string_bytes(text, name)).transpose(),
+        Some(encoded) => base64_bytes(encoded, name).map(Some),
     }
 }
 
@@ -111,21 +111,21 @@ fn headers(object: &mut Map<String, Value>) -> Result<Vec<Header>, String> {
     type Read = fn(Value, &str) -> Result<Option<Vec<u8>>, String>;
     let text = object.remove("headers");
     let (headers, read): (_, Read) = match object.remove("headers_base64") {
-        None | Some(Value::Null) => (text, plain),
-        Some(encoded) => (Some(encoded), decoded),
+        None | Some(Value::Null) => (text, string_bytes),
+        Some(encoded) => (Some(encoded), base64_bytes),
     };
-    let wrong = "\"headers\" must be a list of pairs, such as [[\"name\", \"value\"]]";
+    let invalid_headers = "\"headers\" must be a list of pairs, such as [[\"name\", \"value\"]]";
     let pairs = match headers {
         None | Some(Value::Null) => Vec::new(),
         Some(Value::Array(pairs)) => pairs
             .into_iter()
             .map(|pair| match pair.as_array().map(Vec::as_slice) {
                 Some([Value::String(name), value]) => Ok((name.clone(), value.clone())),
-                _ => Err(wrong.to_owned()),
+                _ => Err(invalid_headers.to_owned()),
             })
             .collect::<Result<_, _>>()?,
         Some(Value::Object(pairs)) => pairs.into_iter().collect(),
-        Some(_) => return Err(wrong.to_owned()),
+        Some(_) => return Err(invalid_headers.to_owned()),
     };
     let header = |(name, value): (String, Value)| {
         let value = read(value, &format!("headers.{name}"))?;
@@ -134,7 +134,7 @@ fn headers(object: &mut Map<String, Value>) -> Result<Vec<Header>, String> {
     pairs.into_iter().map(header).collect()
 }
 
-fn plain(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
+fn string_bytes(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
     match value {
         Value::Null => Ok(None),
         Value::String(text) => Ok(Some(text.into_bytes())),
@@ -144,8 +144,8 @@ fn plain(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
     }
 }
 
-fn decoded(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
-    let Some(text) = plain(value, name)? else { return Ok(None) };
+fn base64_bytes(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
+    let Some(text) = string_bytes(value, name)? else { return Ok(None) };
     BASE64_STANDARD.decode(text).map(Some).map_err(|error| format!("{name:?} is not valid base64: {error}"))
 }
 
@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_comes_back_from_its_json() {
+    fn record_round_trips_through_json() {
         let headers = [(&b"trace"[..], Some(&b"\xff\x00"[..])), (b"trace", None), (b"empty", Some(b""))];
         let bytes: [Option<&[u8]>; 4] = [None, Some(b""), Some("text \u{1f980}".as_bytes()), Some(b"\x80\n")];
         for key in bytes {
@@ -168,7 +168,7 @@ mod tests {
                 let record = records.iter().next().unwrap().unwrap();
                 let json = to_json(3, 9, 7, &record);
                 assert_eq!(json.get("value_base64").is_some(), value == Some(b"\x80\n"));
-                let expected = Draft {
+                let expected = ProducerRecord {
                     partition: Some(3),
                     timestamp: Some(7),
                     key: key.map(Cow::Borrowed),
@@ -181,11 +181,11 @@ mod tests {
     }
 
     #[test]
-    fn what_a_person_types_is_enough_or_gets_an_answer() {
-        let typed = from_json(br#"{"value": "v", "headers": {"a": "b"}}"#).unwrap();
-        assert_eq!(typed.value.as_deref(), Some(&b"v"[..]));
-        assert_eq!(typed.headers, [(b"a".to_vec(), Some(b"b".to_vec()))]);
-        for (text, why) in [
+    fn minimal_json_is_accepted_and_invalid_json_is_explained() {
+        let minimal = from_json(br#"{"value": "v", "headers": {"a": "b"}}"#).unwrap();
+        assert_eq!(minimal.value.as_deref(), Some(&b"v"[..]));
+        assert_eq!(minimal.headers, [(b"a".to_vec(), Some(b"b".to_vec()))]);
+        for (text, expected) in [
             ("value", "invalid JSON"),
             ("[1]", "a record must be a JSON object"),
             (r#"{"key": "k"}"#, "missing field \"value\"; use null for a tombstone"),
@@ -196,8 +196,8 @@ mod tests {
             (r#"{"value_base64": "*"}"#, "\"value\" is not valid base64"),
             (r#"{"value": "v", "headers": ["a"]}"#, "must be a list of pairs"),
         ] {
-            let said = from_json(text.as_bytes()).unwrap_err();
-            assert!(said.contains(why), "{text}: {said}");
+            let message = from_json(text.as_bytes()).unwrap_err();
+            assert!(message.contains(expected), "{text}: {message}");
         }
     }
 }

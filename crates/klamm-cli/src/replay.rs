@@ -7,7 +7,7 @@ use klamm_node::Timestamp;
 use klamm_server::Extent;
 use klamm_world::recording::{Fidelity, RecordingError};
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::output;
 
 /// Replay a recording (from `klamm serve --record FILE`) and print the final cluster state
@@ -29,30 +29,30 @@ pub(crate) const fn extent(cut_short: bool) -> Extent {
 }
 
 /// Converts a recording error to a usage error, with a hint if one applies.
-pub(crate) fn mistake(file: &Path, error: &RecordingError) -> Mistake {
+pub(crate) fn usage_error(file: &Path, error: &RecordingError) -> UsageError {
     let advice = match error {
         RecordingError::CutShort { entry, .. } if *entry > 0 => {
             "; use --allow-truncated to replay its complete entries"
         }
         _ => "",
     };
-    Mistake(format!("cannot replay the recording {}: {error}{advice}", file.display()))
+    UsageError(format!("cannot replay the recording {}: {error}{advice}", file.display()))
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let file = &arguments.file;
     if !file.is_file() {
-        return Err(Mistake(format!("recording not found: {}", file.display())).into());
+        return Err(UsageError(format!("recording not found: {}", file.display())).into());
     }
     let replayed =
-        klamm_server::replay_run(file, extent(arguments.cut_short)).map_err(|error| mistake(file, &error))?;
+        klamm_server::replay_run(file, extent(arguments.cut_short)).map_err(|error| usage_error(file, &error))?;
     output::line(replayed.world.status().to_string().trim_end())?;
-    verdict(file, &replayed.fidelity)
+    check_fidelity(file, &replayed.fidelity)
 }
 
 /// Returns an error if the replay diverged from the recorded run, and warns on stderr if that
 /// cannot be verified.
-pub(crate) fn verdict(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
+pub(crate) fn check_fidelity(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
     let name = file.display();
     match fidelity {
         Fidelity::Same => Ok(()),
@@ -63,10 +63,10 @@ pub(crate) fn verdict(file: &Path, fidelity: &Fidelity) -> anyhow::Result<()> {
         Fidelity::Departed { after, by, .. } => {
             // Round up, because times are printed with microsecond precision.
             let to = Timestamp(by.0.next_multiple_of(1_000));
-            let look = format!(
+            let hint = format!(
                 "Run `klamm trace {name} --from {after} --to {to}` to see the events in that interval"
             );
-            Err(anyhow::anyhow!("{name}: {fidelity}. {look}"))
+            Err(anyhow::anyhow!("{name}: {fidelity}. {hint}"))
         }
     }
 }

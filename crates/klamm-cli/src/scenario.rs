@@ -1,6 +1,6 @@
 //! `klamm scenario`: runs, checks and creates scenario files.
 
-mod page;
+mod html_report;
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -15,12 +15,12 @@ use klamm_server::Visit;
 
 use klamm_theatre::{Remote, Served};
 
-use crate::client::{ClientSecurityConfig, access};
-use crate::errors::Mistake;
+use crate::client::{ClientSecurityConfig, security};
+use crate::errors::UsageError;
 use crate::output;
 
 /// Exit code for an invalid file, in which case nothing was run.
-pub(crate) const WRONG: u8 = 2;
+pub(crate) const EXIT_INVALID: u8 = 2;
 
 #[derive(clap::Args)]
 #[command(about = "Run, check and create scenario files, which script a cluster and its expected behavior")]
@@ -106,65 +106,65 @@ fn new(path: &Path) -> anyhow::Result<ExitCode> {
     let mut file = match fs::OpenOptions::new().write(true).create_new(true).open(path) {
         Ok(file) => file,
         Err(error) => {
-            say_error(&format!("{}: {error}", path.display()));
-            return Ok(ExitCode::from(WRONG));
+            print_error(&format!("{}: {error}", path.display()));
+            return Ok(ExitCode::from(EXIT_INVALID));
         }
     };
     file.write_all(TEMPLATE.as_bytes())?;
-    say(&format!("wrote {}; run it with: klamm scenario run {}", path.display(), path.display()))?;
+    print_line(&format!("wrote {}; run it with: klamm scenario run {}", path.display(), path.display()))?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// A file name, with the file's contents or the reason it cannot be read.
-type Named = (String, String);
+type NamedText = (String, String);
 
 /// Reads all scenario files. If any is unreadable, returns those errors instead.
-fn read(paths: &[PathBuf]) -> Result<Vec<Named>, Vec<Named>> {
-    let (mut files, mut unread) = (Vec::new(), Vec::new());
+fn read(paths: &[PathBuf]) -> Result<Vec<NamedText>, Vec<NamedText>> {
+    let (mut files, mut unreadable) = (Vec::new(), Vec::new());
     for path in paths {
         match scenario_files(path) {
             Ok(found) if found.is_empty() => {
-                unread.push((path.display().to_string(), "the directory contains no .kdl files".to_owned()));
+                unreadable.push((path.display().to_string(), "the directory contains no .kdl files".to_owned()));
             }
             Ok(found) => files.extend(found),
-            Err(error) => unread.push((path.display().to_string(), error.to_string())),
+            Err(error) => unreadable.push((path.display().to_string(), error.to_string())),
         }
     }
     let mut texts = Vec::new();
     for file in files {
         match read_text(&file) {
             Ok(text) => texts.push((file.display().to_string(), text)),
-            Err(error) => unread.push((file.display().to_string(), error.to_string())),
+            Err(error) => unreadable.push((file.display().to_string(), error.to_string())),
         }
     }
-    if unread.is_empty() { Ok(texts) } else { Err(unread) }
+    if unreadable.is_empty() { Ok(texts) } else { Err(unreadable) }
 }
 
 /// Reports why nothing was run, as text or JSON.
-fn say_why(json: bool, file: Option<&str>, message: &str) -> std::io::Result<()> {
+fn report_failure(json: bool, file: Option<&str>, message: &str) -> std::io::Result<()> {
     if json {
-        return say(&json::unread([(file, message)]).to_string());
+        return print_line(&json::unread([(file, message)]).to_string());
     }
-    say_error(&file.map_or_else(|| message.to_owned(), |file| format!("{file}: {message}")));
+    print_error(&file.map_or_else(|| message.to_owned(), |file| format!("{file}: {message}")));
     Ok(())
 }
 
 /// Reports every unreadable file, as text or JSON.
-fn say_unread(json: bool, unread: &[(String, String)]) -> std::io::Result<()> {
+fn report_unreadable(json: bool, unreadable: &[(String, String)]) -> std::io::Result<()> {
     if json {
-        let unread = unread.iter().map(|(file, message)| (Some(&**file), &**message));
-        return say(&json::unread(unread).to_string());
+        let unreadable = unreadable.iter().map(|(file, message)| (Some(&**file), &**message));
+        return print_line(&json::unread(unreadable).to_string());
     }
-    unread.iter().for_each(|(file, message)| say_error(&format!("{file}: {message}")));
+    unreadable.iter().for_each(|(file, message)| print_error(&format!("{file}: {message}")));
     Ok(())
 }
 
 /// Reports the diagnostics of invalid files, as text or JSON.
-fn say_wrong(json: bool, mistakes: &[Mistakes]) -> std::io::Result<()> {
+fn report_diagnostics(json: bool, diagnostics: &[Mistakes]) -> std::io::Result<()> {
     if json {
-        return say(&json::mistakes(mistakes).to_string());
+        return print_line(&json::mistakes(diagnostics).to_string());
     }
-    mistakes.iter().for_each(say_mistakes);
+    diagnostics.iter().for_each(print_diagnostics);
     Ok(())
 }
 
@@ -202,19 +202,19 @@ fn scenario_files(path: &Path) -> std::io::Result<Vec<PathBuf>> {
 fn check_all(paths: &[PathBuf], portable: bool, json: bool) -> anyhow::Result<ExitCode> {
     let files = match read(paths) {
         Ok(files) => files,
-        Err(unread) => {
-            say_unread(json, &unread)?;
-            return Ok(ExitCode::from(WRONG));
+        Err(unreadable) => {
+            report_unreadable(json, &unreadable)?;
+            return Ok(ExitCode::from(EXIT_INVALID));
         }
     };
     let check = if portable { klamm_scenario::check_portable } else { klamm_scenario::check };
-    let mistakes: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
-    say_wrong(json, &mistakes)?;
-    if !mistakes.is_empty() {
-        return Ok(ExitCode::from(WRONG));
+    let diagnostics: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
+    report_diagnostics(json, &diagnostics)?;
+    if !diagnostics.is_empty() {
+        return Ok(ExitCode::from(EXIT_INVALID));
     }
     if !json {
-        say(&format!("checked {}: no errors", count(files.len(), "scenario file")))?;
+        print_line(&format!("checked {}: no errors", count(files.len(), "scenario file")))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -222,9 +222,9 @@ fn check_all(paths: &[PathBuf], portable: bool, json: bool) -> anyhow::Result<Ex
 fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
     let files = match read(&run.paths) {
         Ok(files) => files,
-        Err(unread) => {
-            say_unread(run.json, &unread)?;
-            return Ok(ExitCode::from(WRONG));
+        Err(unreadable) => {
+            report_unreadable(run.json, &unreadable)?;
+            return Ok(ExitCode::from(EXIT_INVALID));
         }
     };
     if let [(name, text)] = &files[..]
@@ -233,30 +233,30 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         return match klamm_sim::File::parse(text) {
             Ok(file) => Ok(crate::sim::replay(name, &file, run.json)),
             Err(error) => {
-                say_why(run.json, Some(name), &error.to_string())?;
-                Ok(ExitCode::from(WRONG))
+                report_failure(run.json, Some(name), &error.to_string())?;
+                Ok(ExitCode::from(EXIT_INVALID))
             }
         };
     }
     // Check every file before running any.
-    let owned = run.bootstrap.is_none() || run.control.is_some();
-    let check = if owned { klamm_scenario::check } else { klamm_scenario::check_portable };
-    let mistakes: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
-    if !mistakes.is_empty() {
-        say_wrong(run.json, &mistakes)?;
-        return Ok(ExitCode::from(WRONG));
+    let has_full_control = run.bootstrap.is_none() || run.control.is_some();
+    let check = if has_full_control { klamm_scenario::check } else { klamm_scenario::check_portable };
+    let diagnostics: Vec<_> = files.iter().filter_map(|(name, text)| check(name, text).err()).collect();
+    if !diagnostics.is_empty() {
+        report_diagnostics(run.json, &diagnostics)?;
+        return Ok(ExitCode::from(EXIT_INVALID));
     }
-    let access = access(run.command_config.as_deref())?;
-    if let Err(message) = reach(run, &access) {
-        say_why(run.json, None, &message)?;
-        return Ok(ExitCode::from(WRONG));
+    let security = security(run.command_config.as_deref())?;
+    if let Err(message) = check_reachable(run, &security) {
+        report_failure(run.json, None, &message)?;
+        return Ok(ExitCode::from(EXIT_INVALID));
     }
     let style = text::Style { colour: output::has_colours(&std::io::stdout()), trace: run.trace };
-    let alone = files.len() == 1 && run.repeat == 1;
+    let is_single_run = files.len() == 1 && run.repeat == 1;
     let mut failed = 0_usize;
     let mut runs = 0_usize;
-    let mut kept = Vec::new();
-    let keeps = run.json || run.html.is_some();
+    let mut all_reports = Vec::new();
+    let collects_reports = run.json || run.html.is_some();
     for (name, text) in &files {
         for round in 0..run.repeat {
             let seed = match run.seed {
@@ -265,20 +265,20 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             };
             let options = Options { seed, vary: seed.is_some() };
             let reports = match (&run.bootstrap, &run.control) {
-                (Some(_), Some(door)) => {
-                    klamm_scenario::run_in(name, text, options, |setting| Served::behind(door, setting))
+                (Some(_), Some(scenario_server)) => {
+                    klamm_scenario::run_in(name, text, options, |setting| Served::behind(scenario_server, setting))
                 }
                 (Some(bootstrap), None) => {
-                    klamm_scenario::run_in(name, text, options, |_| Remote::open(bootstrap, &access))
+                    klamm_scenario::run_in(name, text, options, |_| Remote::open(bootstrap, &security))
                 }
                 (None, _) if run.live => klamm_scenario::run_in(name, text, options, Served::here),
                 (None, _) => klamm_scenario::run(name, text, options),
             };
             let reports = match reports {
                 Ok(reports) => reports,
-                Err(mistakes) => {
-                    say_wrong(run.json, &[mistakes])?;
-                    return Ok(ExitCode::from(WRONG));
+                Err(diagnostics) => {
+                    report_diagnostics(run.json, &[diagnostics])?;
+                    return Ok(ExitCode::from(EXIT_INVALID));
                 }
             };
             for report in &reports {
@@ -287,40 +287,40 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                 if run.json {
                     continue;
                 }
-                if alone || !report.held() {
-                    say(&text::render(report, style))?;
+                if is_single_run || !report.held() {
+                    print_line(&text::render(report, style))?;
                     if round > 0 {
-                        say(&format!(
+                        print_line(&format!(
                             "to reproduce seed {}, run with --seed {} --repeat 1",
                             report.seed, report.seed
                         ))?;
                     }
                 } else if round == 0 {
-                    say(&text::summary(report, style))?;
+                    print_line(&text::summary(report, style))?;
                 }
             }
-            if keeps {
-                kept.extend(reports);
+            if collects_reports {
+                all_reports.extend(reports);
             }
         }
     }
     if let Some(path) = &run.html {
-        fs::write(path, page::render(run, &files, &kept)?).map_err(|error| {
-            Mistake(format!("cannot write the HTML report to {}: {error}", path.display()))
+        fs::write(path, html_report::render(run, &files, &all_reports)?).map_err(|error| {
+            UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
         })?;
     }
     if run.json {
-        say(&json::render(&kept).to_string())?;
-    } else if !alone {
-        say(&format!("{}: {} passed, {failed} failed", count(runs, "run"), runs - failed))?;
+        print_line(&json::render(&all_reports).to_string())?;
+    } else if !is_single_run {
+        print_line(&format!("{}: {} passed, {failed} failed", count(runs, "run"), runs - failed))?;
     }
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// Checks that the cluster given by `--bootstrap-server` and `--scenario-server` is reachable.
-fn reach(run: &Run, access: &ClientSecurityConfig) -> Result<(), String> {
+fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), String> {
     let Some(bootstrap) = &run.bootstrap else { return Ok(()) };
-    let Some(door) = &run.control else {
+    let Some(scenario_server) = &run.control else {
         if run.seed.is_some() {
             return Err(
                 "--seed varies the latency of klamm's simulated network, so with --bootstrap-server \
@@ -328,29 +328,29 @@ fn reach(run: &Run, access: &ClientSecurityConfig) -> Result<(), String> {
                     .to_owned(),
             );
         }
-        return Remote::open(bootstrap, access).map(drop);
+        return Remote::open(bootstrap, security).map(drop);
     };
     // Guard against resetting the wrong cluster.
-    let serves = Visit::knock(door)?;
-    let known: Vec<_> = serves.split(',').collect();
+    let served_bootstrap = Visit::knock(scenario_server)?;
+    let known: Vec<_> = served_bootstrap.split(',').collect();
     if bootstrap.split(',').any(|address| known.contains(&address.trim())) {
         return Ok(());
     }
-    Err(format!("the scenario server at {door} controls the cluster at {serves}, not {bootstrap}"))
+    Err(format!("the scenario server at {scenario_server} controls the cluster at {served_bootstrap}, not {bootstrap}"))
 }
 
-fn count(number: usize, what: &str) -> String {
-    format!("{number} {what}{}", if number == 1 { "" } else { "s" })
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-fn say(text: &str) -> std::io::Result<()> {
+fn print_line(text: &str) -> std::io::Result<()> {
     writeln!(std::io::stdout().lock(), "{text}")
 }
 
-fn say_error(text: &str) {
+fn print_error(text: &str) {
     eprintln!("klamm: {text}");
 }
 
-pub(crate) fn say_mistakes(mistakes: &Mistakes) {
-    eprint!("{}", mistakes.render(output::has_colours(&std::io::stderr())));
+pub(crate) fn print_diagnostics(diagnostics: &Mistakes) {
+    eprint!("{}", diagnostics.render(output::has_colours(&std::io::stderr())));
 }

@@ -10,7 +10,7 @@ use klamm_wire::messages::{BrokerId, CreateTopicsRequest, DeleteTopicsRequest, T
 use serde_json::{Value, json};
 
 use crate::client::{Bootstrap, Cluster, Position, check};
-use crate::errors::{Mistake, each};
+use crate::errors::{UsageError, for_each_reporting};
 use crate::output::{self, Table};
 
 /// List, describe, create and delete topics in any Kafka cluster
@@ -61,7 +61,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     match arguments.action.unwrap_or(Action::List { internal: false }) {
         Action::List { internal } => list(&mut cluster, internal)?.print(json),
         Action::Describe { names } => {
-            let mut table = Table { columns: PARTITION, rows: Vec::new() };
+            let mut table = Table { columns: DESCRIBE_COLUMNS, rows: Vec::new() };
             let described = describe(&mut cluster, names, &mut table.rows);
             table.print(json)?;
             described
@@ -77,8 +77,8 @@ fn list(cluster: &mut Cluster, internal: bool) -> anyhow::Result<Table> {
     topics.sort_by(|a, b| a.name.cmp(&b.name));
     let row = |topic: &MetadataResponseTopic| {
         let replicas = topic.partitions.iter().map(|p| p.replica_nodes.len()).max().unwrap_or(0);
-        let under = topic.partitions.iter().filter(|p| p.isr_nodes.len() < p.replica_nodes.len()).count();
-        vec![name(topic).into(), topic.partitions.len().into(), replicas.into(), under.into()]
+        let under_replicated = topic.partitions.iter().filter(|p| p.isr_nodes.len() < p.replica_nodes.len()).count();
+        vec![name(topic).into(), topic.partitions.len().into(), replicas.into(), under_replicated.into()]
     };
     let columns = &["topic", "partitions", "replicas", "under_replicated"];
     Ok(Table { columns, rows: topics.iter().map(row).collect() })
@@ -89,19 +89,19 @@ fn name(topic: &MetadataResponseTopic) -> String {
 }
 
 /// The columns of `topics describe`.
-const PARTITION: &[&str] = &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
+const DESCRIBE_COLUMNS: &[&str] = &["topic", "partition", "leader", "epoch", "replicas", "isr", "start", "end"];
 
 fn describe(cluster: &mut Cluster, names: Vec<String>, rows: &mut Vec<Vec<Value>>) -> anyhow::Result<()> {
-    let wanted = if names.is_empty() { None } else { Some(names) };
-    let mut topics = cluster.metadata(wanted, false)?.topics;
+    let filter = if names.is_empty() { None } else { Some(names) };
+    let mut topics = cluster.metadata(filter, false)?.topics;
     topics.sort_by(|a, b| a.name.cmp(&b.name));
-    each(topics, |topic| {
+    for_each_reporting(topics, |topic| {
         let name = name(&topic);
         check(topic.error_code, None).map_err(|error| error.context(format!("topic {name}")))?;
         let known = cluster.topic(&name, false)?.partitions;
-        let led: Vec<_> = known.into_iter().filter(|partition| partition.leader >= 0).collect();
-        let starts = cluster.offsets(&name, &led, Position::Earliest)?;
-        let ends = cluster.offsets(&name, &led, Position::Latest)?;
+        let with_leader: Vec<_> = known.into_iter().filter(|partition| partition.leader >= 0).collect();
+        let starts = cluster.offsets(&name, &with_leader, Position::Earliest)?;
+        let ends = cluster.offsets(&name, &with_leader, Position::Latest)?;
         let mut partitions = topic.partitions;
         partitions.sort_by_key(|partition| partition.partition_index);
         for partition in partitions {
@@ -130,7 +130,7 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
             Some((name, value)) => Ok(CreatableTopicConfig::default()
                 .with_name(StrBytes::from_string(name.trim().to_owned()))
                 .with_value(Some(StrBytes::from_string(value.trim().to_owned())))),
-            None => Err(Mistake(format!("invalid --config {pair:?}: expected KEY=VALUE"))),
+            None => Err(UsageError(format!("invalid --config {pair:?}: expected KEY=VALUE"))),
         })
         .collect::<Result<Vec<_>, _>>()?;
     let topic = |spec: TopicSpec| {
@@ -145,9 +145,9 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
     let topics = read.collect::<Result<Vec<_>, _>>()?;
     let names: Vec<_> = topics.iter().map(|topic| topic.name.clone()).collect();
     let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
-    let mut answers = cluster.ask(7, &request)?.topics;
-    answers.sort_by_key(|topic| names.iter().position(|asked| *asked == topic.name));
-    each(answers, |topic| {
+    let mut results = cluster.ask(7, &request)?.topics;
+    results.sort_by_key(|topic| names.iter().position(|requested| *requested == topic.name));
+    for_each_reporting(results, |topic| {
         let (name, partitions, replicas) = (topic.name.0, topic.num_partitions, topic.replication_factor);
         check(topic.error_code, topic.error_message.as_deref())
             .map_err(|error| error.context(format!("topic {name}")))?;
@@ -160,15 +160,15 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
 }
 
 fn delete(cluster: &mut Cluster, names: Vec<String>, json: bool) -> anyhow::Result<()> {
-    let asked = names.iter().map(|name| TopicName(StrBytes::from_string(name.clone()))).collect();
-    let request = DeleteTopicsRequest::default().with_topic_names(asked).with_timeout_ms(30_000);
-    let mut answers = cluster.ask(5, &request)?.responses;
+    let requested = names.iter().map(|name| TopicName(StrBytes::from_string(name.clone()))).collect();
+    let request = DeleteTopicsRequest::default().with_topic_names(requested).with_timeout_ms(30_000);
+    let mut results = cluster.ask(5, &request)?.responses;
     let name =
         |topic: &DeletableTopicResult| topic.name.as_ref().map_or("", |name| name.0.as_str()).to_owned();
     // Kafka returns the results in random order.
-    answers.sort_by_key(|topic| names.iter().position(|asked| *asked == name(topic)));
-    each(answers, |topic| {
+    results.sort_by_key(|topic| names.iter().position(|requested| *requested == name(topic)));
+    for_each_reporting(results, |topic| {
         let result = check(topic.error_code, topic.error_message.as_deref());
-        output::deleted("topic", &name(&topic), result, json)
+        output::report_deletion("topic", &name(&topic), result, json)
     })
 }

@@ -1,6 +1,6 @@
 //! `klamm view`: opens a run in the web UI.
 
-mod decisions;
+mod trace_report;
 
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
@@ -11,14 +11,14 @@ use klamm_page::Start;
 use klamm_scenario::Mistakes;
 use klamm_world::recording::RecordingReader;
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::trace::file::{self, is_recording, is_trace};
 use crate::{browser, output, scenario};
 
 /// Maximum file size in bytes. A browser keeps several copies of the embedded data in memory.
-const MOST: u64 = 128 << 20;
+const MAX_FILE_BYTES: u64 = 128 << 20;
 /// A marker present in every HTML report that klamm writes.
-const PAGE: &str = r#"<script type="application/json" id="start">"#;
+const HTML_MARKER: &str = r#"<script type="application/json" id="start">"#;
 
 /// Open a run in the browser: a recording (`klamm serve --record`), a trace file (`--trace-file`),
 /// a failed test's report, or a scenario
@@ -38,7 +38,7 @@ enum Content {
     /// A trace, converted to the JSON report of a run.
     Trace(String),
     /// An HTML report written by klamm.
-    Page(String),
+    Html(String),
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
@@ -46,35 +46,35 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let name = file.display().to_string();
     let content = match content(file)? {
         Ok(content) => content,
-        Err(mistakes) => {
-            scenario::say_mistakes(&mistakes);
-            return Ok(ExitCode::from(scenario::WRONG));
+        Err(diagnostics) => {
+            scenario::print_diagnostics(&diagnostics);
+            return Ok(ExitCode::from(scenario::EXIT_INVALID));
         }
     };
     let page = match &content {
-        Content::Page(page) => Ok(page.clone()),
+        Content::Html(page) => Ok(page.clone()),
         Content::Scenario(text) => klamm_page::page(&Start::Text { name: &name, text }),
         Content::Trace(reports) => klamm_page::page(&Start::Reports { reports }),
         Content::Recording(recording) => {
             klamm_page::page(&Start::Recorded { name: &name, recording, said: None })
         }
     };
-    let page = page.map_err(|missing| Mistake(missing.to_string()))?;
+    let page = page.map_err(|missing| UsageError(missing.to_string()))?;
     match &arguments.output {
         Some(to) => {
             let written = fs::write(to, page);
-            written.map_err(|error| Mistake(format!("cannot write {}: {error}", to.display())))?;
+            written.map_err(|error| UsageError(format!("cannot write {}: {error}", to.display())))?;
             output::line(&to.display().to_string())?;
         }
-        None if matches!(content, Content::Page(_)) => show(&std::path::absolute(file)?)?,
-        None => show(&keep(&page)?)?,
+        None if matches!(content, Content::Html(_)) => show(&std::path::absolute(file)?)?,
+        None => show(&write_temp_file(&page)?)?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Writes the HTML to a temporary file that is not deleted, because the browser reads it after
 /// klamm has exited.
-fn keep(page: &str) -> anyhow::Result<PathBuf> {
+fn write_temp_file(page: &str) -> anyhow::Result<PathBuf> {
     let mut file = tempfile::Builder::new().prefix("klamm-").suffix(".html").tempfile()?;
     file.write_all(page.as_bytes())?;
     Ok(file.keep()?.1)
@@ -85,51 +85,51 @@ fn show(page: &Path) -> anyhow::Result<()> {
     if browser::open(page) {
         return Ok(());
     }
-    let why = "cannot start a browser; open the file manually, or set BROWSER to a browser command";
-    Err(Mistake(why.to_owned()).into())
+    let reason = "cannot start a browser; open the file manually, or set BROWSER to a browser command";
+    Err(UsageError(reason.to_owned()).into())
 }
 
 /// Reads a file and detects its type from its contents. The inner error holds the diagnostics of an
 /// invalid scenario.
-fn content(path: &Path) -> Result<Result<Content, Mistakes>, Mistake> {
+fn content(path: &Path) -> Result<Result<Content, Mistakes>, UsageError> {
     let name = path.display();
     let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(MOST + 1).read_to_end(&mut bytes));
-    read.map_err(|error| Mistake(format!("cannot read {name}: {error}")))?;
-    let is_too_long = bytes.len() as u64 > MOST;
+    let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes));
+    read.map_err(|error| UsageError(format!("cannot read {name}: {error}")))?;
+    let is_too_large = bytes.len() as u64 > MAX_FILE_BYTES;
     if is_recording(&bytes) {
-        if is_too_long {
-            let (most, right) = (MOST >> 20, "use klamm replay or klamm trace, which have no size limit");
-            return Err(Mistake(format!(
-                "{name} is larger than {most} MiB, too large for a browser; {right}"
+        if is_too_large {
+            let (max_mib, hint) = (MAX_FILE_BYTES >> 20, "use klamm replay or klamm trace, which have no size limit");
+            return Err(UsageError(format!(
+                "{name} is larger than {max_mib} MiB, too large for a browser; {hint}"
             )));
         }
         let read = RecordingReader::begin(&*bytes);
-        read.map_err(|error| Mistake(format!("cannot show the recording {name}: {error}")))?;
+        read.map_err(|error| UsageError(format!("cannot show the recording {name}: {error}")))?;
         return Ok(Ok(Content::Recording(bytes)));
     }
     if is_trace(&bytes) {
-        if is_too_long {
-            let most = MOST >> 20;
-            return Err(Mistake(format!(
-                "{name} is larger than {most} MiB, too large for a browser; use klamm trace, which \
+        if is_too_large {
+            let max_mib = MAX_FILE_BYTES >> 20;
+            return Err(UsageError(format!(
+                "{name} is larger than {max_mib} MiB, too large for a browser; use klamm trace, which \
                  has no size limit"
             )));
         }
-        return Ok(Ok(Content::Trace(decisions::report(&name.to_string(), &file::read(path, false)?.0))));
+        return Ok(Ok(Content::Trace(trace_report::report(&name.to_string(), &file::read(path, false)?.0))));
     }
-    let none = || Mistake(format!("{name} is not a klamm recording, trace, report or scenario"));
-    let text = String::from_utf8(bytes).ok().filter(|_| !is_too_long).ok_or_else(none)?;
-    if text.contains(PAGE) {
-        return Ok(Ok(Content::Page(text)));
+    let unrecognized = || UsageError(format!("{name} is not a klamm recording, trace, report or scenario"));
+    let text = String::from_utf8(bytes).ok().filter(|_| !is_too_large).ok_or_else(unrecognized)?;
+    if text.contains(HTML_MARKER) {
+        return Ok(Ok(Content::Html(text)));
     }
     if klamm_sim::File::is_one(&text) {
-        return Err(Mistake(format!("{name} is a simulator file; run it with: klamm scenario run {name}")));
+        return Err(UsageError(format!("{name} is a simulator file; run it with: klamm scenario run {name}")));
     }
     match klamm_scenario::check(&name.to_string(), &text) {
         Ok(()) => Ok(Ok(Content::Scenario(text))),
         // A `.kdl` file is meant to be a scenario, so report its errors.
-        Err(mistakes) if path.extension().is_some_and(|extension| extension == "kdl") => Ok(Err(mistakes)),
-        Err(_) => Err(none()),
+        Err(diagnostics) if path.extension().is_some_and(|extension| extension == "kdl") => Ok(Err(diagnostics)),
+        Err(_) => Err(unrecognized()),
     }
 }

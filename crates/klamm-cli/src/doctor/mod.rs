@@ -14,7 +14,7 @@ use klamm_doctor::{Finding, Level, Observed, Score, Thresholds, Wishes, findings
 use klamm_scenario::syntax;
 
 use crate::client::Bootstrap;
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::output;
 
 /// Diagnose problems in any Kafka cluster and suggest fixes, most severe first
@@ -48,29 +48,29 @@ pub(crate) struct Arguments {
 
 /// Parses a duration such as `5s`.
 pub(crate) fn time(text: &str) -> Result<Duration, String> {
-    const LONGEST: Duration = Duration::from_secs(24 * 60 * 60);
+    const MAX_DURATION: Duration = Duration::from_secs(24 * 60 * 60);
     let time = syntax::time(text).ok_or("expected a number with a unit, such as 5s or 500ms")?;
-    if time > LONGEST { Err("must be at most 24h".to_owned()) } else { Ok(time) }
+    if time > MAX_DURATION { Err("must be at most 24h".to_owned()) } else { Ok(time) }
 }
 
 /// The result of one inspection of the cluster.
 struct Diagnosis {
-    seen: Observed,
+    observed: Observed,
     findings: Vec<Finding>,
     score: Score,
 }
 
 impl Diagnosis {
-    fn make(bootstrap: &str, wishes: &Wishes, limits: &Thresholds) -> anyhow::Result<Self> {
-        let seen = look(bootstrap, wishes)?;
-        let findings = findings(&seen, limits);
+    fn collect(bootstrap: &str, options: &Wishes, thresholds: &Thresholds) -> anyhow::Result<Self> {
+        let observed = look(bootstrap, options)?;
+        let findings = findings(&observed, thresholds);
         let score = score(&findings);
-        Ok(Self { seen, findings, score })
+        Ok(Self { observed, findings, score })
     }
 
     fn print(&self, json: bool) -> anyhow::Result<()> {
         if json {
-            return output::line(&report(&self.seen, &self.findings, &self.score).to_string());
+            return output::line(&report(&self.observed, &self.findings, &self.score).to_string());
         }
         output::line(text::report(self, std::io::stdout().is_terminal()).trim_end())
     }
@@ -78,36 +78,36 @@ impl Diagnosis {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     // Every failure to inspect the cluster has the same exit code.
-    examine(arguments).map_err(|error| match error.downcast_ref::<std::io::Error>() {
+    diagnose(arguments).map_err(|error| match error.downcast_ref::<std::io::Error>() {
         Some(broken) if broken.kind() == std::io::ErrorKind::BrokenPipe => error,
-        _ => Mistake(format!("{error:#}")).into(),
+        _ => UsageError(format!("{error:#}")).into(),
     })
 }
 
-fn examine(arguments: &Arguments) -> anyhow::Result<ExitCode> {
-    let limits = arguments.thresholds.as_deref().map_or_else(|| Ok(Thresholds::default()), read)?;
+fn diagnose(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    let thresholds = arguments.thresholds.as_deref().map_or_else(|| Ok(Thresholds::default()), read_thresholds)?;
     if arguments.timeout.is_zero() {
         anyhow::bail!("--timeout must be greater than 0s");
     }
-    let (bootstrap, access) = arguments.bootstrap.place()?;
-    let wishes = Wishes {
-        access,
+    let (bootstrap, security) = arguments.bootstrap.resolve()?;
+    let options = Wishes {
+        access: security,
         patience: arguments.timeout,
         watch: arguments.watched,
-        transaction: Duration::from_secs(limits.transaction_seconds),
+        transaction: Duration::from_secs(thresholds.transaction_seconds),
         ..Wishes::default()
     };
-    let first = Diagnosis::make(&bootstrap, &wishes, &limits)?;
+    let first = Diagnosis::collect(&bootstrap, &options, &thresholds)?;
     if arguments.watch {
         return watch::run(first, arguments.json, arguments.every, || {
-            Diagnosis::make(&bootstrap, &wishes, &limits)
+            Diagnosis::collect(&bootstrap, &options, &thresholds)
         });
     }
     first.print(arguments.json)?;
     Ok(if first.score.level == Level::Healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn read(path: &Path) -> anyhow::Result<Thresholds> {
+fn read_thresholds(path: &Path) -> anyhow::Result<Thresholds> {
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-    Thresholds::parse(&text).map_err(|wrong| anyhow::anyhow!("{}: {wrong}", path.display()))
+    Thresholds::parse(&text).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))
 }

@@ -8,16 +8,16 @@ use klamm_doctor::observed::Gap;
 use klamm_doctor::{Finding, Level, Severity};
 
 use super::Diagnosis;
-use crate::output::plain;
+use crate::output::sanitize;
 
 /// Maximum number of partitions, brokers or groups listed per finding. `--json` lists all of them.
-const SUBJECTS: usize = 5;
+const MAX_SUBJECTS: usize = 5;
 const WIDTH: usize = 100;
 
 /// Renders the whole report, in color if color is enabled.
 pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
     let paint = Paint(is_terminal && crate::output::has_colours(&std::io::stdout()));
-    let (seen, score) = (&diagnosis.seen, &diagnosis.score);
+    let (observed, score) = (&diagnosis.observed, &diagnosis.score);
     let worst = match score.level {
         Level::Healthy => None,
         Level::AtRisk => Some(Severity::Warning),
@@ -29,16 +29,16 @@ pub(super) fn report(diagnosis: &Diagnosis, is_terminal: bool) -> String {
     if !lost.is_empty() {
         let _ = write!(text, " ({})", lost.join(", "));
     }
-    let partitions = seen.partitions().count();
-    let counted =
-        [("brokers", seen.brokers.len()), ("topics", seen.topics.len()), ("partitions", partitions)];
-    let counted = counted.map(|(things, number)| format!("{things} {number}")).join(", ");
-    let _ = writeln!(text, "\n{counted}, groups {}", seen.groups_now().len());
+    let partitions = observed.partitions().count();
+    let counts =
+        [("brokers", observed.brokers.len()), ("topics", observed.topics.len()), ("partitions", partitions)];
+    let counts = counts.map(|(things, number)| format!("{things} {number}")).join(", ");
+    let _ = writeln!(text, "\n{counts}, groups {}", observed.groups_now().len());
     for finding in &diagnosis.findings {
         text.push('\n');
         write_finding(&mut text, finding, paint);
     }
-    write_gaps(&mut text, &seen.gaps);
+    write_gaps(&mut text, &observed.gaps);
     text
 }
 
@@ -46,23 +46,23 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
     let severity = finding.severity.to_string().to_uppercase();
     let since = finding.since.and_then(age).map_or_else(String::new, |age| format!(", for {age}"));
     let _ = writeln!(text, "{}  {}{since}", paint.bold(Some(finding.severity), &severity), finding.title);
-    let shown = finding.subjects.iter().take(SUBJECTS);
+    let shown = finding.subjects.iter().take(MAX_SUBJECTS);
     let width = shown.clone().map(|subject| subject.name.chars().count()).max().unwrap_or(0);
     for subject in shown {
-        let name = plain(&subject.name);
-        let _ = writeln!(text, "  {name:width$}  {}", plain(&subject.detail));
+        let name = sanitize(&subject.name);
+        let _ = writeln!(text, "  {name:width$}  {}", sanitize(&subject.detail));
     }
-    if let Some(more @ 1..) = finding.subjects.len().checked_sub(SUBJECTS) {
+    if let Some(more @ 1..) = finding.subjects.len().checked_sub(MAX_SUBJECTS) {
         let _ = writeln!(text, "  and {more} more (use --json to list all)");
     }
-    write_prose(text, finding.meaning);
-    write_prose(text, &finding.advice);
+    write_wrapped(text, finding.meaning);
+    write_wrapped(text, &finding.advice);
     for command in &finding.commands {
         let _ = writeln!(text, "  $ {command}");
     }
-    if let Some(otherwise) = &finding.otherwise {
-        write_prose(text, &format!("{}:", otherwise.when));
-        let _ = writeln!(text, "  $ {}", otherwise.command);
+    if let Some(alternative) = &finding.otherwise {
+        write_wrapped(text, &format!("{}:", alternative.when));
+        let _ = writeln!(text, "  $ {}", alternative.command);
     }
 }
 
@@ -75,13 +75,13 @@ fn write_gaps(text: &mut String, gaps: &[Gap]) {
     if !reasons.is_empty() {
         text.push_str("\nNot inspected:\n");
     }
-    for (why, what) in reasons {
-        write_prose(text, &plain(&format!("{}: {why}", what.join(", "))));
+    for (reason, what) in reasons {
+        write_wrapped(text, &sanitize(&format!("{}: {reason}", what.join(", "))));
     }
 }
 
 /// Writes a paragraph, wrapped at `WIDTH` columns.
-fn write_prose(text: &mut String, prose: &str) {
+fn write_wrapped(text: &mut String, prose: &str) {
     let mut column = 0;
     for word in prose.split_whitespace() {
         let length = word.chars().count() + 1;

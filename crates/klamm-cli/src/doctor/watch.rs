@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use klamm_doctor::Finding;
 
 use super::{Diagnosis, text};
-use crate::output::{line, plain};
+use crate::output::{line, sanitize};
 
 /// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
@@ -18,19 +18,19 @@ const CLEAR: &str = "\x1b[H\x1b[J";
 pub(super) fn run(
     first: Diagnosis,
     json: bool,
-    every: Duration,
-    look: impl Fn() -> anyhow::Result<Diagnosis>,
+    interval: Duration,
+    diagnose: impl Fn() -> anyhow::Result<Diagnosis>,
 ) -> anyhow::Result<ExitCode> {
     let is_terminal = std::io::stdout().is_terminal();
-    let mut known = BTreeMap::new();
-    let mut told = BTreeMap::new();
+    let mut first_seen = BTreeMap::new();
+    let mut previous = BTreeMap::new();
     let mut next = Ok(first);
     let mut is_first = true;
     loop {
         match next {
             Ok(mut diagnosis) => {
-                date(&mut diagnosis.findings, &mut known);
-                let now = outline(&diagnosis.findings);
+                set_start_times(&mut diagnosis.findings, &mut first_seen);
+                let now = summarize(&diagnosis.findings);
                 if json {
                     diagnosis.print(true)?;
                 } else if is_terminal {
@@ -38,43 +38,43 @@ pub(super) fn run(
                 } else if is_first {
                     diagnosis.print(false)?;
                 } else {
-                    changes(&told, &now).iter().try_for_each(|change| line(change))?;
+                    changes(&previous, &now).iter().try_for_each(|change| line(change))?;
                 }
-                told = now;
+                previous = now;
             }
             // Keep watching: the cluster may become reachable again.
             Err(error) => eprintln!("klamm: {error:#}"),
         }
         is_first = false;
-        sleep(every);
-        next = look();
+        sleep(interval);
+        next = diagnose();
     }
 }
 
 /// Sets `since` to the time a finding was first seen, if the cluster does not report a start time.
-fn date(findings: &mut [Finding], known: &mut BTreeMap<&'static str, i64>) {
+fn set_start_times(findings: &mut [Finding], first_seen: &mut BTreeMap<&'static str, i64>) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let now = i64::try_from(now).unwrap_or(i64::MAX);
-    known.retain(|kind, _| findings.iter().any(|finding| finding.kind == *kind));
+    first_seen.retain(|kind, _| findings.iter().any(|finding| finding.kind == *kind));
     for finding in findings {
-        let first = *known.entry(finding.kind).or_insert(now);
+        let first = *first_seen.entry(finding.kind).or_insert(now);
         finding.since = finding.since.or_else(|| (first < now).then_some(first));
     }
 }
 
 /// Returns one line per finding, without the numbers that change between samples.
-fn outline(findings: &[Finding]) -> BTreeMap<&'static str, String> {
-    let outlined = findings.iter().map(|finding| {
-        let subjects: Vec<_> = finding.subjects.iter().map(|subject| plain(&subject.name)).collect();
+fn summarize(findings: &[Finding]) -> BTreeMap<&'static str, String> {
+    let summaries = findings.iter().map(|finding| {
+        let subjects: Vec<_> = finding.subjects.iter().map(|subject| sanitize(&subject.name)).collect();
         (finding.kind, format!("{}: {}: {}", finding.severity, finding.title, subjects.join(", ")))
     });
-    outlined.collect()
+    summaries.collect()
 }
 
 /// Returns the resolved findings (`-`) and the new or changed ones (`+`).
 fn changes(before: &BTreeMap<&'static str, String>, now: &BTreeMap<&'static str, String>) -> Vec<String> {
-    let over = before.iter().filter(|(kind, _)| !now.contains_key(*kind));
-    let over = over.map(|(_, text)| format!("- {text}"));
+    let resolved = before.iter().filter(|(kind, _)| !now.contains_key(*kind));
+    let resolved = resolved.map(|(_, text)| format!("- {text}"));
     let new = now.iter().filter(|(kind, text)| before.get(*kind) != Some(text));
-    over.chain(new.map(|(_, text)| format!("+ {text}"))).collect()
+    resolved.chain(new.map(|(_, text)| format!("+ {text}"))).collect()
 }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::record::{Draft, Header, from_json};
+use crate::record::{ProducerRecord, Header, from_json};
 
 /// The input format.
 pub(super) enum Format {
@@ -23,14 +23,14 @@ impl Format {
     /// # Errors
     ///
     /// Returns a human-readable message if the line is invalid.
-    pub(super) fn read<'a>(&self, line: &'a [u8]) -> Result<Draft<'a>, String> {
+    pub(super) fn parse<'a>(&self, line: &'a [u8]) -> Result<ProducerRecord<'a>, String> {
         let Self::Text { separator, null } = self else { return from_json(line) };
         let (key, value) = split(line, separator);
         let field = |bytes: &'a [u8]| {
             let is_null = null.as_ref().is_some_and(|null| null.as_bytes() == bytes);
             (!is_null).then_some(Cow::Borrowed(bytes))
         };
-        Ok(Draft { key: key.and_then(field), value: field(value), ..Draft::default() })
+        Ok(ProducerRecord { key: key.and_then(field), value: field(value), ..ProducerRecord::default() })
     }
 
     /// Returns whether the line is ignored. Blank lines are ignored in JSON input.
@@ -49,25 +49,25 @@ fn split<'a>(line: &'a [u8], separator: &[u8]) -> (Option<&'a [u8]>, &'a [u8]) {
 
 /// Parses a separator and expands the escapes `\t` and `\xNN`, which the shell passes on literally.
 #[expect(clippy::unnecessary_wraps, reason = "clap value parsers must return a Result")]
-pub(super) fn separator(typed: &str) -> Result<String, std::convert::Infallible> {
+pub(super) fn separator(input: &str) -> Result<String, std::convert::Infallible> {
     let mut text = String::new();
-    let mut rest = typed;
+    let mut rest = input;
     while let Some(first) = rest.chars().next() {
         let hex = rest.strip_prefix("\\x").and_then(|hex| u8::from_str_radix(hex.get(..2)?, 16).ok());
-        let (meant, len) = match hex {
+        let (unescaped, len) = match hex {
             Some(byte) if byte.is_ascii() => (char::from(byte), 4),
             _ if rest.starts_with("\\t") => ('\t', 2),
             _ => (first, first.len_utf8()),
         };
-        text.push(meant);
+        text.push(unescaped);
         rest = &rest[len..];
     }
     Ok(text)
 }
 
 /// Parses `NAME=VALUE`.
-pub(super) fn header(typed: &str) -> Result<Header, String> {
-    match typed.split_once('=') {
+pub(super) fn header(input: &str) -> Result<Header, String> {
+    match input.split_once('=') {
         Some((name, value)) if !name.is_empty() => Ok((name.into(), Some(value.into()))),
         _ => Err("expected NAME=VALUE".to_owned()),
     }
@@ -85,8 +85,8 @@ mod tests {
     }
 
     #[test]
-    fn a_separator_is_what_was_meant() {
-        for (typed, meant) in [
+    fn separator_escapes_are_expanded() {
+        for (input, unescaped) in [
             (":", ":"),
             ("\\t", "\t"),
             ("\\x01", "\x01"),
@@ -94,7 +94,7 @@ mod tests {
             ("\\x", "\\x"),
             ("\\|é", "\\|é"),
         ] {
-            assert_eq!(separator(typed).unwrap(), meant, "{typed}");
+            assert_eq!(separator(input).unwrap(), unescaped, "{input}");
         }
     }
 }

@@ -13,10 +13,10 @@ use klamm_wire::{BatchBuilder, Compression};
 
 use self::format::Format;
 use crate::client::{Bootstrap, Cluster, Topic, check};
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::lines::Lines;
 use crate::output;
-use crate::record::{Draft, Header};
+use crate::record::{ProducerRecord, Header};
 
 mod format;
 
@@ -68,7 +68,7 @@ enum Acks {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let Some(codec) = Compression::from_name(&arguments.compression) else {
         let codec = &arguments.compression;
-        return Err(Mistake(format!(
+        return Err(UsageError(format!(
             "unknown compression codec {codec:?}: expected none, gzip, snappy, lz4 or zstd"
         ))
         .into());
@@ -76,12 +76,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let mut cluster = arguments.bootstrap.connect()?;
     let topic = cluster.topic(&arguments.topic, true)?;
     if let Some(partition) = arguments.partition
-        && !topic.partitions.iter().any(|known| known.index == partition)
+        && !topic.partitions.iter().any(|candidate| candidate.index == partition)
     {
         let count = topic.partitions.len();
         let name = &arguments.topic;
         return Err(
-            Mistake(format!("topic {name} has no partition {partition} (partition count: {count})")).into()
+            UsageError(format!("topic {name} has no partition {partition} (partition count: {count})")).into()
         );
     }
     let acks = match arguments.acks {
@@ -101,7 +101,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         acks,
         codec,
         headers: arguments.header.clone(),
-        fixed: arguments.partition,
+        fixed_partition: arguments.partition,
         count: 0,
         batches: BTreeMap::new(),
     };
@@ -118,7 +118,7 @@ struct Producer {
     /// Headers added to every record.
     headers: Vec<Header>,
     /// The partition given with `--partition`.
-    fixed: Option<i32>,
+    fixed_partition: Option<i32>,
     /// The number of records added so far.
     count: u64,
     batches: BTreeMap<i32, BatchBuilder>,
@@ -133,17 +133,17 @@ impl Producer {
             if format.skips(&line) {
                 continue;
             }
-            if let Err(wrong) = format.read(&line).and_then(|draft| self.add(&draft)) {
+            if let Err(error) = format.parse(&line).and_then(|record| self.add(&record)) {
                 self.flush()?;
-                let (number, before) = (lines.count(), self.count);
+                let (number, produced) = (lines.count(), self.count);
                 return Err(
-                    Mistake(format!("line {number}: {wrong} ({before} records were produced)")).into()
+                    UsageError(format!("line {number}: {error} ({produced} records were produced)")).into()
                 );
             }
             batched += line.len() + 16;
             // If no input is buffered, the next read may block. Flush, so that an interactive
             // user's line is produced when they press Enter.
-            if batched >= BATCH_BYTES || lines.may_wait() {
+            if batched >= BATCH_BYTES || lines.may_block() {
                 self.flush()?;
                 batched = 0;
             }
@@ -152,9 +152,9 @@ impl Producer {
     }
 
     /// Adds a record to its partition's batch. The error is human-readable.
-    fn add(&mut self, draft: &Draft<'_>) -> Result<(), String> {
-        let partition = match self.fixed.or(draft.partition) {
-            Some(partition) if self.topic.partitions.iter().any(|known| known.index == partition) => {
+    fn add(&mut self, record: &ProducerRecord<'_>) -> Result<(), String> {
+        let partition = match self.fixed_partition.or(record.partition) {
+            Some(partition) if self.topic.partitions.iter().any(|candidate| candidate.index == partition) => {
                 partition
             }
             Some(partition) => {
@@ -164,15 +164,15 @@ impl Producer {
                      --partition to send all records to one partition"
                 ));
             }
-            None => self.partition_of(draft.key.as_deref()),
+            None => self.partition_of(record.key.as_deref()),
         };
-        let headers = self.headers.iter().chain(&draft.headers);
+        let headers = self.headers.iter().chain(&record.headers);
         let headers: Vec<_> = headers.map(|(name, value)| (name.as_slice(), value.as_deref())).collect();
-        let timestamp = draft.timestamp.unwrap_or_else(now);
+        let timestamp = record.timestamp.unwrap_or_else(now);
         self.batches
             .entry(partition)
             .or_insert_with(|| BatchBuilder::new().compression(self.codec, None))
-            .push(timestamp, draft.key.as_deref(), draft.value.as_deref(), &headers);
+            .push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
         self.count += 1;
         Ok(())
     }
@@ -206,8 +206,8 @@ impl Producer {
             .with_acks(self.acks)
             .with_timeout_ms(30_000)
             .with_topic_data(vec![topic]);
-        let known = self.topic.partitions.iter().find(|known| known.index == partition);
-        let leader = known.map_or(-1, |known| known.leader);
+        let candidate = self.topic.partitions.iter().find(|candidate| candidate.index == partition);
+        let leader = candidate.map_or(-1, |candidate| candidate.leader);
         let response = self.cluster.broker(leader)?.ask(9, &request)?;
         for partition in response.responses.into_iter().flat_map(|topic| topic.partition_responses) {
             check(partition.error_code, partition.error_message.as_deref())?;

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use clap::Args;
 use klamm_server::{ListenerSpec, Properties, SecurityProtocol, ServerSettings, Shape, StartError, User};
 
-use super::clients::Secured;
+use super::clients::ClientConfigs;
 use super::topic;
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 
 /// Start a cluster and run it until Ctrl-C or SIGTERM
 #[derive(Args)]
@@ -109,10 +109,10 @@ pub(crate) struct Arguments {
 
 impl Arguments {
     /// Builds the server settings. Prints notes about the server properties to stderr.
-    pub(super) fn settings(self) -> Result<(ServerSettings, Option<Secured>), Mistake> {
-        let wrong = |error: StartError| Mistake(error.to_string());
+    pub(super) fn settings(self) -> Result<(ServerSettings, Option<ClientConfigs>), UsageError> {
+        let usage_error = |error: StartError| UsageError(error.to_string());
         let mut properties = match &self.properties {
-            Some(file) => Properties::read(file).map_err(wrong)?,
+            Some(file) => Properties::read(file).map_err(usage_error)?,
             None => Properties::default(),
         };
         for pair in &self.config {
@@ -120,10 +120,10 @@ impl Arguments {
         }
         if self.racks.len() > usize::from(self.brokers) {
             let (racks, brokers) = (self.racks.len(), self.brokers);
-            return Err(Mistake(format!("--racks lists {racks} racks, but --brokers is {brokers}")));
+            return Err(UsageError(format!("--racks lists {racks} racks, but --brokers is {brokers}")));
         }
         let topics = self.topic.iter().map(|spec| topic(spec, self.brokers)).collect::<Result<_, _>>()?;
-        let trace_capacity = self.kept_events();
+        let trace_capacity = self.trace_capacity();
         let mut settings = ServerSettings {
             brokers: self.brokers,
             controllers: self.controllers,
@@ -144,27 +144,27 @@ impl Arguments {
         {
             settings.keep_recording = self.report;
         }
-        let given = Shape {
+        let topology = Shape {
             host: self.host,
             advertise: self.advertise,
             port: self.port,
             first_broker_id: self.first_broker_id,
             racks: self.racks.iter().map(|rack| rack.trim().to_owned()).collect(),
         };
-        let notes = settings.take_properties(properties, &given).map_err(wrong)?;
+        let notes = settings.take_properties(properties, &topology).map_err(usage_error)?;
         // `--user` implies SASL if no listener is configured for it.
-        let unsaid = !settings.users.is_empty() && settings.is_open();
-        let secure = self.secure.or_else(|| unsaid.then_some(SecurityProtocol::SaslPlaintext));
-        let own = self.config.iter().find(|pair| pair.contains("ssl.keystore."));
-        if let (Some(protocol), Some(own)) = (secure.filter(|protocol| protocol.has_tls()), own) {
-            let (key, name) = (own.split('=').next().unwrap_or_default(), protocol.name());
-            return Err(Mistake(format!(
+        let implies_sasl = !settings.users.is_empty() && settings.is_open();
+        let secure = self.secure.or_else(|| implies_sasl.then_some(SecurityProtocol::SaslPlaintext));
+        let keystore_config = self.config.iter().find(|pair| pair.contains("ssl.keystore."));
+        if let (Some(protocol), Some(keystore_config)) = (secure.filter(|protocol| protocol.has_tls()), keystore_config) {
+            let (key, name) = (keystore_config.split('=').next().unwrap_or_default(), protocol.name());
+            return Err(UsageError(format!(
                 "--secure generates certificates, which conflicts with {key}; to use your own, \
                  replace --secure with --config listeners={name}://:9092"
             )));
         }
         let secured = match secure {
-            Some(protocol) => Some(Secured::prepare(&mut settings, protocol, self.secure_dir)?),
+            Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
             None => None,
         };
         if let Some(notes) = notes {
@@ -177,7 +177,7 @@ impl Arguments {
 
 impl Arguments {
     /// Returns how many trace events to buffer for later queries.
-    const fn kept_events(&self) -> usize {
+    const fn trace_capacity(&self) -> usize {
         #[cfg(feature = "http")]
         if self.http.is_some() {
             return 1 << 16;
@@ -196,11 +196,11 @@ fn controllers(text: &str) -> Result<u16, String> {
 }
 
 /// Parses `key=value` and sets the property.
-fn set(properties: &mut Properties, pair: &str) -> Result<(), Mistake> {
+fn set(properties: &mut Properties, pair: &str) -> Result<(), UsageError> {
     let Some((key, value)) = pair.split_once('=') else {
-        return Err(Mistake(format!("invalid --config {pair:?}: expected KEY=VALUE")));
+        return Err(UsageError(format!("invalid --config {pair:?}: expected KEY=VALUE")));
     };
-    properties.set(key.trim(), value.trim()).map_err(|error| Mistake(error.to_string()))
+    properties.set(key.trim(), value.trim()).map_err(|error| UsageError(error.to_string()))
 }
 
 #[cfg(test)]
@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_server_property() {
+    fn parses_and_validates_a_config_argument() {
         let mut expected = Properties::default();
         expected.set("min.insync.replicas", "2").unwrap();
         let mut properties = Properties::default();

@@ -9,20 +9,20 @@ use std::time::Instant;
 use anyhow::Context as _;
 use klamm_server::{BrokerEndpoint, Door, Server, StartError, TraceStream};
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 use crate::output;
 use crate::trace::file::Writer;
 
-mod announce;
+mod banner;
 mod arguments;
 mod clients;
-mod end;
+mod shutdown;
 mod start;
 mod topic;
 
-use announce::News;
+use banner::Banner;
 pub(crate) use arguments::Arguments;
-pub(crate) use end::End;
+pub(crate) use shutdown::ShutdownSignal;
 pub(crate) use topic::topic;
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
@@ -30,9 +30,9 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let json = arguments.json;
     let parent = arguments.exit_with_parent.then(parent_id);
     let (print, file) = (arguments.trace, arguments.trace_file.clone());
-    let control = arguments.control.as_deref().map(|at| listen("--scenario-port", at)).transpose()?;
+    let control = arguments.control.as_deref().map(|address| listen("--scenario-port", address)).transpose()?;
     #[cfg(feature = "http")]
-    let http = arguments.http.as_deref().map(|at| listen("--http", at)).transpose()?;
+    let http = arguments.http.as_deref().map(|address| listen("--http", address)).transpose()?;
     #[cfg(not(feature = "http"))]
     let http: Option<TcpListener> = None;
     let (settings, secured) = arguments.settings()?;
@@ -41,50 +41,50 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
     // Install the signal handlers first, so that a signal during startup is not lost.
-    let mut end = End::awaited(parent)?;
+    let mut shutdown = ShutdownSignal::install(parent)?;
     log_to_stderr();
-    let Some(server) = start::start(&runtime, settings.clone(), &mut end)? else { return Ok(()) };
-    let tracer = (print || file.is_some()).then(|| trace(server.trace(), print, file));
-    let door = control.as_ref().map(TcpListener::local_addr).transpose()?;
+    let Some(server) = start::start(&runtime, settings.clone(), &mut shutdown)? else { return Ok(()) };
+    let tracer = (print || file.is_some()).then(|| spawn_trace_writer(server.trace(), print, file));
+    let scenario_server = control.as_ref().map(TcpListener::local_addr).transpose()?;
     let api = http.as_ref().map(TcpListener::local_addr).transpose()?;
-    let announce = |server: &Server| {
-        let news = News { server, secured: secured.as_ref(), door, api };
-        if json { news.as_json() } else { news.in_words(started) }
+    let print_banner = |server: &Server| {
+        let banner = Banner { server, secured: secured.as_ref(), scenario_server, api };
+        if json { banner.print_json() } else { banner.print_text(started) }
     };
     match control {
         None => {
-            announce(&server)?;
+            print_banner(&server)?;
             #[cfg(feature = "http")]
             if let Some(http) = http {
                 let api = klamm_control::Control::open(http, server, settings)?;
-                runtime.block_on(end.come());
+                runtime.block_on(shutdown.recv());
                 api.stop();
-                return written(tracer);
+                return join_trace_writer(tracer);
             }
-            runtime.block_on(end.come());
+            runtime.block_on(shutdown.recv());
             // The trace writer finishes once the cluster has stopped.
             server.stop();
         }
         Some(control) => {
-            announce(&server)?;
-            let door = Door::open(control, server, settings)?;
-            runtime.block_on(end.come());
-            door.stop();
+            print_banner(&server)?;
+            let scenario_server = Door::open(control, server, settings)?;
+            runtime.block_on(shutdown.recv());
+            scenario_server.stop();
         }
     }
-    written(tracer)
+    join_trace_writer(tracer)
 }
 
 /// Waits for the trace writer, if there is one, to finish.
-fn written(tracer: Option<JoinHandle<std::io::Result<()>>>) -> anyhow::Result<()> {
+fn join_trace_writer(tracer: Option<JoinHandle<std::io::Result<()>>>) -> anyhow::Result<()> {
     match tracer.map(JoinHandle::join) {
-        Some(Ok(written)) => written.context("cannot write the trace"),
+        Some(Ok(join_trace_writer)) => join_trace_writer.context("cannot write the trace"),
         _ => Ok(()),
     }
 }
 
 /// Spawns a thread that writes trace events until the cluster stops.
-fn trace(mut events: TraceStream, print: bool, mut file: Option<Writer>) -> JoinHandle<std::io::Result<()>> {
+fn spawn_trace_writer(mut events: TraceStream, print: bool, mut file: Option<Writer>) -> JoinHandle<std::io::Result<()>> {
     std::thread::spawn(move || {
         loop {
             let event = match events.try_next() {
@@ -126,15 +126,15 @@ pub(crate) fn log_to_stderr() {
 }
 
 /// Converts a startup error. Most are usage errors, because the user can fix them.
-pub(crate) fn mistake(error: StartError) -> anyhow::Error {
-    mistake_of("--port", error)
+pub(crate) fn start_error(error: StartError) -> anyhow::Error {
+    start_error_for("--port", error)
 }
 
 /// Like [`start_error`], where `option` is the flag that sets the port.
-fn mistake_of(option: &str, error: StartError) -> anyhow::Error {
+fn start_error_for(option: &str, error: StartError) -> anyhow::Error {
     match error {
         StartError::Bind { address, source } if source.kind() == std::io::ErrorKind::AddrInUse => {
-            Mistake(format!(
+            UsageError(format!(
                 "port {} on {} is already in use; choose another {option}, or use {option} 0 to pick \
                  a free port",
                 address.port(),
@@ -148,18 +148,18 @@ fn mistake_of(option: &str, error: StartError) -> anyhow::Error {
         | StartError::Bind { .. }
         | StartError::DataDir { .. }
         | StartError::Record { .. }
-        | StartError::Topic { .. } => Mistake(error.to_string()).into(),
+        | StartError::Topic { .. } => UsageError(error.to_string()).into(),
     }
 }
 
 /// Binds a listener to a loopback port or to `HOST:PORT`. `option` is the flag to name in errors.
-pub(crate) fn listen(option: &str, control: &str) -> Result<TcpListener, Mistake> {
+pub(crate) fn listen(option: &str, control: &str) -> Result<TcpListener, UsageError> {
     let bound = match control.parse::<u16>() {
         Ok(port) => TcpListener::bind(("127.0.0.1", port)),
         Err(_) => TcpListener::bind(control),
     };
     bound.map_err(|error| {
-        Mistake(match error.kind() {
+        UsageError(match error.kind() {
             std::io::ErrorKind::AddrInUse => {
                 format!(
                     "port {control} is already in use; choose another {option}, or use {option} 0 to \
@@ -172,7 +172,7 @@ pub(crate) fn listen(option: &str, control: &str) -> Result<TcpListener, Mistake
 }
 
 /// Returns the JSON line that signals that clients can connect.
-pub(crate) fn ready(bootstrap: &str, brokers: &[BrokerEndpoint]) -> serde_json::Value {
+pub(crate) fn ready_line(bootstrap: &str, brokers: &[BrokerEndpoint]) -> serde_json::Value {
     let broker = |broker: &BrokerEndpoint| serde_json::json!({ "id": broker.id, "host": broker.host, "port": broker.port });
     let brokers: Vec<_> = brokers.iter().map(broker).collect();
     serde_json::json!({ "bootstrap": bootstrap, "brokers": brokers, "pid": std::process::id() })

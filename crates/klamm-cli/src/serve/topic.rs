@@ -2,24 +2,24 @@
 
 use klamm_server::TopicSpec;
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 
 /// Parses `NAME[:PARTITIONS[:REPLICATION]]`. The replication factor defaults to 3, or to the number
 /// of brokers if that is lower.
-pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, Mistake> {
-    let bad = |why: &str| {
-        Mistake(format!("invalid topic {spec:?}: {why}; expected NAME[:PARTITIONS[:REPLICATION]]"))
+pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
+    let invalid = |reason: &str| {
+        UsageError(format!("invalid topic {spec:?}: {reason}; expected NAME[:PARTITIONS[:REPLICATION]]"))
     };
     let mut parts = spec.split(':');
     let name = parts.next().unwrap_or_default();
-    if let Some(why) = bad_name(name) {
-        return Err(bad(why));
+    if let Some(reason) = name_error(name) {
+        return Err(invalid(reason));
     }
     let partitions = match parts.next() {
         None => -1,
         Some(text) => match text.parse::<i32>() {
             Ok(count) if count > 0 => count,
-            _ => return Err(bad("the partition count must be at least 1")),
+            _ => return Err(invalid("the partition count must be at least 1")),
         },
     };
     let replication = match parts.next() {
@@ -27,21 +27,21 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, Mistake> {
         Some(text) => match text.parse::<i16>() {
             Ok(count) if count > 0 && i32::from(count) <= i32::from(brokers) => count,
             Ok(count) if count > 0 => {
-                return Err(bad(&format!(
+                return Err(invalid(&format!(
                     "replication factor {count} exceeds the number of brokers ({brokers})"
                 )));
             }
-            _ => return Err(bad("the replication factor must be at least 1")),
+            _ => return Err(invalid("the replication factor must be at least 1")),
         },
     };
     if parts.next().is_some() {
-        return Err(bad("too many colons"));
+        return Err(invalid("too many colons"));
     }
     Ok(TopicSpec::new(name, partitions, replication))
 }
 
 /// Returns the reason that Kafka would reject a topic name (`Topic.validate`), if any.
-fn bad_name(name: &str) -> Option<&'static str> {
+fn name_error(name: &str) -> Option<&'static str> {
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
     match name {
         "" => Some("the name is empty"),
@@ -59,11 +59,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_topic_spec() {
+    fn parses_and_validates_a_topic_spec() {
         assert_eq!(topic("orders", 3).unwrap(), TopicSpec::new("orders", -1, 3));
         assert_eq!(topic("orders:6", 1).unwrap(), TopicSpec::new("orders", 6, 1));
         assert_eq!(topic("orders:6:2", 3).unwrap(), TopicSpec::new("orders", 6, 2));
-        for (spec, why) in [
+        for (spec, reason) in [
             ("", "the name is empty"),
             ("a b", "the name may contain only ASCII letters"),
             ("a:0", "the partition count must be at least 1"),
@@ -72,8 +72,8 @@ mod tests {
             ("a:1:0", "the replication factor must be at least 1"),
             ("a:1:1:1", "too many colons"),
         ] {
-            let Mistake(message) = topic(spec, 3).unwrap_err();
-            assert!(message.contains(why), "{message}");
+            let UsageError(message) = topic(spec, 3).unwrap_err();
+            assert!(message.contains(reason), "{message}");
         }
     }
 }

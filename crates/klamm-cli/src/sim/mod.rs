@@ -14,15 +14,15 @@ macro_rules! println {
     }};
 }
 
-mod closing;
+mod summary;
 mod report;
 mod seeds;
 mod sensitivity;
 
 pub(crate) use report::replay;
 
-use closing::Closing;
-use seeds::Tally;
+use summary::SummaryPrinter;
+use seeds::Totals;
 
 /// Simulate random clusters under random faults, checking every invariant after every event
 #[derive(clap::Args)]
@@ -87,7 +87,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         eprintln!("error: --transaction-version requires --profile transactions");
         return Ok(ExitCode::from(2));
     }
-    let wanted = Wanted {
+    let options = Wanted {
         profile: arguments.profile,
         transaction_version: arguments.transaction_version,
         faults: arguments.faults.clone(),
@@ -96,13 +96,13 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     };
     if arguments.plan {
         for seed in arguments.seeds.first..=arguments.seeds.last {
-            println!("{}", Plan::draw(seed, &wanted));
+            println!("{}", Plan::draw(seed, &options));
         }
         return Ok(ExitCode::SUCCESS);
     }
-    let closing = Closing::begin(Tally::default(), arguments.json)?;
-    let failed = seeds::run_all(arguments, &wanted, &closing);
-    closing.tell(false);
+    let summary = SummaryPrinter::start(Totals::default(), arguments.json)?;
+    let failed = seeds::run_all(arguments, &options, &summary);
+    summary.print(false);
     let Some((plan, outcome)) = failed else { return Ok(ExitCode::SUCCESS) };
     if !arguments.json {
         eprintln!("shrinking seed {} (at most {} runs) …", plan.options.seed, arguments.tries);

@@ -58,20 +58,20 @@ pub(super) fn write(
 /// otherwise.
 pub(crate) fn replay(name: &str, file: &File, json: bool) -> ExitCode {
     let outcome = run(&file.plan);
-    let broken = outcome.broken();
+    let violated = outcome.broken();
     let from = outcome.trace.len().saturating_sub(60);
     if json {
         let texts = |all: &mut dyn Iterator<Item = String>| all.collect::<Vec<_>>();
         println!(
             "{}",
             json!({
-                "type": "replay", "file": name, "held": broken.is_none(), "invariant": broken, "breaks": file.breaks,
+                "type": "replay", "file": name, "held": violated.is_none(), "invariant": violated, "breaks": file.breaks,
                 "violations": texts(&mut outcome.violations.iter().map(ToString::to_string)),
                 "expected_losses": texts(&mut outcome.losses.iter().map(ToString::to_string)),
                 "trace": texts(&mut outcome.trace[from..].iter().map(ToString::to_string)),
             })
         );
-        return if broken.is_some() { ExitCode::from(1) } else { ExitCode::SUCCESS };
+        return if violated.is_some() { ExitCode::from(1) } else { ExitCode::SUCCESS };
     }
     for event in &outcome.trace[from..] {
         println!("{event}");
@@ -82,7 +82,7 @@ pub(crate) fn replay(name: &str, file: &File, json: bool) -> ExitCode {
     for loss in &outcome.losses {
         println!("{loss}");
     }
-    match (broken, &file.breaks) {
+    match (violated, &file.breaks) {
         (Some(_), _) => ExitCode::from(1),
         (None, Some(before)) => {
             println!("{name}: no invariant violated ({before} was violated when the file was written)");

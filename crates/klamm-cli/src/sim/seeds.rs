@@ -8,11 +8,11 @@ use klamm_sim::{Outcome, Plan, Wanted, run, run_briefly};
 use serde_json::{Value, json};
 
 use super::Arguments;
-use super::closing::{Closing, Summary};
+use super::summary::{SummaryPrinter, Summary};
 
 /// Totals over the completed seeds.
 #[derive(Default)]
-pub(super) struct Tally {
+pub(super) struct Totals {
     seeds: u64,
     failed: u64,
     events: u64,
@@ -20,11 +20,11 @@ pub(super) struct Tally {
     committed: i64,
     losses: u64,
     leader_ack_losses: u64,
-    cut_short: u64,
+    hit_event_limit: u64,
     inert: u64,
 }
 
-impl Tally {
+impl Totals {
     fn add(&mut self, outcome: &Outcome) {
         self.seeds += 1;
         self.failed += u64::from(!outcome.violations.is_empty());
@@ -33,12 +33,12 @@ impl Tally {
         self.committed += outcome.committed;
         self.losses += outcome.losses.len() as u64;
         self.leader_ack_losses += outcome.lost_with_leader_acks;
-        self.cut_short += u64::from(outcome.cut_short);
+        self.hit_event_limit += u64::from(outcome.cut_short);
         self.inert += u64::from(outcome.is_inert());
     }
 }
 
-impl Summary for Tally {
+impl Summary for Totals {
     fn text(&self, seconds: f64) -> String {
         let mut text = format!(
             "{} seed{}, {} failed; {} events and {:.0} simulated seconds in {seconds:.1} s ({:.0} \
@@ -55,8 +55,8 @@ impl Summary for Tally {
             self.losses,
             self.leader_ack_losses
         );
-        if self.cut_short > 0 {
-            let _ = write!(text, "; {} runs stopped at the event limit", self.cut_short);
+        if self.hit_event_limit > 0 {
+            let _ = write!(text, "; {} runs stopped at the event limit", self.hit_event_limit);
         }
         if self.inert > 0 {
             let _ = write!(text, "; {} runs committed no records and are inconclusive", self.inert);
@@ -68,7 +68,7 @@ impl Summary for Tally {
         json!({
             "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed, "events": self.events,
             "simulated_seconds": self.simulated, "seconds": seconds, "committed": self.committed,
-            "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses, "cut_short": self.cut_short,
+            "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses, "cut_short": self.hit_event_limit,
             "inert": self.inert,
         })
     }
@@ -78,8 +78,8 @@ impl Summary for Tally {
 /// lowest seed.
 pub(super) fn run_all(
     arguments: &Arguments,
-    wanted: &Wanted,
-    closing: &Closing<Tally>,
+    options: &Wanted,
+    summary: &SummaryPrinter<Totals>,
 ) -> Option<(Plan, Outcome)> {
     let threads = arguments
         .threads
@@ -100,7 +100,7 @@ pub(super) fn run_all(
                     if seed > arguments.seeds.last || seed > stop.load(Ordering::Relaxed) {
                         return;
                     }
-                    let plan = Plan::draw(seed, wanted);
+                    let plan = Plan::draw(seed, options);
                     let mut outcome = if arguments.brief { run_briefly(&plan) } else { run(&plan) };
                     if outcome.violations.is_empty() {
                         outcome.trace.clear();
@@ -121,9 +121,9 @@ pub(super) fn run_all(
         drop(sender);
         let total = (arguments.seeds.last - arguments.seeds.first).saturating_add(1);
         for (seed, outcome) in receiver {
-            closing.add(|tally| {
-                tally.add(&outcome);
-                progress(arguments, tally.seeds, seed, total, &outcome);
+            summary.update(|totals| {
+                totals.add(&outcome);
+                progress(arguments, totals.seeds, seed, total, &outcome);
             });
         }
     });

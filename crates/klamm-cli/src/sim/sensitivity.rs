@@ -7,29 +7,29 @@ use klamm_sim::{Shrunk, breaks_of_version, sensitivity_in, version_sensitivity_i
 use serde_json::{Value, json};
 
 use super::Arguments;
-use super::closing::{Closing, Summary};
+use super::summary::{SummaryPrinter, Summary};
 
 /// Progress through the legacy behaviors.
-struct Rules {
-    all: usize,
+struct Progress {
+    total: usize,
     tried: usize,
     found: usize,
     /// The behavior that is being tested.
     current: String,
 }
 
-impl Summary for Rules {
+impl Summary for Progress {
     fn text(&self, seconds: f64) -> String {
-        let Self { all, tried, found, current } = self;
+        let Self { total, tried, found, current } = self;
         let text = format!(
-            "tested {tried} of {all} legacy behaviors in {seconds:.1} s, {found} violated an invariant"
+            "tested {tried} of {total} legacy behaviors in {seconds:.1} s, {found} violated an invariant"
         );
-        if tried < all { format!("{text}; {current} was in progress") } else { text }
+        if tried < total { format!("{text}; {current} was in progress") } else { text }
     }
 
     fn json(&self, seconds: f64, interrupted: bool) -> Value {
         json!({
-            "type": "summary", "interrupted": interrupted, "rules": self.all, "tried": self.tried, "found": self.found,
+            "type": "summary", "interrupted": interrupted, "rules": self.total, "tried": self.tried, "found": self.found,
             "seconds": seconds,
         })
     }
@@ -41,35 +41,35 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     let (seeds, tries) = (arguments.seeds, arguments.tries);
     let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
     let versions: Vec<_> = (0..=2).filter(|version| !breaks_of_version(*version).is_empty()).collect();
-    let rules = Rules { all: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
-    let closing = Closing::begin(rules, arguments.json)?;
+    let progress = Progress { total: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
+    let summary = SummaryPrinter::start(progress, arguments.json)?;
     if !arguments.json {
         println!("| legacy behavior | invariant | failing seed | smallest run |\n|---|---|---|---|");
     }
-    let mut blind = false;
-    let mut bring_back = |name: String, find: &dyn Fn() -> Option<(u64, Shrunk)>| {
-        closing.add(|rules| rules.current.clone_from(&name));
+    let mut missed_any = false;
+    let mut test_behavior = |name: String, find: &dyn Fn() -> Option<(u64, Shrunk)>| {
+        summary.update(|progress| progress.current.clone_from(&name));
         let found = find();
-        blind |= found.is_none();
-        closing.add(|rules| {
-            rules.tried += 1;
-            rules.found += usize::from(found.is_some());
+        missed_any |= found.is_none();
+        summary.update(|progress| {
+            progress.tried += 1;
+            progress.found += usize::from(found.is_some());
             println!("{}", if arguments.json { object(&name, found) } else { row(arguments, &name, found) });
         });
     };
     for era in eras {
         let name = if era.newest { format!("{}=false", era.name) } else { era.name.to_owned() };
-        bring_back(name, &|| {
+        test_behavior(name, &|| {
             let found = sensitivity_in(era.era, seeds, tries);
             found.seeds.zip(found.shrunk)
         });
     }
     for version in versions {
         let name = format!("transaction.version={version}");
-        bring_back(name, &|| version_sensitivity_in(version, seeds, tries));
+        test_behavior(name, &|| version_sensitivity_in(version, seeds, tries));
     }
-    closing.tell(false);
-    Ok(if blind { ExitCode::from(1) } else { ExitCode::SUCCESS })
+    summary.print(false);
+    Ok(if missed_any { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }
 
 fn row(arguments: &Arguments, name: &str, found: Option<(u64, Shrunk)>) -> String {

@@ -9,14 +9,14 @@ use klamm_node::{NodeId, Scene, Timestamp, TraceEvent};
 use klamm_world::recording::Fidelity;
 use serde_json::{Map, Value, json};
 
-use crate::errors::Mistake;
-use crate::replay::{extent, mistake};
+use crate::errors::UsageError;
+use crate::replay::{extent, usage_error};
 
 /// The trace file format version.
 const VERSION: u64 = 1;
-const HEAD: &str = "klamm_trace";
+const HEADER_KEY: &str = "klamm_trace";
 /// The magic bytes at the start of a recording.
-const RECORDING: &[u8] = b"KLAMMREC";
+const RECORDING_MAGIC: &[u8] = b"KLAMMREC";
 
 /// A trace event as stored in a trace file.
 #[derive(Debug, Clone, PartialEq)]
@@ -85,17 +85,17 @@ impl Entry {
         let value: Value =
             serde_json::from_str(line).map_err(|error| format!("is not valid JSON: {error}"))?;
         let number = |name: &str| value.get(name).and_then(Value::as_u64);
-        let small = |name: &str| value.get(name).and_then(Value::as_i64).and_then(|n| i32::try_from(n).ok());
+        let int32 = |name: &str| value.get(name).and_then(Value::as_i64).and_then(|n| i32::try_from(n).ok());
         let text = |name: &str| value.get(name).and_then(Value::as_str).map(str::to_owned);
         let missing = |name: &str| format!("is not a trace event: missing field `{name}`");
         Ok(Self {
             id: number("id").ok_or_else(|| missing("id"))?,
             cause: number("cause"),
             at: Timestamp(number("at").ok_or_else(|| missing("at"))?),
-            node: small("node"),
+            node: int32("node"),
             kind: text("kind").ok_or_else(|| missing("kind"))?,
             topic: text("topic"),
-            partition: small("partition"),
+            partition: int32("partition"),
             text: text("text").ok_or_else(|| missing("text"))?,
             sentence: text("sentence"),
         })
@@ -106,14 +106,14 @@ impl Entry {
 pub(crate) struct Writer(BufWriter<File>);
 
 impl Writer {
-    pub(crate) fn create(path: &Path) -> Result<Self, Mistake> {
+    pub(crate) fn create(path: &Path) -> Result<Self, UsageError> {
         let create = || {
             let mut out = BufWriter::new(File::create(path)?);
-            writeln!(out, "{}", json!({ HEAD: VERSION }))?;
+            writeln!(out, "{}", json!({ HEADER_KEY: VERSION }))?;
             out.flush()?;
             Ok::<_, std::io::Error>(Self(out))
         };
-        create().map_err(|error| Mistake(format!("cannot write the trace to {}: {error}", path.display())))
+        create().map_err(|error| UsageError(format!("cannot write the trace to {}: {error}", path.display())))
     }
 
     pub(crate) fn event(&mut self, event: &TraceEvent) -> std::io::Result<()> {
@@ -127,25 +127,25 @@ impl Writer {
 
 /// Returns whether `bytes` is the start of a recording.
 pub(crate) fn is_recording(bytes: &[u8]) -> bool {
-    bytes.starts_with(RECORDING)
+    bytes.starts_with(RECORDING_MAGIC)
 }
 
 /// Returns whether `bytes` is the start of a trace file.
 pub(crate) fn is_trace(bytes: &[u8]) -> bool {
-    bytes.starts_with(format!("{{\"{HEAD}").as_bytes())
+    bytes.starts_with(format!("{{\"{HEADER_KEY}").as_bytes())
 }
 
 /// Reads all events from a trace file, or from a recording by replaying it. Also returns whether
 /// they match the original run.
-pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity), Mistake> {
+pub(crate) fn read(path: &Path, allow_truncated: bool) -> Result<(Vec<Entry>, Fidelity), UsageError> {
     let name = path.display();
-    let unreadable = |error: std::io::Error| Mistake(format!("cannot read {name}: {error}"));
+    let unreadable = |error: std::io::Error| UsageError(format!("cannot read {name}: {error}"));
     let file = File::open(path).map_err(unreadable)?;
     // Check the first bytes before reading the rest: an unrelated file may be endless.
     let mut bytes = Vec::new();
-    (&file).take(HEAD.len() as u64 + 2).read_to_end(&mut bytes).map_err(unreadable)?;
+    (&file).take(HEADER_KEY.len() as u64 + 2).read_to_end(&mut bytes).map_err(unreadable)?;
     if !is_recording(&bytes) && !is_trace(&bytes) {
-        return Err(Mistake(format!("{name} is not a klamm trace or recording")));
+        return Err(UsageError(format!("{name} is not a klamm trace or recording")));
     }
     if !is_recording(&bytes) {
         (&file).read_to_end(&mut bytes).map_err(unreadable)?;
@@ -153,16 +153,16 @@ pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity
     if is_recording(&bytes) {
         let mut entries = Vec::new();
         let show = |event: &TraceEvent| entries.push(Entry::from(event));
-        let replayed = klamm_server::replay_trace(path, extent(cut_short), show);
-        let fidelity = replayed.map_err(|error| mistake(path, &error))?;
+        let replayed = klamm_server::replay_trace(path, extent(allow_truncated), show);
+        let fidelity = replayed.map_err(|error| usage_error(path, &error))?;
         return Ok((entries, fidelity));
     }
     let text =
-        String::from_utf8(bytes).map_err(|_| Mistake(format!("{name} is not a klamm trace or recording")))?;
-    let whole = if cut_short { text.rfind('\n').map_or(0, |end| end + 1) } else { text.len() };
-    let entries = parse(&text[..whole]).map_err(|(line, why)| match line {
-        0 => Mistake(format!("{name} {why}")),
-        line => Mistake(format!("{name}:{line} {why}")),
+        String::from_utf8(bytes).map_err(|_| UsageError(format!("{name} is not a klamm trace or recording")))?;
+    let complete_len = if allow_truncated { text.rfind('\n').map_or(0, |end| end + 1) } else { text.len() };
+    let entries = parse(&text[..complete_len]).map_err(|(line, reason)| match line {
+        0 => UsageError(format!("{name} {reason}")),
+        line => UsageError(format!("{name}:{line} {reason}")),
     })?;
     Ok((entries, Fidelity::Same))
 }
@@ -170,7 +170,7 @@ pub(crate) fn read(path: &Path, cut_short: bool) -> Result<(Vec<Entry>, Fidelity
 /// Parses a trace file. The error is the 1-based line number (0 for the whole file) and the reason.
 fn parse(text: &str) -> Result<Vec<Entry>, (usize, String)> {
     let head = text.lines().next().and_then(|line| serde_json::from_str::<Value>(line).ok());
-    match head.as_ref().and_then(|head| head.get(HEAD)).and_then(Value::as_u64) {
+    match head.as_ref().and_then(|head| head.get(HEADER_KEY)).and_then(Value::as_u64) {
         Some(VERSION) => {}
         Some(found) => {
             return Err((
@@ -187,7 +187,7 @@ fn parse(text: &str) -> Result<Vec<Entry>, (usize, String)> {
     let mut seen = BTreeMap::new();
     let mut entries = Vec::with_capacity(count);
     for (line, at) in text.lines().zip(1..).skip(1) {
-        let entry = Entry::read(line).map_err(|why| (at, why))?;
+        let entry = Entry::read(line).map_err(|reason| (at, reason))?;
         if let Some(earlier) = seen.insert(entry.id, at) {
             return Err((at, format!("repeats event {} from line {earlier}", entry.id)));
         }
@@ -203,7 +203,7 @@ mod tests {
     const HEADER: &str = "{\"klamm_trace\":1}\n";
 
     #[test]
-    fn an_entry_is_read_as_it_was_written() {
+    fn entries_round_trip_through_json() {
         let entry = Entry {
             id: 7,
             cause: Some(3),
@@ -230,26 +230,26 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_file_says_where_it_is_wrong() {
+    fn parse_errors_report_the_line() {
         let event = r#"{"id":1,"at":0,"kind":"Stalled","text":"x"}"#;
-        let why = |text: &str| parse(text).unwrap_err();
-        assert_eq!(why("").0, 0);
-        assert_eq!(why("hello\n").0, 0);
+        let reason = |text: &str| parse(text).unwrap_err();
+        assert_eq!(reason("").0, 0);
+        assert_eq!(reason("hello\n").0, 0);
         assert_eq!(
-            why("{\"klamm_trace\":9}\n"),
+            reason("{\"klamm_trace\":9}\n"),
             (0, "has trace format 9, but this version of klamm reads format 1".to_owned())
         );
         assert_eq!(
-            why(&format!("{HEADER}{event}\n{}", &event[..20])),
+            reason(&format!("{HEADER}{event}\n{}", &event[..20])),
             (3, "is truncated; use --allow-truncated to show its complete entries".to_owned())
         );
         assert_eq!(
-            why(&format!("{HEADER}{{\"id\":1}}\n")),
+            reason(&format!("{HEADER}{{\"id\":1}}\n")),
             (2, "is not a trace event: missing field `at`".to_owned())
         );
-        assert!(why(&format!("{HEADER}{event}\nnonsense\n")).1.starts_with("is not valid JSON"));
+        assert!(reason(&format!("{HEADER}{event}\nnonsense\n")).1.starts_with("is not valid JSON"));
         assert_eq!(
-            why(&format!("{HEADER}{event}\n{event}\n")),
+            reason(&format!("{HEADER}{event}\n{event}\n")),
             (3, "repeats event 1 from line 2".to_owned())
         );
     }

@@ -9,8 +9,8 @@ use std::time::Duration;
 use klamm_node::{Timestamp, story};
 
 use self::file::Entry;
-use crate::errors::Mistake;
-use crate::replay::verdict;
+use crate::errors::UsageError;
+use crate::replay::check_fidelity;
 
 /// Print the events of trace files or recordings (from `klamm serve --trace-file` or `--record`),
 /// merged by time
@@ -53,7 +53,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if let (Some(from), Some(to)) = (arguments.from, arguments.to)
         && from > to
     {
-        return Err(Mistake(format!("--from {from} is after --to {to}")).into());
+        return Err(UsageError(format!("--from {from} is after --to {to}")).into());
     }
     // Read every file first, so that nothing is printed if one is invalid.
     let (mut entries, mut fidelities) = (Vec::new(), Vec::new());
@@ -65,14 +65,14 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let shown: Vec<Entry> = match arguments.why {
         Some(_) if arguments.file.len() > 1 => {
             return Err(
-                Mistake("--why requires a single file, because event ids are per file".to_owned()).into()
+                UsageError("--why requires a single file, because event ids are per file".to_owned()).into()
             );
         }
-        Some(id) => why(&entries, id)?,
+        Some(id) => cause_chain(&entries, id)?,
         None => {
             // The sort is stable: events with the same timestamp keep their order in the file.
             entries.sort_by_key(|entry| entry.at);
-            entries.into_iter().filter(|entry| arguments.wants(entry)).collect()
+            entries.into_iter().filter(|entry| arguments.matches(entry)).collect()
         }
     };
     let mut stdout = std::io::stdout().lock();
@@ -93,12 +93,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     drop(stdout);
-    let verdicts = arguments.file.iter().zip(&fidelities);
-    verdicts.map(|(file, fidelity)| verdict(file, fidelity)).fold(Ok(()), Result::and)
+    let files = arguments.file.iter().zip(&fidelities);
+    files.map(|(file, fidelity)| check_fidelity(file, fidelity)).fold(Ok(()), Result::and)
 }
 
 impl Arguments {
-    fn wants(&self, entry: &Entry) -> bool {
+    fn matches(&self, entry: &Entry) -> bool {
         self.topic.as_ref().is_none_or(|topic| entry.topic.as_ref() == Some(topic))
             && self.partition.is_none_or(|partition| entry.partition == Some(partition))
             && self.node.is_none_or(|node| entry.node == Some(node))
@@ -108,9 +108,9 @@ impl Arguments {
     }
 }
 
-fn why(entries: &[Entry], id: u64) -> Result<Vec<Entry>, Mistake> {
+fn cause_chain(entries: &[Entry], id: u64) -> Result<Vec<Entry>, UsageError> {
     let find = |id: u64| entries.iter().find(|entry| entry.id == id);
-    let mut next = Some(find(id).ok_or_else(|| Mistake(format!("event {id} not found in the file")))?);
+    let mut next = Some(find(id).ok_or_else(|| UsageError(format!("event {id} not found in the file")))?);
     let mut chain = Vec::new();
     while let Some(entry) = next {
         chain.push(entry.clone());
@@ -123,17 +123,17 @@ fn why(entries: &[Entry], id: u64) -> Result<Vec<Entry>, Mistake> {
 
 /// Parses `1.5s`, `200ms`, `2m` or `1h`. A bare number is in seconds.
 fn time(text: &str) -> Result<Timestamp, String> {
-    let wrong = || format!("invalid time {text:?}: expected a value such as 1.5s, 200ms, 2m or 1h");
+    let invalid = || format!("invalid time {text:?}: expected a value such as 1.5s, 200ms, 2m or 1h");
     let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let unit = match &text[number.len()..] {
         "" | "s" => 1.0,
         "ms" => 0.001,
         "m" => 60.0,
         "h" => 3_600.0,
-        _ => return Err(wrong()),
+        _ => return Err(invalid()),
     };
-    let seconds = number.parse::<f64>().map_err(|_| wrong())? * unit;
-    let duration = Duration::try_from_secs_f64(seconds).map_err(|_| wrong())?;
+    let seconds = number.parse::<f64>().map_err(|_| invalid())? * unit;
+    let duration = Duration::try_from_secs_f64(seconds).map_err(|_| invalid())?;
     Ok(Timestamp::ZERO + duration)
 }
 
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_time() {
+    fn parses_times_with_units() {
         for (text, millis) in
             [("1.5s", 1_500), ("200ms", 200), ("2m", 120_000), ("1h", 3_600_000), ("3", 3_000)]
         {

@@ -15,10 +15,10 @@ use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{BrokerId, DescribeConfigsRequest, FetchRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, Request};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 /// The first record's timestamp.
-const BASE: i64 = 1_700_000_000_000;
+const BASE_TIMESTAMP: i64 = 1_700_000_000_000;
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
 /// Unpacks the fixture, which contains `data`, `run.rec` and `run.trace`.
@@ -50,29 +50,29 @@ fn orders(partition: i32) -> Vec<serde_json::Value> {
             let key = format!("{codec}-{i}");
             let value = format!("{key} ").repeat(i + 1);
             let offset = at + i as i64;
-            add(offset, BASE + offset, &key, (i < 9).then_some(&*value), codec);
+            add(offset, BASE_TIMESTAMP + offset, &key, (i < 9).then_some(&*value), codec);
         }
     }
     if partition == 0 {
         // The markers of the two transactions are at 55 and 59.
         for i in 0..5 {
-            add(50 + i, BASE + 50 + i, &format!("committed-{i}"), Some("yes"), "none");
+            add(50 + i, BASE_TIMESTAMP + 50 + i, &format!("committed-{i}"), Some("yes"), "none");
         }
         for i in 0..3 {
-            add(56 + i, BASE + 55 + i, &format!("aborted-{i}"), Some("no"), "none");
+            add(56 + i, BASE_TIMESTAMP + 55 + i, &format!("aborted-{i}"), Some("no"), "none");
         }
     }
     records
 }
 
-fn consumed(served: &Served, topic: &str, partition: i32) -> Vec<serde_json::Value> {
+fn consumed(served: &KlammProcess, topic: &str, partition: i32) -> Vec<serde_json::Value> {
     let partition = partition.to_string();
     let arguments =
         ["consume", "--bootstrap", served.bootstrap(), topic, "--partition", &partition, "--json", "-e"];
     klamm_ok(&arguments, "").lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-fn ask(broker: &str, api_key: ApiKey, api_version: i16, request: &Request) -> ResponseKind {
+fn send_request(broker: &str, api_key: ApiKey, api_version: i16, request: &Request) -> ResponseKind {
     let mut broker = TcpStream::connect(broker).unwrap();
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     broker.write_all(&encode_request(&header, request).unwrap()).unwrap();
@@ -84,34 +84,34 @@ fn ask(broker: &str, api_key: ApiKey, api_version: i16, request: &Request) -> Re
 }
 
 /// Returns the config overrides of a topic.
-fn configs(served: &Served, topic: &'static str) -> Vec<(String, String)> {
-    const OF_TOPIC: i8 = 1;
+fn configs(served: &KlammProcess, topic: &'static str) -> Vec<(String, String)> {
+    const DYNAMIC_TOPIC_CONFIG: i8 = 1;
     let resource = DescribeConfigsResource::default()
         .with_resource_type(2)
         .with_resource_name(topic.into())
         .with_configuration_keys(None);
     let request = DescribeConfigsRequest::default().with_resources(vec![resource]);
     let broker = served.bootstrap().split(',').next().unwrap();
-    let answer = ask(broker, ApiKey::DescribeConfigs, 4, &Request::DescribeConfigs(request));
-    let ResponseKind::DescribeConfigs(answer) = answer else { panic!("{answer:?}") };
-    let set = answer.results[0].configs.iter().filter(|config| config.config_source == OF_TOPIC);
+    let response = send_request(broker, ApiKey::DescribeConfigs, 4, &Request::DescribeConfigs(request));
+    let ResponseKind::DescribeConfigs(response) = response else { panic!("{response:?}") };
+    let set = response.results[0].configs.iter().filter(|config| config.config_source == DYNAMIC_TOPIC_CONFIG);
     set.map(|config| (config.name.to_string(), config.value.as_deref().unwrap_or("").to_owned())).collect()
 }
 
 #[test]
-fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
+fn data_directory_from_77211cb_opens_with_all_its_data() {
     let dir = unpacked();
     let data = dir.path().join("data");
     // Keep committed offsets regardless of the fixture's age.
     let keep = "offsets.retention.minutes=2147483647";
-    let served = Served::start(&["--data-dir", data.to_str().unwrap(), "--config", keep]);
+    let served = KlammProcess::start(&["--data-dir", data.to_str().unwrap(), "--config", keep]);
 
     for partition in 0..3 {
         assert_eq!(consumed(&served, "orders", partition), orders(partition), "orders-{partition}");
     }
     let settings = [("a", Some("1")), ("b", Some("1")), ("a", Some("2")), ("b", None)];
     let settings =
-        settings.iter().zip(0..).map(|((key, value), offset)| record(0, offset, BASE, key, *value));
+        settings.iter().zip(0..).map(|((key, value), offset)| record(0, offset, BASE_TIMESTAMP, key, *value));
     assert_eq!(consumed(&served, "settings", 0), settings.collect::<Vec<_>>());
 
     let set = |pairs: &[(&str, &str)]| -> Vec<(String, String)> {
@@ -128,11 +128,11 @@ fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
         ("consumer-readers", "consumer, Empty", &[("0", "41", "60"), ("2", "50", "50")]),
         ("copiers", "classic, Empty", &[("1", "13", "50")]),
     ] {
-        let said = klamm_ok(&["groups", "--bootstrap", served.bootstrap(), "describe", group], "");
-        assert!(said.starts_with(&format!("{group}: {kind}, 0 members")), "{said}");
-        let rows = said.lines().skip(2).map(|row| row.split_whitespace().collect::<Vec<_>>());
+        let printed = klamm_ok(&["groups", "--bootstrap", served.bootstrap(), "describe", group], "");
+        assert!(printed.starts_with(&format!("{group}: {kind}, 0 members")), "{printed}");
+        let rows = printed.lines().skip(2).map(|row| row.split_whitespace().collect::<Vec<_>>());
         let rows: Vec<_> = rows.map(|row| (row[1], row[2], row[3])).collect();
-        assert_eq!(rows, offsets, "{said}");
+        assert_eq!(rows, offsets, "{printed}");
     }
 
     // The leader reports the aborted transactions to `read_committed` consumers.
@@ -145,8 +145,8 @@ fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
         .with_topics(vec![topic]);
     let request = Request::Fetch(request);
     let fetched = served.bootstrap().split(',').find_map(|broker| {
-        let ResponseKind::Fetch(answer) = ask(broker, ApiKey::Fetch, 12, &request) else { panic!() };
-        let partition = answer.responses[0].partitions[0].clone();
+        let ResponseKind::Fetch(response) = send_request(broker, ApiKey::Fetch, 12, &request) else { panic!() };
+        let partition = response.responses[0].partitions[0].clone();
         (partition.error_code == 0).then_some(partition)
     });
     let partition = fetched.unwrap();
@@ -161,27 +161,27 @@ fn a_data_directory_of_77211cb_opens_with_all_that_is_in_it() {
 }
 
 #[test]
-fn a_recording_and_a_trace_of_77211cb_are_shown_as_they_were() {
+fn recording_and_trace_from_77211cb_show_the_same_events() {
     let dir = unpacked();
     let path = |name: &str| dir.path().join(name).to_str().unwrap().to_owned();
     let (recording, trace) = (path("run.rec"), path("run.trace"));
     let replayed = klamm(&["replay", &recording]);
-    let (state, said) =
+    let (state, printed) =
         (String::from_utf8(replayed.stdout).unwrap(), String::from_utf8(replayed.stderr).unwrap());
-    assert_eq!(replayed.status.code(), Some(0), "{said}");
+    assert_eq!(replayed.status.code(), Some(0), "{printed}");
     assert!(state.contains("orders"), "{state}");
     let unchecked = "whether this is the run that was recorded cannot be checked: it was made by a klamm that recorded no digests";
-    assert_eq!(said, format!("klamm: {recording}: {unchecked}\n"));
+    assert_eq!(printed, format!("klamm: {recording}: {unchecked}\n"));
 
     let arguments = ["--topic", "orders", "--kind", "Appended"];
     let traced = klamm_ok(&[&["trace", &*trace], &arguments[..]].concat(), "");
     assert!(traced.lines().count() >= 3 * 3 * CODECS.len(), "{traced}");
     // Replaying produces the same events as the old release did. Ignore the ids, which differ
     // because this release emits additional events.
-    let told = |trace: &str| {
+    let without_ids = |trace: &str| {
         let events = trace.lines().map(|line| line.split_once(' ').unwrap().1);
         events.map(|event| event.split(" (after").next().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    let again = klamm_ok(&[&["trace", &*recording], &arguments[..]].concat(), "");
-    assert_eq!(told(&again), told(&traced));
+    let replayed_trace = klamm_ok(&[&["trace", &*recording], &arguments[..]].concat(), "");
+    assert_eq!(without_ids(&replayed_trace), without_ids(&traced));
 }

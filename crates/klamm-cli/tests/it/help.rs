@@ -4,9 +4,9 @@ use std::process::Command;
 
 #[test]
 fn help_fits_the_terminal() {
-    for verb in ["serve", "proxy", "produce", "scenario"] {
+    for subcommand in ["serve", "proxy", "produce", "scenario"] {
         let mut klamm = Command::new(env!("CARGO_BIN_EXE_klamm"));
-        let output = klamm.args([verb, "--help"]).env("COLUMNS", "70").output().unwrap();
+        let output = klamm.args([subcommand, "--help"]).env("COLUMNS", "70").output().unwrap();
         let help = String::from_utf8(output.stdout).unwrap();
         let longest = help.lines().map(|line| line.chars().count()).max().unwrap();
         assert!((50..=70).contains(&longest), "{longest}: {help}");
@@ -16,12 +16,12 @@ fn help_fits_the_terminal() {
 /// Uses `script` to run klamm in a pseudo-terminal.
 #[test]
 #[cfg(target_os = "linux")]
-fn colours_are_for_terminals_that_want_them() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("wrong.kdl");
+fn terminal_colors_respect_no_color() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("wrong.kdl");
     std::fs::write(&file, "scenario \"S\" title=\"a word that is none\"\nnonsense\n").unwrap();
     let run = format!("{} scenario run {}", env!("CARGO_BIN_EXE_klamm"), file.display());
-    let says = |no_color: &str| {
+    let output_with = |no_color: &str| {
         let mut script = Command::new("script");
         script
             .args(["--quiet", "--command", &run, "/dev/null"])
@@ -29,7 +29,7 @@ fn colours_are_for_terminals_that_want_them() {
             .env("TERM", "xterm");
         String::from_utf8(script.output().unwrap().stdout).unwrap()
     };
-    assert!(says("").contains("\x1b["), "{}", says(""));
-    assert!(!says("1").contains('\x1b'), "{}", says("1"));
-    assert!(says("1").contains("nonsense"));
+    assert!(output_with("").contains("\x1b["), "{}", output_with(""));
+    assert!(!output_with("1").contains('\x1b'), "{}", output_with("1"));
+    assert!(output_with("1").contains("nonsense"));
 }

@@ -11,7 +11,7 @@ use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceDa
 use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request};
 
-use crate::process::{Served, klamm_ok};
+use crate::process::{KlammProcess, klamm_ok};
 
 const PARTITIONS: i32 = 3;
 /// Number of records in flight per partition.
@@ -42,7 +42,7 @@ fn send(stream: &mut TcpStream, partition: i32, value: &str) -> io::Result<()> {
 }
 
 /// Reads the next Produce response and returns its base offset or error code.
-fn answer(stream: &mut TcpStream) -> io::Result<Result<i64, i16>> {
+fn read_response(stream: &mut TcpStream) -> io::Result<Result<i64, i16>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;
     let mut frame = vec![0; u32::from_be_bytes(length) as usize];
@@ -57,14 +57,14 @@ fn answer(stream: &mut TcpStream) -> io::Result<Result<i64, i16>> {
 fn write(bootstrap: &str, partition: i32, round: usize, acknowledged: &Acknowledged) {
     let mut numbers = 0..;
     let mut value = || format!("{round}/{}/{}", numbers.next().unwrap(), "x".repeat(PADDING));
-    let note =
+    let record_ack =
         |offset: i64, value| acknowledged.lock().unwrap().push((usize::try_from(offset).unwrap(), value));
     let first = value();
     // Find the leader by trying each broker in turn. Leadership may still be changing.
     let leader = bootstrap.split(',').cycle().find_map(|address| {
         let mut stream = TcpStream::connect(address).ok()?;
         send(&mut stream, partition, &first).ok()?;
-        note(answer(&mut stream).ok()?.ok()?, first.clone());
+        record_ack(read_response(&mut stream).ok()?.ok()?, first.clone());
         Some(stream)
     });
     let (mut stream, mut sent) = (leader.unwrap(), VecDeque::new());
@@ -76,36 +76,36 @@ fn write(bootstrap: &str, partition: i32, round: usize, acknowledged: &Acknowled
             }
             sent.push_back(value);
         }
-        let Ok(offset) = answer(&mut stream) else { return };
-        note(offset.expect("the leader does not change"), sent.pop_front().unwrap());
+        let Ok(offset) = read_response(&mut stream) else { return };
+        record_ack(offset.expect("the leader does not change"), sent.pop_front().unwrap());
     }
 }
 
 #[test]
-fn what_was_acknowledged_is_there_after_a_kill() {
-    let folder = tempfile::tempdir().unwrap();
-    let data = folder.path().join("data");
+fn acknowledged_records_survive_sigkill() {
+    let dir = tempfile::tempdir().unwrap();
+    let data = dir.path().join("data");
     let arguments = ["--topic", "t:3:3", "--data-dir", data.to_str().unwrap()];
     let acknowledged: Vec<_> = (0..PARTITIONS).map(|_| Acknowledged::default()).collect();
     let count = |list: &Acknowledged| list.lock().unwrap().len();
     for (round, enough) in [20, 90, 50].into_iter().enumerate() {
         let before: Vec<_> = acknowledged.iter().map(count).collect();
-        let served = Served::start(&arguments);
+        let served = KlammProcess::start(&arguments);
         let bootstrap = served.bootstrap().to_owned();
         std::thread::scope(|scope| {
             for (partition, acknowledged) in (0..).zip(&acknowledged) {
                 let bootstrap = &bootstrap;
                 scope.spawn(move || write(bootstrap, partition, round, acknowledged));
             }
-            let begun = Instant::now();
+            let started_at = Instant::now();
             while acknowledged.iter().zip(&before).any(|(list, before)| count(list) < before + enough) {
-                assert!(begun.elapsed() < Duration::from_secs(60), "timed out waiting for acknowledgements");
+                assert!(started_at.elapsed() < Duration::from_secs(60), "timed out waiting for acknowledgements");
                 std::thread::sleep(Duration::from_millis(1));
             }
             served.signal("KILL");
         });
 
-        let served = Served::start(&arguments);
+        let served = KlammProcess::start(&arguments);
         for (partition, acknowledged) in acknowledged.iter().enumerate() {
             let partition = partition.to_string();
             let consume =

@@ -9,10 +9,10 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, StrBytes};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 /// Sends one request to a broker and returns the response.
-fn ask(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<RequestKind>) -> ResponseKind {
+fn send_request(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<RequestKind>) -> ResponseKind {
     let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
     let mut stream = TcpStream::connect(address).unwrap();
     stream.write_all(&encode_request(&header, &request.into()).unwrap()).unwrap();
@@ -25,25 +25,25 @@ fn ask(address: &str, api_key: ApiKey, api_version: i16, request: impl Into<Requ
 
 /// Returns the broker addresses from Metadata and DescribeCluster, and the coordinator address from
 /// FindCoordinator.
-fn told(bootstrap: &str) -> [String; 3] {
+fn advertised(bootstrap: &str) -> [String; 3] {
     let broker = bootstrap.split(',').next().unwrap();
     let joined = |mut brokers: Vec<(i32, StrBytes, i32)>| {
         brokers.sort();
         let addresses: Vec<_> = brokers.iter().map(|(_, host, port)| format!("{host}:{port}")).collect();
         addresses.join(",")
     };
-    let ResponseKind::Metadata(metadata) = ask(broker, ApiKey::Metadata, 12, MetadataRequest::default())
+    let ResponseKind::Metadata(metadata) = send_request(broker, ApiKey::Metadata, 12, MetadataRequest::default())
     else {
         panic!("expected a Metadata response")
     };
     let brokers = metadata.brokers.into_iter().map(|one| (one.node_id.0, one.host, one.port)).collect();
-    let cluster = ask(broker, ApiKey::DescribeCluster, 0, DescribeClusterRequest::default());
+    let cluster = send_request(broker, ApiKey::DescribeCluster, 0, DescribeClusterRequest::default());
     let ResponseKind::DescribeCluster(cluster) = cluster else {
         panic!("expected a DescribeCluster response")
     };
     let described = cluster.brokers.into_iter().map(|one| (one.broker_id.0, one.host, one.port)).collect();
     let group = FindCoordinatorRequest::default().with_coordinator_keys(vec!["group".into()]);
-    let ResponseKind::FindCoordinator(found) = ask(broker, ApiKey::FindCoordinator, 4, group) else {
+    let ResponseKind::FindCoordinator(found) = send_request(broker, ApiKey::FindCoordinator, 4, group) else {
         panic!("expected a FindCoordinator response")
     };
     let coordinator = &found.coordinators[0];
@@ -51,8 +51,8 @@ fn told(bootstrap: &str) -> [String; 3] {
 }
 
 #[test]
-fn clients_are_told_the_addresses_of_the_listener_that_they_came_by() {
-    let served = Served::start(&[
+fn each_listener_advertises_its_own_addresses() {
+    let served = KlammProcess::start(&[
         "--listener",
         "inside=127.0.0.1:0",
         "--listener",
@@ -66,7 +66,7 @@ fn clients_are_told_the_addresses_of_the_listener_that_they_came_by() {
     let outside = served.line["listeners"]["outside"].as_str().unwrap();
     assert!(outside.starts_with("localhost:"), "{outside}");
     for bootstrap in [served.bootstrap(), inside, outside] {
-        let [brokers, described, coordinator] = told(bootstrap);
+        let [brokers, described, coordinator] = advertised(bootstrap);
         assert_eq!((brokers.as_str(), described.as_str()), (bootstrap, bootstrap));
         assert!(bootstrap.split(',').any(|address| address == coordinator), "{coordinator} at {bootstrap}");
     }
@@ -76,13 +76,13 @@ fn clients_are_told_the_addresses_of_the_listener_that_they_came_by() {
 }
 
 #[test]
-fn ports_are_told_as_they_are_reached() {
-    let served = Served::start(&["--brokers", "2", "--listener", "mapped=127.0.0.1:0@localhost:39092"]);
+fn advertised_ports_can_differ_from_bound_ports() {
+    let served = KlammProcess::start(&["--brokers", "2", "--listener", "mapped=127.0.0.1:0@localhost:39092"]);
     assert_eq!(served.line["listeners"]["mapped"], "localhost:39092,localhost:39093");
 }
 
 #[test]
-fn what_is_no_listener_is_refused() {
+fn invalid_listeners_are_rejected() {
     for (listeners, expected) in [
         (&["outside"][..], "expected NAME=HOST:PORT, optionally followed by @HOST or @HOST:PORT"),
         (&["a=127.0.0.1:0", "A=127.0.0.1:0"], "duplicate listener name A"),
@@ -92,8 +92,8 @@ fn what_is_no_listener_is_refused() {
     ] {
         let options = listeners.iter().flat_map(|listener| ["--listener", listener]);
         let output = klamm(&["serve", "--port", "0"].into_iter().chain(options).collect::<Vec<_>>());
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.contains(expected), "{said}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
+        assert!(stderr.contains(expected), "{stderr}");
     }
 }

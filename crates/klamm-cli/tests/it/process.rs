@@ -10,14 +10,14 @@ pub(crate) fn klamm(arguments: &[&str]) -> Output {
 
 /// Runs `klamm` with `input` on stdin, asserts that it succeeds, and returns its stdout.
 pub(crate) fn klamm_ok(arguments: &[&str], input: &str) -> String {
-    let output = klamm_fed(arguments, input.as_bytes());
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(output.status.success(), "klamm {}: {said}", arguments.join(" "));
+    let output = klamm_with_stdin(arguments, input.as_bytes());
+    let logged = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert!(output.status.success(), "klamm {}: {logged}", arguments.join(" "));
     String::from_utf8(output.stdout).unwrap()
 }
 
 /// Runs `klamm` to completion with `input` on stdin.
-pub(crate) fn klamm_fed(arguments: &[&str], input: &[u8]) -> Output {
+pub(crate) fn klamm_with_stdin(arguments: &[&str], input: &[u8]) -> Output {
     let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
         .args(arguments)
         .stdin(Stdio::piped())
@@ -30,14 +30,14 @@ pub(crate) fn klamm_fed(arguments: &[&str], input: &[u8]) -> Output {
 }
 
 /// A running `klamm serve --json` or `klamm proxy --json` process. It is killed on drop.
-pub(crate) struct Served {
+pub(crate) struct KlammProcess {
     child: Child,
     stdout: BufReader<ChildStdout>,
     /// The JSON line printed at startup.
     pub(crate) line: serde_json::Value,
 }
 
-impl Served {
+impl KlammProcess {
     /// Starts a cluster on free ports and waits until it is ready.
     pub(crate) fn start(arguments: &[&str]) -> Self {
         Self::start_at("0", arguments)
@@ -60,9 +60,9 @@ impl Served {
         let mut line = String::new();
         stdout.read_line(&mut line).unwrap();
         if line.is_empty() {
-            let mut said = String::new();
-            child.stderr.take().unwrap().read_to_string(&mut said).unwrap();
-            panic!("klamm {} exited: {said}", arguments.join(" "));
+            let mut logged = String::new();
+            child.stderr.take().unwrap().read_to_string(&mut logged).unwrap();
+            panic!("klamm {} exited: {logged}", arguments.join(" "));
         }
         Self { child, stdout, line: serde_json::from_str(&line).unwrap() }
     }
@@ -86,13 +86,13 @@ impl Served {
     pub(crate) fn log(mut self) -> String {
         let mut stderr = self.child.stderr.take().unwrap();
         self.signal("TERM");
-        let mut said = String::new();
-        stderr.read_to_string(&mut said).unwrap();
-        said
+        let mut logged = String::new();
+        stderr.read_to_string(&mut logged).unwrap();
+        logged
     }
 }
 
-impl Drop for Served {
+impl Drop for KlammProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -2,14 +2,14 @@
 
 use std::net::TcpListener;
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 #[test]
-fn stands_before_a_cluster_until_it_is_told_to_end() {
-    let cluster = Served::start(&["--brokers", "2", "--topic", "orders:1:2"]);
+fn proxy_forwards_requests_until_sigterm() {
+    let cluster = KlammProcess::start(&["--brokers", "2", "--topic", "orders:1:2"]);
     let upstream = ["proxy", "--upstream", cluster.bootstrap()];
     let proxy =
-        Served::run(&[&upstream[..], &["--json", "--http", "0", "--advertise", "localhost"]].concat());
+        KlammProcess::run(&[&upstream[..], &["--json", "--http", "0", "--advertise", "localhost"]].concat());
     let brokers = proxy.line["brokers"].as_array().unwrap();
     assert_eq!(brokers.iter().map(|broker| &broker["id"]).collect::<Vec<_>>(), [1, 2]);
     assert!(proxy.line["http"].as_str().unwrap().starts_with("http://127.0.0.1:"), "{}", proxy.line);
@@ -23,9 +23,9 @@ fn stands_before_a_cluster_until_it_is_told_to_end() {
 }
 
 #[test]
-fn a_cluster_that_is_gone_is_worth_a_line() {
-    let cluster = Served::start(&["--brokers", "1"]);
-    let proxy = Served::run(&["proxy", "--json", "--upstream", cluster.bootstrap()]);
+fn unreachable_upstream_is_logged_once() {
+    let cluster = KlammProcess::start(&["--brokers", "1"]);
+    let proxy = KlammProcess::run(&["proxy", "--json", "--upstream", cluster.bootstrap()]);
     cluster.signal("TERM");
     for _ in 0..2 {
         assert!(!klamm(&["topics", "--bootstrap", proxy.bootstrap()]).status.success());
@@ -36,24 +36,24 @@ fn a_cluster_that_is_gone_is_worth_a_line() {
 }
 
 #[test]
-fn mistakes_get_a_sentence() {
-    let said = |arguments: &[&str], code| {
+fn startup_errors_are_reported_in_one_line() {
+    let error_line = |arguments: &[&str], code| {
         let output = klamm(&[&["proxy"], arguments].concat());
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!((output.status.code(), said.trim_end().lines().count()), (Some(code), 1), "{said}");
-        said
+        let error_line = String::from_utf8(output.stderr).unwrap();
+        assert_eq!((output.status.code(), error_line.trim_end().lines().count()), (Some(code), 1), "{error_line}");
+        error_line
     };
-    let no_address = said(&["--upstream", "kafka"], 2);
+    let no_address = error_line(&["--upstream", "kafka"], 2);
     assert!(
         no_address.starts_with("klamm: --upstream: invalid address \"kafka\": expected HOST:PORT"),
         "{no_address}"
     );
     let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
-    let nobody = said(&["--upstream", &free], 1);
-    assert!(nobody.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")), "{nobody}");
-    let cluster = Served::start(&["--brokers", "1"]);
+    let unreachable = error_line(&["--upstream", &free], 1);
+    assert!(unreachable.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")), "{unreachable}");
+    let cluster = KlammProcess::start(&["--brokers", "1"]);
     let port = cluster.bootstrap().rsplit_once(':').unwrap().1;
-    let taken = said(&["--upstream", cluster.bootstrap(), "--port", port], 2);
+    let taken = error_line(&["--upstream", cluster.bootstrap(), "--port", port], 2);
     assert!(
         taken.starts_with(&format!("klamm: port {port} on 127.0.0.1 is already in use; choose another")),
         "{taken}"

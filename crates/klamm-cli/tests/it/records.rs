@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::process::{Served, klamm_fed, klamm_ok};
+use crate::process::{KlammProcess, klamm_with_stdin, klamm_ok};
 
 /// Returns all records of a topic as JSON, sorted by partition and offset.
 fn records(at: &str, topic: &str) -> Vec<Value> {
@@ -13,16 +13,16 @@ fn records(at: &str, topic: &str) -> Vec<Value> {
 }
 
 #[test]
-fn a_topic_is_copied_through_json() {
-    let served = Served::start(&["--topic", "from:3", "--topic", "to:3", "--topic", "narrow:1"]);
+fn topic_can_be_copied_through_json() {
+    let served = KlammProcess::start(&["--topic", "from:3", "--topic", "to:3", "--topic", "narrow:1"]);
     let at = served.bootstrap();
-    let typed = [
+    let input = [
         json!({ "value": "plain" }),
         json!({ "partition": 2, "timestamp": 5, "key": "k", "value": null, "headers": [["h", "1"], ["h", null]] }),
         json!({ "partition": 2, "value_base64": "/wAK", "headers_base64": [["raw", "gA=="]] }),
     ];
-    let typed: String = typed.iter().map(|line| format!("{line}\n")).collect();
-    klamm_ok(&["produce", "--bootstrap", at, "from", "--json", "--header", "all=x"], &typed);
+    let input: String = input.iter().map(|line| format!("{line}\n")).collect();
+    klamm_ok(&["produce", "--bootstrap", at, "from", "--json", "--header", "all=x"], &input);
     let from = records(at, "from");
     assert_eq!(from[0]["value"], "plain");
     assert_eq!(from[1]["headers"], json!([["all", "x"], ["h", "1"], ["h", null]]));
@@ -37,10 +37,10 @@ fn a_topic_is_copied_through_json() {
     klamm_ok(&["produce", "--bootstrap", at, "to", "--json"], &lines);
     assert_eq!(records(at, "to"), from);
 
-    let refused = klamm_fed(&["produce", "--bootstrap", at, "narrow", "--json"], lines.as_bytes());
-    assert_eq!(refused.status.code(), Some(2));
+    let rejected = klamm_with_stdin(&["produce", "--bootstrap", at, "narrow", "--json"], lines.as_bytes());
+    assert_eq!(rejected.status.code(), Some(2));
     assert_eq!(
-        String::from_utf8_lossy(&refused.stderr),
+        String::from_utf8_lossy(&rejected.stderr),
         "klamm: line 2: topic narrow has no partition 2 (partition count: 1); use --partition to send \
          all records to one partition (1 records were produced)\n"
     );
@@ -48,25 +48,25 @@ fn a_topic_is_copied_through_json() {
 }
 
 #[test]
-fn values_come_out_as_they_went_in() {
-    let served = Served::start(&["--topic", "bytes:1"]);
+fn binary_values_round_trip() {
+    let served = KlammProcess::start(&["--topic", "bytes:1"]);
     let at = served.bootstrap();
     let input = b"caf\xe9\n\0\xff\xfe\n\n";
-    assert!(klamm_fed(&["produce", "--bootstrap", at, "bytes"], input).status.success());
-    let output = klamm_fed(&["consume", "--bootstrap", at, "bytes", "--exit", "--raw"], b"");
+    assert!(klamm_with_stdin(&["produce", "--bootstrap", at, "bytes"], input).status.success());
+    let output = klamm_with_stdin(&["consume", "--bootstrap", at, "bytes", "--exit", "--raw"], b"");
     assert_eq!(output.stdout, input);
 }
 
 #[test]
-fn lines_of_every_editor_are_the_same_records() {
-    let served = Served::start(&["--topic", "lines:1"]);
+fn line_endings_and_encodings_produce_the_same_records() {
+    let served = KlammProcess::start(&["--topic", "lines:1"]);
     let at = served.bootstrap();
     let text = "k1\tv1\nk2\t\u{e9}\nk3\tNULL\n";
     let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     let wide: Vec<u8> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for input in [text.as_bytes(), windows.as_bytes(), &wide] {
         let arguments = ["produce", "--bootstrap", at, "lines", "--key", "\\t", "--null-marker", "NULL"];
-        assert!(klamm_fed(&arguments, input).status.success());
+        assert!(klamm_with_stdin(&arguments, input).status.success());
     }
     let seen: Vec<_> = records(at, "lines")
         .into_iter()

@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 use std::{fs, process::Output};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 use crate::view;
 
-const HELD: &str = r#"
+const PASSING: &str = r#"
 scenario "A" title="what is acknowledged can be read"
 topic t replicas="1,2,3" min.insync.replicas=2
 producer p
@@ -52,50 +52,50 @@ fn scenario(arguments: &[&str]) -> (Option<i32>, String, String) {
     (status.code(), String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap())
 }
 
-fn file(folder: &Path, name: &str, text: &str) -> String {
-    let path = folder.join(name);
+fn file(dir: &Path, name: &str, text: &str) -> String {
+    let path = dir.join(name);
     fs::write(&path, text).unwrap();
     path.display().to_string()
 }
 
 /// Returns the path of the repository's `scenarios` directory, or of a subdirectory.
-fn scenarios(folder: &str) -> String {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../scenarios").join(folder);
+fn scenarios(dir: &str) -> String {
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../scenarios").join(dir);
     path.display().to_string()
 }
 
 #[test]
-fn the_exit_code_says_how_it_went() {
-    let folder = tempfile::tempdir().unwrap();
-    let held = file(folder.path(), "held.kdl", HELD);
-    let failed = file(folder.path(), "failed.kdl", &HELD.replace("consumed c a b", "consumed c a"));
-    let wrong = file(folder.path(), "wrong.kdl", &HELD.replace("produce", "prodcue"));
-    let (code, out, _) = scenario(&["run", &held]);
+fn exit_code_distinguishes_passed_failed_and_invalid() {
+    let dir = tempfile::tempdir().unwrap();
+    let passing = file(dir.path(), "held.kdl", PASSING);
+    let failed = file(dir.path(), "failed.kdl", &PASSING.replace("consumed c a b", "consumed c a"));
+    let invalid = file(dir.path(), "wrong.kdl", &PASSING.replace("produce", "prodcue"));
+    let (code, out, _) = scenario(&["run", &passing]);
     assert_eq!(code, Some(0), "{out}");
     assert!(out.contains("p a b: NONE at offsets 0 to 1") && out.ends_with("held\n\n"), "{out}");
     let (code, out, _) = scenario(&["run", &failed]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("expected  consumed a\n") && out.contains("actual    consumed a b\n"), "{out}");
     // If one file is invalid, none is run.
-    let (code, out, said) = scenario(&["run", &held, &wrong]);
-    assert_eq!((code, out.as_str()), (Some(2), ""), "{said}");
+    let (code, out, err) = scenario(&["run", &passing, &invalid]);
+    assert_eq!((code, out.as_str()), (Some(2), ""), "{err}");
     assert!(
-        said.contains("there is no word `prodcue` here") && said.contains("did you mean `produce`?"),
-        "{said}"
+        err.contains("there is no word `prodcue` here") && err.contains("did you mean `produce`?"),
+        "{err}"
     );
-    assert_eq!(scenario(&["check", &held]).0, Some(0));
-    let (code, out, _) = scenario(&["check", "--json", &held]);
+    assert_eq!(scenario(&["check", &passing]).0, Some(0));
+    let (code, out, _) = scenario(&["check", "--json", &passing]);
     assert_eq!((code, &*out), (Some(0), "{\"held\":true,\"mistakes\":[],\"runs\":[]}\n"));
-    assert_eq!(scenario(&["check", &wrong]).0, Some(2));
+    assert_eq!(scenario(&["check", &invalid]).0, Some(2));
     assert_eq!(scenario(&["check", "/nowhere/at/all.kdl"]).0, Some(2));
 }
 
 #[test]
-fn a_simulated_run_with_transactions_is_run_again() {
-    let folder = tempfile::tempdir().unwrap();
-    let broken = file(folder.path(), "broken.kdl", HANGING);
+fn simulator_file_with_transactions_is_replayed() {
+    let dir = tempfile::tempdir().unwrap();
+    let broken = file(dir.path(), "broken.kdl", HANGING);
     let verified = HANGING.replace(r#"verification.enable" "false""#, r#"verification.enable" "true""#);
-    let verified = file(folder.path(), "verified.kdl", &verified);
+    let verified = file(dir.path(), "verified.kdl", &verified);
     let (code, out, _) = scenario(&["run", &broken]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("T5 NoHangingTransaction does not hold"), "{out}");
@@ -103,17 +103,17 @@ fn a_simulated_run_with_transactions_is_run_again() {
     assert_eq!(code, Some(0), "{out}");
     assert!(out.contains("no invariant violated (T5 was violated when the file was written)"), "{out}");
     let (code, out, _) = scenario(&["run", &broken, "--json"]);
-    let told: serde_json::Value = serde_json::from_str(&out).unwrap();
+    let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
     assert_eq!(
-        (code, told["held"].as_bool(), told["invariant"].as_str()),
+        (code, reported["held"].as_bool(), reported["invariant"].as_str()),
         (Some(1), Some(false), Some("T5"))
     );
 }
 
 #[test]
-fn a_new_scenario_runs_as_it_is_written() {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("mine.kdl").display().to_string();
+fn scenario_template_passes() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("mine.kdl").display().to_string();
     assert_eq!(scenario(&["new", &path]).0, Some(0));
     assert_eq!(scenario(&["run", &path, "--repeat", "5"]).0, Some(0));
     // An existing file is not overwritten.
@@ -121,13 +121,13 @@ fn a_new_scenario_runs_as_it_is_written() {
 }
 
 #[test]
-fn json_tells_every_step_and_a_page_shows_them() {
-    let folder = tempfile::tempdir().unwrap();
-    let held = file(folder.path(), "held.kdl", &HELD.replace("what is", "</script> is"));
-    let (code, out, _) = scenario(&["run", &held, "--json"]);
+fn json_and_html_reports_contain_every_step() {
+    let dir = tempfile::tempdir().unwrap();
+    let passing = file(dir.path(), "held.kdl", &PASSING.replace("what is", "</script> is"));
+    let (code, out, _) = scenario(&["run", &passing, "--json"]);
     assert_eq!(code, Some(0));
-    let told: serde_json::Value = serde_json::from_str(&out).unwrap();
-    let steps = told["runs"][0]["steps"].as_array().unwrap();
+    let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
+    let steps = reported["runs"][0]["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 6, "{out}");
     assert_eq!(steps[2]["told"][0], "p a b: NONE at offsets 0 to 1");
     let partition = &steps[5]["state"]["partitions"][0];
@@ -136,115 +136,115 @@ fn json_tells_every_step_and_a_page_shows_them() {
 
     // The HTML report normally runs the file again. If that would not reproduce this run, it embeds
     // the results instead.
-    let text = fs::read_to_string(&held).unwrap();
-    let start = view::start(folder.path(), &["scenario", "run", &held, "--html"]);
-    assert_eq!(start, serde_json::json!({ "engine": "text", "name": held, "text": text }));
-    for other in [&["--seed", "7"][..], &["--repeat", "2"], &["--live"], &[&*held]] {
-        let arguments = [&["scenario", "run", &held], other, &["--html"]].concat();
-        let start = view::start(folder.path(), &arguments);
+    let text = fs::read_to_string(&passing).unwrap();
+    let start = view::start_data(dir.path(), &["scenario", "run", &passing, "--html"]);
+    assert_eq!(start, serde_json::json!({ "engine": "text", "name": passing, "text": text }));
+    for other in [&["--seed", "7"][..], &["--repeat", "2"], &["--live"], &[&*passing]] {
+        let arguments = [&["scenario", "run", &passing], other, &["--html"]].concat();
+        let start = view::start_data(dir.path(), &arguments);
         let runs = start["reports"]["runs"].as_array().unwrap();
         assert!(start["engine"] == "reports" && runs[0]["steps"][2]["told"][0] == steps[2]["told"][0]);
         assert_eq!(runs.len(), if other.contains(&"--seed") || other.contains(&"--live") { 1 } else { 2 });
     }
-    let secret = file(folder.path(), "secret.kdl", "scenario \"A\"\nuser alice password=sesame\ntopic t\n");
-    let start = view::start(folder.path(), &["scenario", "run", &secret, "--html"]);
+    let secret = file(dir.path(), "secret.kdl", "scenario \"A\"\nuser alice password=sesame\ntopic t\n");
+    let start = view::start_data(dir.path(), &["scenario", "run", &secret, "--html"]);
     assert!(start["engine"] == "reports" && !start.to_string().contains("sesame"), "{start}");
 }
 
 #[test]
-fn with_json_what_is_wrong_is_json_too() {
-    let folder = tempfile::tempdir().unwrap();
-    let told = |arguments: &[&str]| {
-        let (code, out, said) = scenario(&[&["run", "--json"], arguments].concat());
-        assert_eq!((code, said.as_str()), (Some(2), ""), "{out}");
-        let told: serde_json::Value = serde_json::from_str(&out).unwrap();
-        assert_eq!((told["held"].as_bool(), told["runs"].as_array().map(Vec::len)), (Some(false), Some(0)));
-        told["mistakes"].as_array().unwrap().clone()
+fn errors_are_printed_as_json_with_json_flag() {
+    let dir = tempfile::tempdir().unwrap();
+    let reported = |arguments: &[&str]| {
+        let (code, out, err) = scenario(&[&["run", "--json"], arguments].concat());
+        assert_eq!((code, err.as_str()), (Some(2), ""), "{out}");
+        let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
+        assert_eq!((reported["held"].as_bool(), reported["runs"].as_array().map(Vec::len)), (Some(false), Some(0)));
+        reported["mistakes"].as_array().unwrap().clone()
     };
-    let wrong = file(folder.path(), "wrong.kdl", "scenario \"A\"\n  crahs 1\nsleep 5s\n");
-    let mistakes = told(&[&wrong]);
-    assert_eq!(mistakes.len(), 2, "{mistakes:?}");
+    let invalid = file(dir.path(), "wrong.kdl", "scenario \"A\"\n  crahs 1\nsleep 5s\n");
+    let errors = reported(&[&invalid]);
+    assert_eq!(errors.len(), 2, "{errors:?}");
     let expected = serde_json::json!({
-        "file": wrong, "line": 2, "column": 3, "message": "there is no word `crahs` here", "label": "unknown word",
+        "file": invalid, "line": 2, "column": 3, "message": "there is no word `crahs` here", "label": "unknown word",
         "help": "did you mean `crash`?",
     });
-    assert_eq!(mistakes[0], expected);
-    for path in [&*wrong, "/nowhere/at/all.kdl"] {
+    assert_eq!(errors[0], expected);
+    for path in [&*invalid, "/nowhere/at/all.kdl"] {
         assert_eq!(scenario(&["check", "--json", path]), scenario(&["run", "--json", path]));
     }
-    let simulated = file(folder.path(), "simulated.kdl", "simulation seed=1 {\n}\n");
+    let simulated = file(dir.path(), "simulated.kdl", "simulation seed=1 {\n}\n");
     for (path, line) in [(&*simulated, None::<u64>), ("/nowhere/at/all.kdl", None)] {
-        let mistakes = told(&[path]);
-        assert_eq!((mistakes[0]["file"].as_str(), mistakes[0]["line"].as_u64()), (Some(path), line));
+        let errors = reported(&[path]);
+        assert_eq!((errors[0]["file"].as_str(), errors[0]["line"].as_u64()), (Some(path), line));
     }
-    let held = file(folder.path(), "held.kdl", HELD);
-    let nobody = told(&["--bootstrap", "127.0.0.1:1", &held]);
-    assert_eq!(nobody[0]["message"], "no Kafka broker answers at 127.0.0.1:1");
+    let passing = file(dir.path(), "held.kdl", PASSING);
+    let unreachable = reported(&["--bootstrap", "127.0.0.1:1", &passing]);
+    assert_eq!(unreachable[0]["message"], "no Kafka broker answers at 127.0.0.1:1");
 }
 
 #[test]
-fn every_file_holds_on_real_listeners() {
-    let (code, out, said) = scenario(&["run", &scenarios(""), "--live"]);
-    assert_eq!(code, Some(0), "{out}{said}");
+fn all_scenarios_pass_on_real_listeners() {
+    let (code, out, err) = scenario(&["run", &scenarios(""), "--live"]);
+    assert_eq!(code, Some(0), "{out}{err}");
 }
 
 #[test]
-fn every_file_holds_against_a_served_cluster_with_a_control_door() {
-    let folder = tempfile::tempdir().unwrap();
-    let served = Served::start(&["--brokers", "2", "--topic", "kept:2:1", "--control", "0"]);
-    let (bootstrap, door) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, said) = scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", door]);
-    assert_eq!(code, Some(0), "{out}{said}");
+fn all_scenarios_pass_against_a_cluster_with_a_scenario_port() {
+    let dir = tempfile::tempdir().unwrap();
+    let served = KlammProcess::start(&["--brokers", "2", "--topic", "kept:2:1", "--control", "0"]);
+    let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
+    let (code, out, err) = scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", scenario_server]);
+    assert_eq!(code, Some(0), "{out}{err}");
     // The cluster is back in its initial state.
     assert!(klamm_ok(&["topics", "--bootstrap", bootstrap, "list"], "").contains("kept"));
 
-    let held = file(folder.path(), "held.kdl", HELD);
+    let passing = file(dir.path(), "held.kdl", PASSING);
     let (code, out, _) =
-        scenario(&["run", &held, "--bootstrap", bootstrap, "--control", door, "--seed", "7"]);
+        scenario(&["run", &passing, "--bootstrap", bootstrap, "--control", scenario_server, "--seed", "7"]);
     assert_eq!(code, Some(0), "{out}");
-    let failed = file(folder.path(), "failed.kdl", &HELD.replace("consumed c a b", "consumed c a"));
-    let (code, out, _) = scenario(&["run", &failed, "--bootstrap", bootstrap, "--control", door]);
+    let failed = file(dir.path(), "failed.kdl", &PASSING.replace("consumed c a b", "consumed c a"));
+    let (code, out, _) = scenario(&["run", &failed, "--bootstrap", bootstrap, "--control", scenario_server]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("actual    consumed a b\n"), "{out}");
 }
 
 #[test]
-fn a_control_door_is_that_of_the_cluster_that_is_meant() {
-    let folder = tempfile::tempdir().unwrap();
-    let held = file(folder.path(), "held.kdl", HELD);
-    let served = Served::start(&["--control", "0"]);
-    let (bootstrap, door) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, said) = scenario(&["run", &held, "--bootstrap", "127.0.0.1:1", "--control", door]);
-    let told = format!("the scenario server at {door} controls the cluster at {bootstrap}, not 127.0.0.1:1");
-    assert_eq!((code, out.as_str(), said.as_str()), (Some(2), "", &*format!("klamm: {told}\n")));
+fn scenario_server_must_control_the_bootstrap_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    let passing = file(dir.path(), "held.kdl", PASSING);
+    let served = KlammProcess::start(&["--control", "0"]);
+    let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
+    let (code, out, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", scenario_server]);
+    let reported = format!("the scenario server at {scenario_server} controls the cluster at {bootstrap}, not 127.0.0.1:1");
+    assert_eq!((code, out.as_str(), err.as_str()), (Some(2), "", &*format!("klamm: {reported}\n")));
     // An unreachable scenario server is a usage error.
     drop(served);
-    let (code, _, said) = scenario(&["run", &held, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
+    let (code, _, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
     assert_eq!(code, Some(2));
-    assert!(said.starts_with("klamm: cannot connect to a klamm scenario server at 127.0.0.1:1: "), "{said}");
+    assert!(err.starts_with("klamm: cannot connect to a klamm scenario server at 127.0.0.1:1: "), "{err}");
 }
 
 #[test]
-fn portable_files_hold_against_a_cluster_and_others_are_refused() {
-    let folder = tempfile::tempdir().unwrap();
-    let held = file(folder.path(), "held.kdl", HELD);
-    let served = Served::start(&["--brokers", "3"]);
-    let (code, out, said) = scenario(&["run", &held, "--bootstrap", served.bootstrap()]);
-    assert_eq!(code, Some(0), "{out}{said}");
-    let (code, out, said) = scenario(&["run", &scenarios("acks"), "--bootstrap", served.bootstrap()]);
-    assert_eq!((code, out.as_str()), (Some(2), ""), "{said}");
-    assert!(said.contains("`crash` needs more than a client's requests"), "{said}");
-    assert!(said.contains("against `klamm serve --control` with --control"), "{said}");
-    assert_eq!(scenario(&["check", "--portable", &held]).0, Some(0));
+fn only_portable_scenarios_run_against_an_external_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    let passing = file(dir.path(), "held.kdl", PASSING);
+    let served = KlammProcess::start(&["--brokers", "3"]);
+    let (code, out, err) = scenario(&["run", &passing, "--bootstrap", served.bootstrap()]);
+    assert_eq!(code, Some(0), "{out}{err}");
+    let (code, out, err) = scenario(&["run", &scenarios("acks"), "--bootstrap", served.bootstrap()]);
+    assert_eq!((code, out.as_str()), (Some(2), ""), "{err}");
+    assert!(err.contains("`crash` needs more than a client's requests"), "{err}");
+    assert!(err.contains("against `klamm serve --control` with --control"), "{err}");
+    assert_eq!(scenario(&["check", "--portable", &passing]).0, Some(0));
     assert_eq!(scenario(&["check", "--portable", &scenarios("acks")]).0, Some(2));
     drop(served);
-    let (code, _, said) = scenario(&["run", &held, "--bootstrap", "127.0.0.1:1"]);
-    assert_eq!((code, said.as_str()), (Some(2), "klamm: no Kafka broker answers at 127.0.0.1:1\n"));
+    let (code, _, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1"]);
+    assert_eq!((code, err.as_str()), (Some(2), "klamm: no Kafka broker answers at 127.0.0.1:1\n"));
 }
 
 /// The producer negotiates API versions with a cluster whose release it does not know.
 #[test]
-fn transactions_hold_against_clusters_of_any_release() {
+fn transactions_pass_against_older_and_current_releases() {
     const COMMITTED: &str = r#"
 scenario "A" title="what is committed can be read"
 topic t replicas="1"
@@ -262,11 +262,11 @@ transaction p commit
 consume c max-wait=3s
 expect { consumed c b; }
 "#;
-    let folder = tempfile::tempdir().unwrap();
-    let committed = file(folder.path(), "committed.kdl", COMMITTED);
+    let dir = tempfile::tempdir().unwrap();
+    let committed = file(dir.path(), "committed.kdl", COMMITTED);
     for release in ["3.3", "3.8", "4.4"] {
-        let served = Served::start(&["--brokers", "1", "--kafka-version", release]);
-        let (code, out, said) = scenario(&["run", &committed, "--bootstrap", served.bootstrap()]);
-        assert_eq!(code, Some(0), "{release}: {out}{said}");
+        let served = KlammProcess::start(&["--brokers", "1", "--kafka-version", release]);
+        let (code, out, err) = scenario(&["run", &committed, "--bootstrap", served.bootstrap()]);
+        assert_eq!(code, Some(0), "{release}: {out}{err}");
     }
 }

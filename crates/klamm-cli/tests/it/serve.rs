@@ -5,11 +5,11 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 
 use klamm_world::recording::{Recorded, RecordingReader, RecordingWriter};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 #[test]
-fn says_where_it_is_in_one_line_of_json() {
-    let served = Served::start(&["--brokers", "2"]);
+fn prints_addresses_as_one_line_of_json() {
+    let served = KlammProcess::start(&["--brokers", "2"]);
     let line = &served.line;
     let brokers = line["brokers"].as_array().unwrap();
     assert_eq!(brokers.len(), 2);
@@ -28,13 +28,13 @@ fn says_where_it_is_in_one_line_of_json() {
 }
 
 #[test]
-fn brokers_take_consecutive_ports_and_give_them_back() {
+fn brokers_use_consecutive_ports_and_release_them() {
     // Find three consecutive free ports, above the range that other tests use.
     let first = (30_000..32_000_u16)
         .step_by(7)
         .find(|port| (0..3).all(|i| TcpListener::bind(("127.0.0.1", port + i)).is_ok()))
         .unwrap();
-    let served = Served::start_at(&first.to_string(), &[]);
+    let served = KlammProcess::start_at(&first.to_string(), &[]);
     let ports: Vec<_> =
         served.line["brokers"].as_array().unwrap().iter().map(|b| b["port"].as_u64().unwrap()).collect();
     let first = u64::from(first);
@@ -47,49 +47,49 @@ fn brokers_take_consecutive_ports_and_give_them_back() {
 }
 
 #[test]
-fn controllers_take_the_ports_that_they_are_given() {
+fn controllers_use_the_given_ports() {
     let first = (32_000..34_000_u16)
         .step_by(7)
         .find(|port| (0..3).all(|i| TcpListener::bind(("127.0.0.1", port + i)).is_ok()))
         .unwrap();
     let port = first.to_string();
-    let served = Served::start(&["--brokers", "1", "--controllers", "3", "--controller-port", &port]);
+    let served = KlammProcess::start(&["--brokers", "1", "--controllers", "3", "--controller-port", &port]);
     let all = [0, 1, 2].map(|i| format!("127.0.0.1:{}", first + i)).join(",");
     assert_eq!(served.line["bootstrap_controllers"], all);
 
-    let refused = |port: &str| {
+    let error_for_port = |port: &str| {
         let output = klamm(&["serve", "--port", "0", "--controllers", "3", "--controller-port", port]);
         assert_eq!(output.status.code(), Some(2));
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
-    let said = refused(&port);
-    assert!(said.contains("choose another --controller-port"), "{said}");
-    let said = refused("65534");
+    let stderr = error_for_port(&port);
+    assert!(stderr.contains("choose another --controller-port"), "{stderr}");
+    let stderr = error_for_port("65534");
     assert!(
-        said.contains("3 controllers need consecutive ports from 65534, which exceeds port 65535"),
-        "{said}"
+        stderr.contains("3 controllers need consecutive ports from 65534, which exceeds port 65535"),
+        "{stderr}"
     );
 }
 
 #[test]
-fn creates_the_topics_it_is_asked_for() {
+fn creates_the_topics_given_on_the_command_line() {
     let served =
-        Served::start(&["--topic", "orders:6:3", "--topic", "payments:2:1", "--config", "num.partitions=4"]);
+        KlammProcess::start(&["--topic", "orders:6:3", "--topic", "payments:2:1", "--config", "num.partitions=4"]);
     let listed = klamm_ok(&["topics", "--bootstrap", served.bootstrap()], "");
     let rows: Vec<Vec<&str>> = listed.lines().skip(1).map(|line| line.split_whitespace().collect()).collect();
     assert_eq!(rows, [["orders", "6", "3", "0"], ["payments", "2", "1", "0"]]);
 }
 
 #[test]
-fn a_class_that_kafka_would_load_is_passed_over_and_named() {
+fn plugin_class_config_is_ignored_with_a_note() {
     let class = "replica.selector.class=com.example.NearestReplica";
-    let log = Served::start(&["--brokers", "1", "--config", class]).log();
+    let log = KlammProcess::start(&["--brokers", "1", "--config", class]).log();
     assert_eq!(log, "klamm: server properties: ignored by klamm: replica.selector.class\n");
 }
 
 #[test]
-fn brokers_without_a_rack_are_named() {
-    let log = Served::start(&["--racks", "a,b"]).log();
+fn brokers_without_a_rack_are_reported() {
+    let log = KlammProcess::start(&["--racks", "a,b"]).log();
     assert_eq!(
         log,
         "klamm: server properties: broker.rack: 2 racks for 3 brokers, so broker 3 has no rack\n"
@@ -97,17 +97,17 @@ fn brokers_without_a_rack_are_named() {
 }
 
 #[test]
-fn tells_clients_the_advertised_host() {
-    let served = Served::start(&["--brokers", "1", "--advertise", "localhost"]);
+fn advertises_the_given_host() {
+    let served = KlammProcess::start(&["--brokers", "1", "--advertise", "localhost"]);
     assert!(served.bootstrap().starts_with("localhost:"), "{}", served.bootstrap());
 }
 
 #[test]
-fn a_recorded_run_replays_to_where_it_ended() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("recording");
+fn recording_replays_to_the_same_final_state() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("recording");
     let file = file.to_str().unwrap();
-    let served = Served::start(&["--topic", "orders:1:3", "--record", file]);
+    let served = KlammProcess::start(&["--topic", "orders:1:3", "--record", file]);
     klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "orders"], "one\ntwo\nthree\n");
     let (status, _) = served.signal("TERM");
     assert_eq!(status.code(), Some(0));
@@ -121,24 +121,24 @@ fn a_recorded_run_replays_to_where_it_ended() {
     recording[at] ^= 1;
     std::fs::write(file, recording).unwrap();
     let output = klamm(&["replay", file]);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains(" of the recording is damaged: "), "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains(" of the recording is damaged: "), "{stderr}");
 }
 
 #[test]
-fn a_replay_that_departs_from_the_recorded_run_says_where() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("recording");
+fn diverging_replay_reports_the_time_interval() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("recording");
     let path = file.to_str().unwrap();
-    let served = Served::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
+    let served = KlammProcess::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
     // A digest may be taken at the very moment a topic is created, and the reported interval starts
     // at a digest. Create another topic between the two.
     klamm_ok(&["topics", "--bootstrap", served.bootstrap(), "create", "between:1:3"], "");
     klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "new"], "one\n");
     assert!(served.signal("TERM").0.success());
-    let held = klamm(&["replay", path]);
-    assert_eq!((held.status.code(), &*held.stderr), (Some(0), &b""[..]));
+    let matching = klamm(&["replay", path]);
+    assert_eq!((matching.status.code(), &*matching.stderr), (Some(0), &b""[..]));
 
     // Simulate a release that creates topics differently from the one that made the recording.
     let recording = std::fs::read(&file).unwrap();
@@ -153,17 +153,17 @@ fn a_replay_that_departs_from_the_recorded_run_says_where() {
         }
     }
     std::fs::write(&file, writer.get_ref()).unwrap();
-    let departed = klamm(&["replay", path]);
-    let (state, said) =
-        (String::from_utf8_lossy(&departed.stdout), String::from_utf8_lossy(&departed.stderr));
-    assert_eq!(departed.status.code(), Some(1), "{said}");
+    let diverged = klamm(&["replay", path]);
+    let (state, stderr) =
+        (String::from_utf8_lossy(&diverged.stdout), String::from_utf8_lossy(&diverged.stderr));
+    assert_eq!(diverged.status.code(), Some(1), "{stderr}");
     assert!(state.contains("new-4"), "the state is still printed: {state}");
-    let lead = format!("klamm: {path}: this is not the run that was recorded: it departs from it between ");
-    assert!(said.starts_with(&lead) && said.lines().count() == 1, "{said}");
-    assert!(said.contains(&format!("klamm {} made the recording", env!("CARGO_PKG_VERSION"))), "{said}");
+    let prefix = format!("klamm: {path}: this is not the run that was recorded: it departs from it between ");
+    assert!(stderr.starts_with(&prefix) && stderr.lines().count() == 1, "{stderr}");
+    assert!(stderr.contains(&format!("klamm {} made the recording", env!("CARGO_PKG_VERSION"))), "{stderr}");
 
     // The suggested command shows the topic that differs.
-    let command = said.split('`').nth(1).unwrap().strip_prefix("klamm ").unwrap();
+    let command = stderr.split('`').nth(1).unwrap().strip_prefix("klamm ").unwrap();
     let shown = klamm(&command.split(' ').collect::<Vec<_>>());
     assert_eq!(shown.status.code(), Some(1));
     let shown = String::from_utf8_lossy(&shown.stdout);
@@ -171,24 +171,24 @@ fn a_replay_that_departs_from_the_recorded_run_says_where() {
 }
 
 #[test]
-fn a_client_that_does_wrong_is_worth_a_line() {
-    let served = Served::start(&["--brokers", "1", "--config", "connections.max.idle.ms=1000"]);
-    let told = |sent: &[u8], is_all: bool| {
+fn client_protocol_errors_are_logged() {
+    let served = KlammProcess::start(&["--brokers", "1", "--config", "connections.max.idle.ms=1000"]);
+    let send_until_closed = |sent: &[u8], half_close: bool| {
         let mut client = TcpStream::connect(served.bootstrap()).unwrap();
         client.write_all(sent).unwrap();
-        if is_all {
+        if half_close {
             client.shutdown(Shutdown::Write).unwrap();
         }
         assert_eq!(client.read(&mut [0]).unwrap(), 0, "the broker closes the connection");
     };
-    told(b"GET / HTTP/1.1\r\n\r\n", false);
-    told(b"\0\0\x01\0\0\x12", true);
-    told(b"", false);
+    send_until_closed(b"GET / HTTP/1.1\r\n\r\n", false);
+    send_until_closed(b"\0\0\x01\0\0\x12", true);
+    send_until_closed(b"", false);
     // A Produce v3 request with acks=0 and no records, for partition 0 of "t".
     let produce = b"\0\0\0\x25\0\0\0\x03\0\0\0\x01\xff\xff\xff\xff\0\0\0\0\0\0\0\0\0\x01\0\x01t\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
-    told(produce, false);
+    send_until_closed(produce, false);
     // A clean disconnect is not logged.
-    told(b"", true);
+    send_until_closed(b"", true);
 
     let log = served.log();
     let lines: Vec<_> = log.lines().collect();

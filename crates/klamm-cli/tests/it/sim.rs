@@ -22,10 +22,10 @@ fn interrupted(signal: &str, arguments: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
-fn an_interrupted_run_prints_its_summary() {
+fn interrupted_simulation_prints_its_summary() {
     let seeds = ["--json", "--profile", "small", "--minutes", "1", "--threads", "1"];
     let rules = ["--json", "--sensitivity", "--tries", "0"];
-    for (signal, expected, arguments, through) in
+    for (signal, expected, arguments, progress_key) in
         [("INT", 130, &seeds[..], "seeds"), ("TERM", 143, &seeds, "seeds"), ("INT", 130, &rules, "tried")]
     {
         let (code, last) = interrupted(signal, arguments);
@@ -35,19 +35,19 @@ fn an_interrupted_run_prints_its_summary() {
             (summary["type"].as_str(), summary["interrupted"].as_bool()),
             (Some("summary"), Some(true))
         );
-        assert!(summary[through].as_u64() >= Some(1), "{last}");
+        assert!(summary[progress_key].as_u64() >= Some(1), "{last}");
     }
 }
 
 #[test]
-fn an_interrupted_table_of_old_rules_says_how_far_it_came() {
+fn interrupted_sensitivity_run_reports_its_progress() {
     let (code, last) = interrupted("INT", &["--sensitivity"]);
     assert_eq!(code, Some(130), "{last}");
     assert!(last.starts_with("interrupted: ") && last.contains(" legacy behaviors in "), "{last}");
 }
 
 #[test]
-fn a_brief_run_leaves_out_the_minutes_after_recovery() {
+fn brief_run_ends_right_after_recovery() {
     let mut sim = Command::new(env!("CARGO_BIN_EXE_klamm"));
     sim.args(["sim", "--json", "--seeds", "1", "--profile", "calm", "--minutes", "1", "--brief"]);
     let ran = sim.output().unwrap();

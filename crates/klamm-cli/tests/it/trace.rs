@@ -3,14 +3,14 @@
 use std::io::Read as _;
 use std::process::{Command, Stdio};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 #[test]
-fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
+fn trace_file_matches_the_replayed_recording() {
     let dir = tempfile::tempdir().unwrap();
     let path = |name: &str| dir.path().join(name).to_str().unwrap().to_owned();
     let (trace, record) = (path("run.trace"), path("run.rec"));
-    let served = Served::start(&["--topic", "t:2:3", "--trace-file", &trace, "--record", &record]);
+    let served = KlammProcess::start(&["--topic", "t:2:3", "--trace-file", &trace, "--record", &record]);
     let bootstrap = served.bootstrap().to_owned();
     klamm_ok(&["produce", "--bootstrap", &bootstrap, "t"], "a\nb\n");
     assert!(served.signal("TERM").0.success());
@@ -29,12 +29,12 @@ fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
     let bytes = std::fs::read(&record).unwrap();
     std::fs::write(&record, &bytes[..bytes.len() - 1]).unwrap();
     for command in ["trace", "replay"] {
-        let refused = klamm(&[command, &record]);
-        let said = String::from_utf8(refused.stderr).unwrap();
-        assert_eq!((refused.status.code(), refused.stdout.len()), (Some(2), 0), "{said}");
+        let rejected = klamm(&[command, &record]);
+        let printed = String::from_utf8(rejected.stderr).unwrap();
+        assert_eq!((rejected.status.code(), rejected.stdout.len()), (Some(2), 0), "{printed}");
         assert!(
-            said.contains(&format!("it ends at byte {}, in the middle of entry ", bytes.len() - 1)),
-            "{said}"
+            printed.contains(&format!("it ends at byte {}, in the middle of entry ", bytes.len() - 1)),
+            "{printed}"
         );
         assert!(!klamm_ok(&[command, &record, "--cut-short"], "").is_empty());
     }
@@ -77,32 +77,32 @@ fn a_trace_file_holds_what_the_recording_of_the_same_run_replays() {
 }
 
 #[test]
-fn a_trace_is_printed_live() {
+fn trace_flag_prints_events_as_they_occur() {
     let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
         .args(["serve", "--port", "0", "--brokers", "1", "--trace"])
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let mut said = String::new();
+    let mut printed = String::new();
     let mut stderr = child.stderr.take().unwrap();
-    while !said.contains("[1] running") {
+    while !printed.contains("[1] running") {
         let mut piece = [0; 4096];
         let count = stderr.read(&mut piece).unwrap();
-        assert!(count > 0, "{said}");
-        said.push_str(&String::from_utf8_lossy(&piece[..count]));
+        assert!(count > 0, "{printed}");
+        printed.push_str(&String::from_utf8_lossy(&piece[..count]));
     }
-    assert!(said.lines().next().unwrap().ends_with("s [100] started"), "{said}");
+    assert!(printed.lines().next().unwrap().ends_with("s [100] started"), "{printed}");
     child.kill().unwrap();
     child.wait().unwrap();
 }
 
 #[test]
-fn a_wrong_file_or_range_is_one_clear_line() {
+fn invalid_file_or_time_range_is_a_usage_error() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cut.trace");
     let file = path.to_str().unwrap();
-    let wrong = |arguments: &[&str]| {
+    let usage_error = |arguments: &[&str]| {
         let output = klamm(&[&["trace"], arguments].concat());
         assert_eq!(output.status.code(), Some(2));
         assert!(output.stdout.is_empty(), "nothing is printed for an invalid file");
@@ -111,13 +111,13 @@ fn a_wrong_file_or_range_is_one_clear_line() {
     let event = "{\"id\":1,\"at\":0,\"kind\":\"Stalled\",\"text\":\"x\"}";
     std::fs::write(&path, format!("{{\"klamm_trace\":1}}\n{event}\n{}", &event[..9])).unwrap();
     let cut = "is truncated; use --allow-truncated to show its complete entries";
-    assert_eq!(wrong(&[file]), format!("klamm: {file}:3 {cut}\n"));
+    assert_eq!(usage_error(&[file]), format!("klamm: {file}:3 {cut}\n"));
     assert_eq!(klamm_ok(&["trace", file, "--cut-short"], ""), "#1 0.000000s [-] x\n");
     std::fs::write(&path, "something else\n").unwrap();
-    assert_eq!(wrong(&[file]), format!("klamm: {file} is not a klamm trace or recording\n"));
-    assert!(wrong(&["nowhere"]).starts_with("klamm: cannot read nowhere: "));
+    assert_eq!(usage_error(&[file]), format!("klamm: {file} is not a klamm trace or recording\n"));
+    assert!(usage_error(&["nowhere"]).starts_with("klamm: cannot read nowhere: "));
     assert_eq!(
-        wrong(&[file, "--from", "2s", "--to", "1s"]),
+        usage_error(&[file, "--from", "2s", "--to", "1s"]),
         "klamm: --from 2.000000s is after --to 1.000000s\n"
     );
 }

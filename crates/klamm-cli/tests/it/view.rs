@@ -7,110 +7,110 @@ use std::process::{Command, Output};
 
 use serde_json::Value;
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
-const BEFORE: &str = "<title>a page</title><script type=\"application/json\" id=\"start\">";
+const HTML_PREFIX: &str = "<title>a page</title><script type=\"application/json\" id=\"start\">";
 
 /// Runs `klamm` with an empty HTML template in place of the studio.
-fn with_page(folder: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Output {
-    let page = folder.join("studio.html");
-    fs::write(&page, format!("{BEFORE}null</script>")).unwrap();
+fn klamm_with_template(dir: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Output {
+    let page = dir.join("studio.html");
+    fs::write(&page, format!("{HTML_PREFIX}null</script>")).unwrap();
     let mut klamm = Command::new(env!("CARGO_BIN_EXE_klamm"));
     klamm.args(arguments).env("KLAMM_PAGE", page).envs(environment.iter().copied()).output().unwrap()
 }
 
 /// Runs a command with an output path appended, and returns the start data embedded in the HTML
 /// that it writes.
-pub(crate) fn start(folder: &Path, arguments: &[&str]) -> Value {
-    let page = folder.join("page.html");
-    let output = with_page(folder, &[arguments, &[page.to_str().unwrap()]].concat(), &[]);
+pub(crate) fn start_data(dir: &Path, arguments: &[&str]) -> Value {
+    let page = dir.join("page.html");
+    let output = klamm_with_template(dir, &[arguments, &[page.to_str().unwrap()]].concat(), &[]);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     read(&page)
 }
 
 fn read(page: &Path) -> Value {
     let text = fs::read_to_string(page).unwrap();
-    let start = text.strip_prefix(BEFORE).unwrap().strip_suffix("</script>").unwrap();
-    assert!(!start.contains('<'), "user input must be escaped: {start}");
-    serde_json::from_str(start).unwrap()
+    let start_data = text.strip_prefix(HTML_PREFIX).unwrap().strip_suffix("</script>").unwrap();
+    assert!(!start_data.contains('<'), "user input must be escaped: {start_data}");
+    serde_json::from_str(start_data).unwrap()
 }
 
 const SCENARIO: &str = "scenario \"A\" title=\"a </script>\"\ntopic t replicas=1\n";
 
-fn file(folder: &Path, name: &str, text: &str) -> String {
-    let path = folder.join(name);
+fn file(dir: &Path, name: &str, text: &str) -> String {
+    let path = dir.join(name);
     fs::write(&path, text).unwrap();
     path.to_str().unwrap().to_owned()
 }
 
 #[test]
-fn recordings_scenarios_and_reports_are_shown() {
-    let folder = tempfile::tempdir().unwrap();
-    let scenario = file(folder.path(), "a scenario", SCENARIO);
-    let shown = start(folder.path(), &["view", &scenario, "--output"]);
+fn recordings_scenarios_and_reports_can_be_viewed() {
+    let dir = tempfile::tempdir().unwrap();
+    let scenario = file(dir.path(), "a scenario", SCENARIO);
+    let shown = start_data(dir.path(), &["view", &scenario, "--output"]);
     assert_eq!(shown, serde_json::json!({ "engine": "text", "name": scenario, "text": SCENARIO }));
 
     // A report written by klamm can be opened again.
-    let report = folder.path().join("report.html");
-    fs::rename(folder.path().join("page.html"), &report).unwrap();
-    assert_eq!(start(folder.path(), &["view", report.to_str().unwrap(), "--output"]), shown);
+    let report = dir.path().join("report.html");
+    fs::rename(dir.path().join("page.html"), &report).unwrap();
+    assert_eq!(start_data(dir.path(), &["view", report.to_str().unwrap(), "--output"]), shown);
 
-    let recording = folder.path().join("run").to_str().unwrap().to_owned();
-    assert!(Served::start(&["--brokers", "1", "--record", &recording]).signal("TERM").0.success());
-    let shown = start(folder.path(), &["view", &recording, "--output"]);
+    let recording = dir.path().join("run").to_str().unwrap().to_owned();
+    assert!(KlammProcess::start(&["--brokers", "1", "--record", &recording]).signal("TERM").0.success());
+    let shown = start_data(dir.path(), &["view", &recording, "--output"]);
     assert_eq!((&shown["engine"], &shown["name"]), (&"recorded".into(), &recording.as_str().into()));
     assert!(shown["recording"].as_str().unwrap().len() > 100 && shown.get("said").is_none(), "{shown}");
 }
 
 #[test]
-fn a_trace_is_shown_decision_by_decision() {
-    let folder = tempfile::tempdir().unwrap();
-    let trace = folder.path().join("trace").to_str().unwrap().to_owned();
-    assert!(Served::start(&["--brokers", "1", "--trace-file", &trace]).signal("TERM").0.success());
-    let shown = start(folder.path(), &["view", &trace, "--output"]);
+fn trace_is_shown_as_timeline_entries() {
+    let dir = tempfile::tempdir().unwrap();
+    let trace = dir.path().join("trace").to_str().unwrap().to_owned();
+    assert!(KlammProcess::start(&["--brokers", "1", "--trace-file", &trace]).signal("TERM").0.success());
+    let shown = start_data(dir.path(), &["view", &trace, "--output"]);
     let run = &shown["reports"]["runs"][0];
     assert_eq!((&shown["engine"], &run["id"]), (&"reports".into(), &trace.as_str().into()));
     let steps = run["steps"].as_array().unwrap();
-    let told: Vec<_> = steps.iter().map(|step| step["text"].as_str().unwrap()).collect();
-    assert!(told.iter().any(|text| text.contains("stopped in order")), "{told:?}");
+    let texts: Vec<_> = steps.iter().map(|step| step["text"].as_str().unwrap()).collect();
+    assert!(texts.iter().any(|text| text.contains("stopped in order")), "{texts:?}");
     let written = fs::read_to_string(&trace).unwrap().lines().count() - 1;
     let events = steps.iter().map(|step| step["trace"].as_array().unwrap().len());
     assert_eq!(events.sum::<usize>(), written, "every event is in a timeline entry");
 }
 
 #[test]
-fn the_browser_gets_the_page() {
-    let folder = tempfile::tempdir().unwrap();
-    let home = folder.path().to_str().unwrap();
-    let scenario = file(folder.path(), "a.kdl", SCENARIO);
-    let browser = file(folder.path(), "browser", "#!/bin/sh\necho \"$@\" >>\"$0.log\"\n");
+fn browser_is_started_with_the_html_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let home = dir.path().to_str().unwrap();
+    let scenario = file(dir.path(), "a.kdl", SCENARIO);
+    let browser = file(dir.path(), "browser", "#!/bin/sh\necho \"$@\" >>\"$0.log\"\n");
     fs::set_permissions(&browser, fs::Permissions::from_mode(0o755)).unwrap();
     let view = |browser: &str| {
         let environment = [("BROWSER", browser), ("TMPDIR", home), ("PATH", home)];
-        let output = with_page(folder.path(), &["view", &scenario], &environment);
+        let output = klamm_with_template(dir.path(), &["view", &scenario], &environment);
         let page = PathBuf::from(String::from_utf8(output.stdout).unwrap().trim_end());
         assert_eq!(read(&page)["name"], scenario.as_str(), "the file outlives the process");
         (page.to_str().unwrap().to_owned(), output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
-    let (first, code, said) = view(&format!("{home}/none:{browser} --new %s --quiet"));
-    assert_eq!((code, said.as_str()), (Some(0), ""));
+    let (first, code, stderr) = view(&format!("{home}/none:{browser} --new %s --quiet"));
+    assert_eq!((code, stderr.as_str()), (Some(0), ""));
     let (second, ..) = view(&browser);
     let log = fs::read_to_string(format!("{browser}.log")).unwrap();
     assert_eq!(log, format!("--new {first} --quiet\n{second}\n"));
 
-    let (_, code, said) = view("");
-    assert!(code == Some(2) && said.contains("BROWSER"), "{said}");
+    let (_, code, stderr) = view("");
+    assert!(code == Some(2) && stderr.contains("BROWSER"), "{stderr}");
 }
 
 #[test]
-fn what_is_no_run_is_refused_with_what_to_do() {
-    let folder = tempfile::tempdir().unwrap();
-    let refused = |path: &str| {
+fn unsupported_files_are_rejected_with_a_hint() {
+    let dir = tempfile::tempdir().unwrap();
+    let view_error = |path: &str| {
         let output = klamm(&["view", path, "--output", "/nowhere/at/all"]);
         assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0));
         String::from_utf8(output.stderr).unwrap()
     };
-    for (name, text, why) in [
+    for (name, text, expected) in [
         ("trace", "{\"klamm_trace\":9}\n", "has trace format 9"),
         ("notes", "buy milk", "is not a klamm recording, trace, report or scenario"),
         ("bytes", "\u{0}\u{1}", "is not a klamm recording, trace, report or scenario"),
@@ -118,15 +118,15 @@ fn what_is_no_run_is_refused_with_what_to_do() {
         ("simulation", "simulation seed=1 {\n}\n", "klamm scenario run"),
         ("new", "KLAMMREC\u{9}\u{0}\u{0}\u{0}", "has format 9"),
     ] {
-        let said = refused(&file(folder.path(), name, text));
-        assert!(said.contains(why), "{said}");
+        let stderr = view_error(&file(dir.path(), name, text));
+        assert!(stderr.contains(expected), "{stderr}");
     }
-    assert!(refused("/nowhere").starts_with("klamm: cannot read /nowhere: "));
-    assert!(refused("/dev/zero").contains("is not a klamm recording"));
+    assert!(view_error("/nowhere").starts_with("klamm: cannot read /nowhere: "));
+    assert!(view_error("/dev/zero").contains("is not a klamm recording"));
     // An unwritable output path is reported, whether or not the studio is built in.
-    let scenario = file(folder.path(), "a.kdl", SCENARIO);
+    let scenario = file(dir.path(), "a.kdl", SCENARIO);
     assert!(
-        with_page(folder.path(), &["view", &scenario, "--output", "/nowhere/at/all"], &[])
+        klamm_with_template(dir.path(), &["view", &scenario, "--output", "/nowhere/at/all"], &[])
             .stderr
             .starts_with(b"klamm: cannot write /nowhere/at/all: ")
     );

@@ -9,7 +9,7 @@ pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
     let mut imports = vec!["github.com/twmb/franz-go/pkg/kgo"];
     let mut options = format!("\t\tkgo.SeedBrokers({}),\n", servers(bootstrap));
     if protocol.has_login() {
-        let (import, package, mechanism) = match scram(client) {
+        let (import, package, mechanism) = match scram_bits(client) {
             None => ("github.com/twmb/franz-go/pkg/sasl/plain", "plain", "AsMechanism".to_owned()),
             Some(bits) => {
                 ("github.com/twmb/franz-go/pkg/sasl/scram", "scram", format!("AsSha{bits}Mechanism"))
@@ -17,8 +17,8 @@ pub(super) fn franz(client: &Client, bootstrap: &str) -> String {
         };
         imports.push(import);
         let (user, password) = (json!(user.name), json!(user.password));
-        let login = format!("{package}.Auth{{User: {user}, Pass: {password}}}.{mechanism}()");
-        options += &format!("\t\tkgo.SASL({login}),\n");
+        let sasl = format!("{package}.Auth{{User: {user}, Pass: {password}}}.{mechanism}()");
+        options += &format!("\t\tkgo.SASL({sasl}),\n");
     }
     if protocol.has_tls() {
         options += "\t\tkgo.DialTLSConfig(klammTLS()),\n";
@@ -40,7 +40,7 @@ pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
         settings += &format!(
             "\tconfig.Net.SASL.Enable = true\n\tconfig.Net.SASL.User = {user}\n\tconfig.Net.SASL.Password = {password}\n"
         );
-        if let Some(bits) = scram(client) {
+        if let Some(bits) = scram_bits(client) {
             imports.push("github.com/xdg-go/scram");
             settings += &format!(
                 "\tconfig.Net.SASL.Mechanism = sarama.SASLTypeSCRAMSHA{bits}\n\
@@ -69,7 +69,7 @@ pub(super) fn sarama(client: &Client, bootstrap: &str) -> String {
 }
 
 /// Returns the hash size of the client's SCRAM mechanism in bits, or `None` for PLAIN.
-fn scram(client: &Client) -> Option<&'static str> {
+fn scram_bits(client: &Client) -> Option<&'static str> {
     client.mechanism.strip_prefix("SCRAM-SHA-")
 }
 
@@ -78,10 +78,10 @@ fn servers(bootstrap: &str) -> String {
 }
 
 fn file(client: &Client, imports: Vec<&str>, body: &str) -> String {
-    let mut own: Vec<&str> = Vec::new();
+    let mut std_imports: Vec<&str> = Vec::new();
     let mut tls = String::new();
     if let Some(certificates) = &client.certificates {
-        own.extend(["crypto/tls", "crypto/x509"]);
+        std_imports.extend(["crypto/tls", "crypto/x509"]);
         // PEM contains no backquotes, so a Go raw string is safe.
         tls = format!(
             "\nfunc klammTLS() *tls.Config {{\n\
@@ -95,6 +95,6 @@ fn file(client: &Client, imports: Vec<&str>, body: &str) -> String {
     }
     let group = |imports: &[&str]| imports.iter().map(|path| format!("\t\"{path}\"\n")).collect::<String>();
     let groups: Vec<String> =
-        [own, imports].iter().filter(|all| !all.is_empty()).map(|all| group(all)).collect();
+        [std_imports, imports].iter().filter(|all| !all.is_empty()).map(|all| group(all)).collect();
     format!("package main\n\nimport (\n{})\n\n{body}{tls}", groups.join("\n"))
 }

@@ -3,23 +3,23 @@
 use klamm_node::config::client_jaas_config;
 use klamm_server::Client;
 
-use super::{Files, STORE_PASSWORD};
+use super::{ClientFiles, STORE_PASSWORD};
 
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
-pub(super) fn properties(files: &Files<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn properties(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
     let mut properties = vec![
         ("bootstrap.servers", bootstrap.to_owned()),
         ("security.protocol", client.protocol.name().to_owned()),
     ];
     if client.protocol.has_login() {
-        let mut login = client_jaas_config(&client.user.name, &client.user.password);
+        let mut jaas_config = client_jaas_config(&client.user.name, &client.user.password);
         if client.mechanism != "PLAIN"
-            && let Some((_, options)) = login.split_once(' ')
+            && let Some((_, options)) = jaas_config.split_once(' ')
         {
-            login = format!("{SCRAM} {options}");
+            jaas_config = format!("{SCRAM} {options}");
         }
-        properties.extend([("sasl.mechanism", client.mechanism.to_owned()), ("sasl.jaas.config", login)]);
+        properties.extend([("sasl.mechanism", client.mechanism.to_owned()), ("sasl.jaas.config", jaas_config)]);
     }
     if client.certificates.is_some() {
         let path = |path: std::path::PathBuf| path.display().to_string();
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_is_escaped() {
+    fn property_values_are_escaped() {
         assert_eq!(escaped(" a=b: c\\d\n"), "\\ a=b: c\\\\d\\n");
         assert_eq!(escaped("ü𝄞"), "\\u00fc\\ud834\\udd1e");
         let read =

@@ -3,7 +3,7 @@
 use klamm_server::Client;
 use serde_json::{Value, json};
 
-use super::Files;
+use super::ClientFiles;
 
 /// Generates the configuration for `confluent_kafka.Producer(json.load(…))` and other clients that
 /// use librdkafka's keys.
@@ -12,7 +12,7 @@ pub(super) fn librdkafka(client: &Client, bootstrap: &str) -> String {
 }
 
 /// Generates the configuration for `kafka.KafkaProducer(**json.load(…))`.
-pub(super) fn kafka_python(files: &Files<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
     let mut settings =
         json!({ "bootstrap_servers": servers(bootstrap), "security_protocol": client.protocol.name() });
     if client.protocol.has_login() {
@@ -21,7 +21,7 @@ pub(super) fn kafka_python(files: &Files<'_>, client: &Client, bootstrap: &str) 
         settings["sasl_plain_password"] = client.user.password.clone().into();
     }
     if client.certificates.is_some() {
-        settings["ssl_cafile"] = files.authority().display().to_string().into();
+        settings["ssl_cafile"] = files.ca_certificate().display().to_string().into();
         settings["ssl_certfile"] = files.path(".pem").display().to_string().into();
         settings["ssl_keyfile"] = files.path(".key").display().to_string().into();
     }

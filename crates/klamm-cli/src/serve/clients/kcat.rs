@@ -2,13 +2,13 @@
 
 use klamm_server::Client;
 
-use super::Files;
+use super::ClientFiles;
 
-pub(super) fn settings(files: &Files<'_>, client: &Client, bootstrap: &str) -> String {
+pub(super) fn settings(files: &ClientFiles<'_>, client: &Client, bootstrap: &str) -> String {
     let mut settings = client.librdkafka(bootstrap);
     if client.certificates.is_some() {
         let paths = [
-            ("ssl.ca.location", files.authority()),
+            ("ssl.ca.location", files.ca_certificate()),
             ("ssl.certificate.location", files.path(".pem")),
             ("ssl.key.location", files.path(".key")),
         ];

@@ -8,13 +8,13 @@ use klamm_server::{Client, SecurityProtocol, ServerSettings};
 use klamm_tls::authority::{AuthorityError, CERTIFICATE_FILE, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
-use crate::errors::Mistake;
+use crate::errors::UsageError;
 
 mod go;
 mod java;
 mod json;
 mod kcat;
-mod names;
+mod file_names;
 
 /// The password of the clients' keystores and truststore. It is not a secret: it is written to the
 /// same directory.
@@ -24,52 +24,52 @@ const TRUST_STORE: &str = "truststore.p12";
 
 /// The clients of a secured cluster, and the directory for their files. A temporary directory is
 /// deleted on drop.
-pub(super) struct Secured {
+pub(super) struct ClientConfigs {
     pub(super) protocol: SecurityProtocol,
     clients: Vec<Client>,
-    folder: PathBuf,
+    directory: PathBuf,
     _temporary: Option<TempDir>,
 }
 
-impl Secured {
+impl ClientConfigs {
     /// Enables `protocol` in `settings`. The directory is `given`, or else inside the data
     /// directory, or else temporary.
-    pub(super) fn prepare(
+    pub(super) fn create(
         settings: &mut ServerSettings,
         protocol: SecurityProtocol,
         given: Option<PathBuf>,
-    ) -> Result<Self, Mistake> {
+    ) -> Result<Self, UsageError> {
         // The server properties may define users or other ways to authenticate.
-        let says_who = settings.config.keys().any(|key| key.contains("sasl."));
-        if protocol.has_login() && settings.users.is_empty() && !says_who {
-            return Err(Mistake(format!(
+        let has_sasl_config = settings.config.keys().any(|key| key.contains("sasl."));
+        if protocol.has_login() && settings.users.is_empty() && !has_sasl_config {
+            return Err(UsageError(format!(
                 "{protocol} requires at least one user: add one, such as --user alice:secret"
             )));
         }
-        let kept = given.or_else(|| settings.data_dir.as_ref().map(|dir| dir.join("secure")));
-        let wrong = |path: &Path, error| Mistake(format!("cannot use {}: {error}", path.display()));
-        let (folder, temporary) = match kept {
+        let persistent_dir = given.or_else(|| settings.data_dir.as_ref().map(|dir| dir.join("secure")));
+        let io_error = |path: &Path, error| UsageError(format!("cannot use {}: {error}", path.display()));
+        let (directory, temporary) = match persistent_dir {
             Some(path) => (path, None),
             None => {
                 let new = tempfile::Builder::new().prefix("klamm-").tempdir();
-                let new = new.map_err(|error| wrong(&std::env::temp_dir(), error))?;
+                let new = new.map_err(|error| io_error(&std::env::temp_dir(), error))?;
                 (new.path().to_owned(), Some(new))
             }
         };
-        fs::create_dir_all(&folder).map_err(|error| match error.kind() {
+        fs::create_dir_all(&directory).map_err(|error| match error.kind() {
             io::ErrorKind::AlreadyExists => {
-                Mistake(format!("{} is a file, not a directory", folder.display()))
+                UsageError(format!("{} is a file, not a directory", directory.display()))
             }
-            _ => wrong(&folder, error),
+            _ => io_error(&directory, error),
         })?;
         // Clients have their own working directories, so they need absolute paths.
-        let folder = folder.canonicalize().map_err(|error| wrong(&folder, error))?;
-        let clients = settings.secure(protocol, Some(&folder)).map_err(|error| Mistake(error.to_string()))?;
-        Ok(Self { protocol, clients, folder, _temporary: temporary })
+        let directory = directory.canonicalize().map_err(|error| io_error(&directory, error))?;
+        let clients = settings.secure(protocol, Some(&directory)).map_err(|error| UsageError(error.to_string()))?;
+        Ok(Self { protocol, clients, directory, _temporary: temporary })
     }
 
-    pub(super) fn folder(&self) -> &Path {
-        &self.folder
+    pub(super) fn directory(&self) -> &Path {
+        &self.directory
     }
 
     pub(super) fn users(&self) -> impl Iterator<Item = &str> {
@@ -79,10 +79,10 @@ impl Secured {
     /// Writes each client's files, once the broker addresses are known. Returns each user's name
     /// and file name prefix.
     pub(super) fn write(&self, bootstrap: &str) -> Result<Vec<(&str, PathBuf)>, AuthorityError> {
-        let stems = names::of_files(self.users()).into_iter().map(|name| self.folder.join(name));
+        let stems = file_names::file_stems(self.users()).into_iter().map(|name| self.directory.join(name));
         let mut written = Vec::new();
         for (client, stem) in self.clients.iter().zip(stems) {
-            Files { folder: &self.folder, stem: &stem }.write(client, bootstrap)?;
+            ClientFiles { directory: &self.directory, stem: &stem }.write(client, bootstrap)?;
             written.push((client.user.name.as_str(), stem));
         }
         Ok(written)
@@ -90,25 +90,25 @@ impl Secured {
 }
 
 /// The files of one client.
-struct Files<'a> {
-    folder: &'a Path,
+struct ClientFiles<'a> {
+    directory: &'a Path,
     stem: &'a Path,
 }
 
-impl Files<'_> {
+impl ClientFiles<'_> {
     /// Returns the path of the client's file with this suffix.
-    fn path(&self, ending: &str) -> PathBuf {
+    fn path(&self, suffix: &str) -> PathBuf {
         let mut path = self.stem.as_os_str().to_owned();
-        path.push(ending);
+        path.push(suffix);
         path.into()
     }
 
-    fn authority(&self) -> PathBuf {
-        self.folder.join(CERTIFICATE_FILE)
+    fn ca_certificate(&self) -> PathBuf {
+        self.directory.join(CERTIFICATE_FILE)
     }
 
     fn trust_store(&self) -> PathBuf {
-        self.folder.join(TRUST_STORE)
+        self.directory.join(TRUST_STORE)
     }
 
     fn write(&self, client: &Client, bootstrap: &str) -> Result<(), AuthorityError> {
@@ -119,7 +119,7 @@ impl Files<'_> {
             write(&self.path(".p12"), &store, Readers::Owner)?;
             write(&self.trust_store(), &trust_store(&tls.authority, STORE_PASSWORD)?, Readers::Everybody)?;
         }
-        for (ending, text) in [
+        for (suffix, text) in [
             (".properties", java::properties(self, client, bootstrap)),
             ("-librdkafka.json", json::librdkafka(client, bootstrap)),
             ("-kcat.conf", kcat::settings(self, client, bootstrap)),
@@ -128,7 +128,7 @@ impl Files<'_> {
             ("-franz.go", go::franz(client, bootstrap)),
             ("-sarama.go", go::sarama(client, bootstrap)),
         ] {
-            write(&self.path(ending), text.as_bytes(), Readers::Owner)?;
+            write(&self.path(suffix), text.as_bytes(), Readers::Owner)?;
         }
         Ok(())
     }

@@ -5,33 +5,33 @@ use std::net::TcpListener;
 use crate::process::klamm;
 
 /// Runs `klamm serve`, expects a usage error, and returns its message.
-fn mistake(arguments: &[&str]) -> String {
+fn usage_error(arguments: &[&str]) -> String {
     let output = klamm(&[&["serve"], arguments].concat());
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert_eq!(said.trim_end().lines().count(), 1, "{said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert_eq!(stderr.trim_end().lines().count(), 1, "{stderr}");
     assert!(output.stdout.is_empty());
-    said
+    stderr
 }
 
 #[test]
-fn an_unknown_config_key_with_the_nearest_known_one() {
+fn unknown_config_key_suggests_the_closest_key() {
     assert_eq!(
-        mistake(&["--port", "0", "--config", "min.insync.replica=2"]),
+        usage_error(&["--port", "0", "--config", "min.insync.replica=2"]),
         "klamm: unknown config key min.insync.replica; did you mean min.insync.replicas?\n"
     );
 }
 
 #[test]
-fn a_config_value_that_kafka_refuses() {
+fn invalid_config_value_is_rejected() {
     assert_eq!(
-        mistake(&["--port", "0", "--config", "num.partitions=none"]),
+        usage_error(&["--port", "0", "--config", "num.partitions=none"]),
         "klamm: Invalid value none for configuration num.partitions: Not a number of type INT\n"
     );
 }
 
 #[test]
-fn a_listener_that_is_not_there() {
+fn invalid_listener_references_are_rejected() {
     for (listeners, key, value, expected) in [
         (
             "",
@@ -60,10 +60,10 @@ fn a_listener_that_is_not_there() {
     ] {
         let (listeners, set) = (format!("listeners={listeners}"), format!("{key}={value}"));
         let given = if listeners.ends_with('=') { &[][..] } else { &["--config", &listeners] };
-        assert_eq!(mistake(&[given, &["--config", &set]].concat()), format!("klamm: {set}: {expected}\n"));
+        assert_eq!(usage_error(&[given, &["--config", &set]].concat()), format!("klamm: {set}: {expected}\n"));
     }
     assert_eq!(
-        mistake(&[
+        usage_error(&[
             "--config",
             "inter.broker.listener.name=PLAINTEXT",
             "--config",
@@ -75,48 +75,48 @@ fn a_listener_that_is_not_there() {
 }
 
 #[test]
-fn a_host_to_advertise_that_is_none() {
+fn invalid_advertised_host_is_rejected() {
     for host in ["", "a b", "here:9092"] {
         assert_eq!(
-            mistake(&["--port", "0", "--advertise", host]),
+            usage_error(&["--port", "0", "--advertise", host]),
             format!("klamm: cannot advertise {host:?}: expected a host name or IP address without a port\n")
         );
     }
 }
 
 #[test]
-fn a_bad_topic_spec() {
-    let said = mistake(&["--port", "0", "--topic", "orders:six"]);
-    assert!(said.starts_with("klamm: invalid topic \"orders:six\": "), "{said}");
-    let said = mistake(&["--port", "0", "--brokers", "1", "--topic", "orders:6:3"]);
-    assert!(said.contains("replication factor 3 exceeds the number of brokers (1)"), "{said}");
+fn invalid_topic_spec_is_rejected() {
+    let stderr = usage_error(&["--port", "0", "--topic", "orders:six"]);
+    assert!(stderr.starts_with("klamm: invalid topic \"orders:six\": "), "{stderr}");
+    let stderr = usage_error(&["--port", "0", "--brokers", "1", "--topic", "orders:6:3"]);
+    assert!(stderr.contains("replication factor 3 exceeds the number of brokers (1)"), "{stderr}");
 }
 
 #[test]
-fn a_busy_port() {
+fn port_in_use_is_a_usage_error() {
     let holder = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = holder.local_addr().unwrap().port().to_string();
-    let said = mistake(&["--brokers", "1", "--port", &port]);
-    assert!(said.starts_with(&format!("klamm: port {port} on 127.0.0.1 is already in use")), "{said}");
+    let stderr = usage_error(&["--brokers", "1", "--port", &port]);
+    assert!(stderr.starts_with(&format!("klamm: port {port} on 127.0.0.1 is already in use")), "{stderr}");
 }
 
 #[test]
-fn a_data_directory_that_cannot_be_written() {
-    let said = mistake(&["--port", "0", "--data-dir", "/dev/null/klamm"]);
-    assert!(said.contains("/dev/null/klamm"), "{said}");
+fn unwritable_data_directory_is_a_usage_error() {
+    let stderr = usage_error(&["--port", "0", "--data-dir", "/dev/null/klamm"]);
+    assert!(stderr.contains("/dev/null/klamm"), "{stderr}");
 }
 
 #[test]
-fn a_recording_that_cannot_be_written_or_is_not_there() {
-    let said = mistake(&["--port", "0", "--record", "/dev/null/recording"]);
-    assert!(said.contains("/dev/null/recording"), "{said}");
+fn unwritable_or_missing_recording_is_a_usage_error() {
+    let stderr = usage_error(&["--port", "0", "--record", "/dev/null/recording"]);
+    assert!(stderr.contains("/dev/null/recording"), "{stderr}");
     let output = klamm(&["replay", "/nowhere/recording"]);
     assert_eq!(output.status.code(), Some(2));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: recording not found: /nowhere/recording\n");
 }
 
 #[test]
-fn a_broker_that_is_not_there_is_no_mistake_of_the_command_line() {
+fn unreachable_broker_is_not_a_usage_error() {
     let output = klamm(&["topics", "--bootstrap", "127.0.0.1:1"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(

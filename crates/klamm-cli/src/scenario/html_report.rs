@@ -4,15 +4,15 @@ use klamm_page::{Missing, Start};
 use klamm_scenario::report::{html, json};
 use klamm_scenario::{Report, syntax};
 
-use super::{Named, Run};
-use crate::errors::Mistake;
+use super::{NamedText, Run};
+use crate::errors::UsageError;
 
 /// Renders the HTML report for the runs of `files`.
-pub(super) fn render(run: &Run, files: &[Named], reports: &[Report]) -> Result<String, Mistake> {
+pub(super) fn render(run: &Run, files: &[NamedText], reports: &[Report]) -> Result<String, UsageError> {
     let json;
     let start = match files {
         // Embed the source only if it contains no passwords.
-        [(name, text)] if run.is_as_written() && !syntax::has_secrets(text) => Start::Text { name, text },
+        [(name, text)] if run.is_reproducible_from_source() && !syntax::has_secrets(text) => Start::Text { name, text },
         _ => {
             json = json::render(reports).to_string();
             Start::Reports { reports: &json }
@@ -23,13 +23,13 @@ pub(super) fn render(run: &Run, files: &[Named], reports: &[Report]) -> Result<S
         // A build with only a Rust toolchain does not include the studio, so fall back to the basic
         // report.
         Err(Missing::NotInside) => Ok(html::render(reports)),
-        Err(missing) => Err(Mistake(missing.to_string())),
+        Err(missing) => Err(UsageError(missing.to_string())),
     }
 }
 
 impl Run {
     /// Returns whether the file alone determines the run, so that the HTML report can reproduce it.
-    const fn is_as_written(&self) -> bool {
+    const fn is_reproducible_from_source(&self) -> bool {
         self.seed.is_none() && self.repeat == 1 && !self.live && self.bootstrap.is_none()
     }
 }

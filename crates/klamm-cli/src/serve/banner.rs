@@ -7,27 +7,27 @@ use std::time::Instant;
 
 use klamm_server::{SecurityProtocol, Server};
 
-use super::clients::Secured;
-use super::ready;
+use super::clients::ClientConfigs;
+use super::ready_line;
 
 /// The information in the startup banner.
-pub(super) struct News<'a> {
+pub(super) struct Banner<'a> {
     pub(super) server: &'a Server,
-    pub(super) secured: Option<&'a Secured>,
+    pub(super) secured: Option<&'a ClientConfigs>,
     /// The address of the scenario port.
-    pub(super) door: Option<SocketAddr>,
+    pub(super) scenario_server: Option<SocketAddr>,
     /// The address of the HTTP control API.
     pub(super) api: Option<SocketAddr>,
 }
 
-impl News<'_> {
+impl Banner<'_> {
     /// Prints the banner as one line of JSON. It contains no passwords or keys, only the directory
     /// that holds them.
-    pub(super) fn as_json(&self) -> anyhow::Result<()> {
+    pub(super) fn print_json(&self) -> anyhow::Result<()> {
         let server = self.server;
-        let mut line = ready(&server.bootstrap_servers(), server.brokers());
+        let mut line = ready_line(&server.bootstrap_servers(), server.brokers());
         line["bootstrap_controllers"] = server.bootstrap_controllers().into();
-        if let Some((protocol, users)) = self.clients() {
+        if let Some((protocol, users)) = self.client_security() {
             line["client"] = serde_json::json!({ "security.protocol": protocol.name() });
             if protocol.has_login() {
                 line["client"]["sasl.mechanism"] = server.mechanism(None).into();
@@ -38,7 +38,7 @@ impl News<'_> {
             let files = secured.write(&server.bootstrap_servers())?;
             let files =
                 files.into_iter().map(|(user, stem)| (user.to_owned(), stem.display().to_string().into()));
-            line["folder"] = secured.folder().display().to_string().into();
+            line["folder"] = secured.directory().display().to_string().into();
             line["client_files"] = serde_json::Value::Object(files.collect());
         }
         if !server.listeners().is_empty() {
@@ -46,8 +46,8 @@ impl News<'_> {
             line["listeners"] =
                 listeners.map(|listener| (listener.name.clone(), listener.bootstrap_servers())).collect();
         }
-        if let Some(door) = self.door {
-            line["control"] = door.to_string().into();
+        if let Some(scenario_server) = self.scenario_server {
+            line["control"] = scenario_server.to_string().into();
         }
         if let Some(api) = self.api {
             line["http"] = format!("http://{api}").into();
@@ -58,7 +58,7 @@ impl News<'_> {
     }
 
     /// Prints the banner as text.
-    pub(super) fn in_words(&self, started: Instant) -> anyhow::Result<()> {
+    pub(super) fn print_text(&self, started: Instant) -> anyhow::Result<()> {
         let server = self.server;
         let bootstrap = server.bootstrap_servers();
         let first = bootstrap.split(',').next().unwrap_or_default();
@@ -70,9 +70,9 @@ impl News<'_> {
             started.elapsed().as_secs_f64() * 1_000.0,
             server.bootstrap_controllers()
         );
-        match self.clients() {
+        match self.client_security() {
             Some((protocol, users)) => {
-                text += &how_to_connect(protocol, server.mechanism(None));
+                text += &client_properties(protocol, server.mechanism(None));
                 if !users.is_empty() {
                     writeln!(text, "\nUsers: {}", users.join(", "))?;
                 }
@@ -94,8 +94,8 @@ impl News<'_> {
                 files.push("ca.pem, the CA certificate to trust".to_owned());
             }
             if !files.is_empty() {
-                let folder = secured.folder().display();
-                writeln!(text, "Client configuration files are in {folder}:\n  {}", files.join("\n  "))?;
+                let dir = secured.directory().display();
+                writeln!(text, "Client configuration files are in {dir}:\n  {}", files.join("\n  "))?;
             }
         }
         text += "\nPress Ctrl-C to stop the cluster.\n";
@@ -107,14 +107,14 @@ impl News<'_> {
                 listener.bootstrap_servers()
             )?;
             if let Ok(protocol) = listener.protocol.parse() {
-                text += &how_to_connect(protocol, server.mechanism(Some(listener)));
+                text += &client_properties(protocol, server.mechanism(Some(listener)));
             }
         }
-        if let Some(door) = self.door {
+        if let Some(scenario_server) = self.scenario_server {
             writeln!(
                 text,
                 "\nScenarios:\n  klamm scenario run --bootstrap-server {first} --scenario-server \
-                 {door} scenarios/"
+                 {scenario_server} scenarios/"
             )?;
         }
         if let Some(api) = self.api {
@@ -127,7 +127,7 @@ impl News<'_> {
 
     /// Returns the security protocol and user names of the first listener, or `None` if it is
     /// `PLAINTEXT`.
-    fn clients(&self) -> Option<(SecurityProtocol, Vec<&str>)> {
+    fn client_security(&self) -> Option<(SecurityProtocol, Vec<&str>)> {
         if let Some(secured) = self.secured {
             return Some((secured.protocol, secured.users().collect()));
         }
@@ -138,8 +138,8 @@ impl News<'_> {
 }
 
 /// Returns the client properties needed to connect, apart from credentials.
-fn how_to_connect(protocol: SecurityProtocol, mechanism: &str) -> String {
-    let login =
+fn client_properties(protocol: SecurityProtocol, mechanism: &str) -> String {
+    let sasl =
         if protocol.has_login() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };
-    format!("  security.protocol = {protocol}\n{login}")
+    format!("  security.protocol = {protocol}\n{sasl}")
 }

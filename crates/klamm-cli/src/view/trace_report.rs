@@ -8,21 +8,21 @@ use crate::trace::file::Entry;
 
 /// Minimum importance for an event to get its own timeline entry, which excludes only group and
 /// transaction events. Less important events are merged into the next entry.
-const WEIGHTY: u8 = 2;
+const MIN_IMPORTANCE: u8 = 2;
 
 /// Returns the report in the format of `klamm scenario run --json`.
 pub(super) fn report(name: &str, entries: &[Entry]) -> String {
-    let weight = |entry: &Entry| entry.kind.parse().ok().and_then(weight_of);
-    let is_last = |entry: &Entry| weight(entry) >= Some(WEIGHTY) && !is_internal(entry);
+    let importance = |entry: &Entry| entry.kind.parse().ok().and_then(weight_of);
+    let ends_entry = |entry: &Entry| importance(entry) >= Some(MIN_IMPORTANCE) && !is_internal(entry);
     let mut steps: Vec<Value> = entries
-        .split_inclusive(is_last)
+        .split_inclusive(ends_entry)
         .map(|part| match part.last() {
-            Some(last) if is_last(last) => row(sentence(last), last.at, part),
-            last => row("End of trace", last.map_or(Timestamp::ZERO, |last| last.at), part),
+            Some(last) if ends_entry(last) => timeline_entry(sentence(last), last.at, part),
+            last => timeline_entry("End of trace", last.map_or(Timestamp::ZERO, |last| last.at), part),
         })
         .collect();
     if steps.is_empty() {
-        steps.push(row("The trace is empty", Timestamp::ZERO, &[]));
+        steps.push(timeline_entry("The trace is empty", Timestamp::ZERO, &[]));
     }
     let run = json!({
         "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "steps": steps,
@@ -39,7 +39,7 @@ fn sentence(entry: &Entry) -> &str {
     entry.sentence.as_ref().unwrap_or(&entry.text)
 }
 
-fn row(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
+fn timeline_entry(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
     let event = |entry: &Entry| {
         json!({
             "id": entry.id,

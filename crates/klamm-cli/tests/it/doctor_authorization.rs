@@ -9,8 +9,8 @@ use klamm_wire::messages::CreateAclsRequest;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use serde_json::{Value, json};
 
-use crate::process::{Served, klamm, klamm_ok};
-use crate::secured::Files;
+use crate::process::{KlammProcess, klamm, klamm_ok};
+use crate::sasl::ConfigFiles;
 
 /// A scenario that leaves a transaction open.
 const OPEN: &str = r#"
@@ -23,8 +23,8 @@ produce p one
 "#;
 
 /// Grants alice `Read` on all topics, which implies `Describe`.
-fn show_topics(at: &str, admin: &str) {
-    let access = ClientSecurityConfig::read(Path::new(admin)).unwrap();
+fn allow_reading_topics(at: &str, admin: &str) {
+    let security = ClientSecurityConfig::read(Path::new(admin)).unwrap();
     // Topic, literal, Read, Allow.
     let acl = AclCreation::default()
         .with_resource_type(2)
@@ -35,13 +35,13 @@ fn show_topics(at: &str, admin: &str) {
         .with_operation(3)
         .with_permission_type(3);
     let request = CreateAclsRequest::default().with_creations(vec![acl]);
-    let answer = Cluster::enter(at, access).unwrap().ask(3, &request).unwrap();
-    assert_eq!(answer.results[0].error_code, 0, "{answer:?}");
+    let response = Cluster::enter(at, security).unwrap().ask(3, &request).unwrap();
+    assert_eq!(response.results[0].error_code, 0, "{response:?}");
 }
 
 #[test]
-fn what_may_not_be_seen_is_no_trouble() {
-    let served = Served::start(
+fn missing_permissions_are_reported_as_gaps_not_findings() {
+    let served = KlammProcess::start(
         &[
             &["--brokers", "2", "--user", "admin:secret", "--user", "alice:secret"][..],
             &["--config", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"],
@@ -49,39 +49,39 @@ fn what_may_not_be_seen_is_no_trouble() {
         ]
         .concat(),
     );
-    let files = Files::new();
-    let login = |name: &str| {
+    let files = ConfigFiles::new();
+    let config_for = |name: &str| {
         let text = format!(
             "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username={name}\nsasl.password=secret\n"
         );
         files.write(name, &text)
     };
-    let (at, admin, alice) = (served.bootstrap(), login("admin"), login("alice"));
+    let (at, admin, alice) = (served.bootstrap(), config_for("admin"), config_for("alice"));
     let scenario = files.write("open.kdl", OPEN);
     klamm_ok(&["scenario", "run", &scenario, "--bootstrap", at, "--command-config", &admin], "");
-    let look = || -> Value {
+    let diagnose = || -> Value {
         let arguments = ["doctor", "--json", "--for", "0s", "--bootstrap", at, "--command-config", &alice];
         serde_json::from_slice(&klamm(&arguments).stdout).unwrap()
     };
-    let report = look();
+    let report = diagnose();
     assert_eq!((&report["level"], &report["findings"]), (&"healthy".into(), &json!([])), "{report}");
     let gaps = report["not_looked_at"].as_array().unwrap();
-    let lacks = "this client lacks Describe permission on the cluster";
-    assert!(!gaps.is_empty() && gaps.iter().all(|gap| gap["why"] == lacks), "{report}");
+    let missing_permission = "this client lacks Describe permission on the cluster";
+    assert!(!gaps.is_empty() && gaps.iter().all(|gap| gap["why"] == missing_permission), "{report}");
 
-    show_topics(at, &admin);
+    allow_reading_topics(at, &admin);
     let hidden = json!({
         "what": "hanging transactions",
         "why": "this client lacks Describe permission on all transactional ids",
     });
-    let began = Instant::now();
+    let started_at = Instant::now();
     loop {
-        let report = look();
+        let report = diagnose();
         let findings = report["findings"].as_array().unwrap();
         assert!(findings.iter().all(|finding| finding["kind"] != "transaction-hangs"), "{report}");
         if report["not_looked_at"].as_array().unwrap().contains(&hidden) {
             break;
         }
-        assert!(began.elapsed() < Duration::from_secs(30), "{report}");
+        assert!(started_at.elapsed() < Duration::from_secs(30), "{report}");
     }
 }

@@ -10,15 +10,15 @@ use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::{MetadataRequest, ResponseKind, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, Request, RequestHeader};
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 const PLAIN: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const SCRAM: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
 /// A temporary directory for `--command-config` files.
-pub(crate) struct Files(tempfile::TempDir);
+pub(crate) struct ConfigFiles(tempfile::TempDir);
 
-impl Files {
+impl ConfigFiles {
     pub(crate) fn new() -> Self {
         Self(tempfile::tempdir().unwrap())
     }
@@ -41,12 +41,12 @@ impl Files {
 }
 
 /// Runs a command that must fail without printing a password, and returns its error line.
-pub(crate) fn refused(arguments: &[&str]) -> String {
+pub(crate) fn klamm_err(arguments: &[&str]) -> String {
     let output = klamm(arguments);
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert!(!output.status.success() && said.lines().count() == 1, "{said}");
-    assert!(!said.contains("guess") && !said.contains("a secret"), "{said}");
-    said
+    let printed = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success() && printed.lines().count() == 1, "{printed}");
+    assert!(!printed.contains("guess") && !printed.contains("a secret"), "{printed}");
+    printed
 }
 
 pub(crate) const SCENARIO: &str = r#"
@@ -57,10 +57,10 @@ produce p one
 "#;
 
 #[test]
-fn every_command_logs_in() {
+fn every_command_authenticates() {
     let served =
-        Served::start(&["--brokers", "2", "--user", "alice:a secret, \"quoted\"", "--topic", "orders:2:2"]);
-    let files = Files::new();
+        KlammProcess::start(&["--brokers", "2", "--user", "alice:a secret, \"quoted\"", "--topic", "orders:2:2"]);
+    let files = ConfigFiles::new();
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
         let config = files.java(mechanism, mechanism, "a secret, \\\\\"quoted\\\\\"");
         let at = ["--bootstrap", served.bootstrap(), "--command-config", &config];
@@ -87,8 +87,8 @@ fn every_command_logs_in() {
 }
 
 #[test]
-fn who_is_not_let_in_hears_what_to_set() {
-    let served = Served::start(
+fn authentication_errors_name_the_setting_to_fix() {
+    let served = KlammProcess::start(
         &[
             &["--brokers", "1", "--user", "alice:a secret"][..],
             &["--config", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "--listener", "OPEN=127.0.0.1:0"],
@@ -97,34 +97,34 @@ fn who_is_not_let_in_hears_what_to_set() {
         ]
         .concat(),
     );
-    let (at, files) = (served.bootstrap(), Files::new());
-    let said = |file: &str| refused(&["topics", "--bootstrap", at, "--command-config", file]);
+    let (at, files) = (served.bootstrap(), ConfigFiles::new());
+    let printed = |file: &str| klamm_err(&["topics", "--bootstrap", at, "--command-config", file]);
 
-    let nobody = refused(&["topics", "--bootstrap", at]);
+    let anonymous = klamm_err(&["topics", "--bootstrap", at]);
     let expected = format!(
         "{at} requires SASL authentication: pass --command-config a file that sets security.protocol, \
          sasl.jaas.config and sasl.mechanism (PLAIN or SCRAM-SHA-256)\n"
     );
-    assert!(nobody.ends_with(&expected), "{nobody}");
+    assert!(anonymous.ends_with(&expected), "{anonymous}");
     let scenario = files.write("login.kdl", SCENARIO);
-    let nobody = refused(&["scenario", "run", &scenario, "--bootstrap", at]);
-    assert!(nobody.ends_with(&expected), "{nobody}");
-    let nobody = refused(&["proxy", "--upstream", at]);
-    assert!(nobody.ends_with(&expected), "{nobody}");
+    let anonymous = klamm_err(&["scenario", "run", &scenario, "--bootstrap", at]);
+    assert!(anonymous.ends_with(&expected), "{anonymous}");
+    let anonymous = klamm_err(&["proxy", "--upstream", at]);
+    assert!(anonymous.ends_with(&expected), "{anonymous}");
 
-    let guess = said(&files.java("plain", "PLAIN", "guess"));
+    let guess = printed(&files.java("plain", "PLAIN", "guess"));
     let expected = "Authentication failed: Invalid username or password\n";
     assert_eq!(guess, format!("klamm: SASL authentication with {at} failed: {expected}"));
-    let guess = said(&files.java("scram", "SCRAM-SHA-256", "guess"));
+    let guess = printed(&files.java("scram", "SCRAM-SHA-256", "guess"));
     assert!(guess.contains("invalid credentials with SASL mechanism SCRAM-SHA-256"), "{guess}");
-    let other = said(&files.java("other", "SCRAM-SHA-512", "a secret"));
+    let other = printed(&files.java("other", "SCRAM-SHA-512", "a secret"));
     assert!(other.ends_with(
         "SCRAM-SHA-512 is not enabled on this listener: set sasl.mechanism to PLAIN or SCRAM-SHA-256\n"
     ));
 
     let open = served.line["listeners"]["OPEN"].as_str().unwrap();
     let config = files.java("right", "PLAIN", "a secret");
-    let open = refused(&["topics", "--bootstrap", open, "--command-config", &config]);
+    let open = klamm_err(&["topics", "--bootstrap", open, "--command-config", &config]);
     assert!(
         open.contains(
             "the listener does not use SASL: change security.protocol from SASL_PLAINTEXT to PLAINTEXT"
@@ -134,23 +134,23 @@ fn who_is_not_let_in_hears_what_to_set() {
 }
 
 #[test]
-fn a_wrong_file_is_a_mistake_that_names_it() {
-    let files = Files::new();
+fn invalid_command_config_is_a_usage_error_that_names_the_file() {
+    let files = ConfigFiles::new();
     let file = files.write("client.properties", "security.protocol=SASL\n");
     for command in [&["topics"][..], &["doctor"], &["lag"], &["proxy", "--upstream", "127.0.0.1:1"]] {
         let arguments = [command, &["--command-config", &file]].concat();
         let expected =
             format!("klamm: --command-config: {file}: security.protocol: invalid value \"SASL\": expected ");
-        assert!(refused(&arguments).starts_with(&expected));
+        assert!(klamm_err(&arguments).starts_with(&expected));
         assert_eq!(klamm(&arguments).status.code(), Some(2));
     }
-    assert!(refused(&["topics", "--command-config", "/nowhere"]).contains("/nowhere: "));
+    assert!(klamm_err(&["topics", "--command-config", "/nowhere"]).contains("/nowhere: "));
 }
 
 /// Sessions expire after 1.5 s, and a request on an expired session closes the connection.
 #[test]
-fn who_stays_logs_in_again() {
-    let served = Served::start(&[
+fn client_reauthenticates_before_session_expires() {
+    let served = KlammProcess::start(&[
         "--brokers",
         "1",
         "--user",
@@ -158,83 +158,83 @@ fn who_stays_logs_in_again() {
         "--config",
         "connections.max.reauth.ms=1500",
     ]);
-    let files = Files::new();
-    let access = ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
-    let mut cluster = Cluster::enter(served.bootstrap(), access).unwrap();
-    let began = Instant::now();
-    while began.elapsed() < Duration::from_secs(4) {
+    let files = ConfigFiles::new();
+    let security = ClientSecurityConfig::read(Path::new(&files.java("alice", "SCRAM-SHA-512", "secret"))).unwrap();
+    let mut cluster = Cluster::enter(served.bootstrap(), security).unwrap();
+    let started_at = Instant::now();
+    while started_at.elapsed() < Duration::from_secs(4) {
         cluster.metadata(None, false).unwrap();
     }
 }
 
 /// The proxy authenticates with its own credentials, and clients authenticate with theirs.
 #[test]
-fn logins_pass_through_a_proxy() {
-    let served = Served::start(&["--brokers", "2", "--user", "alice:secret", "--user", "bob:bobs"]);
-    let files = Files::new();
+fn sasl_passes_through_the_proxy() {
+    let served = KlammProcess::start(&["--brokers", "2", "--user", "alice:secret", "--user", "bob:bobs"]);
+    let files = ConfigFiles::new();
     let alice = files.java("alice", "SCRAM-SHA-256", "secret");
     let upstream = ["proxy", "--json", "--upstream", served.bootstrap(), "--command-config", &alice];
-    let proxy = Served::run(&upstream);
+    let proxy = KlammProcess::run(&upstream);
     for mechanism in ["PLAIN", "SCRAM-SHA-512"] {
         let config = files.java(mechanism, mechanism, "secret");
         let at = ["--bootstrap", proxy.bootstrap(), "--command-config", &config];
         klamm_ok(&[&["produce", "orders"], &at[..]].concat(), "one\n");
         let read = klamm_ok(&[&["consume", "orders", "--exit", "--raw"], &at[..]].concat(), "");
         assert!(read.starts_with("one\n"), "{read}");
-        let wrong = files.java("wrong", mechanism, "guess");
-        refused(&["topics", "--bootstrap", proxy.bootstrap(), "--command-config", &wrong]);
+        let bad_password = files.java("wrong", mechanism, "guess");
+        klamm_err(&["topics", "--bootstrap", proxy.bootstrap(), "--command-config", &bad_password]);
     }
-    assert!(refused(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication"));
-    logs_in_with_bare_tokens(proxy.bootstrap().split(',').next().unwrap());
+    assert!(klamm_err(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication"));
+    authenticate_with_raw_tokens(proxy.bootstrap().split(',').next().unwrap());
 }
 
 /// Clients older than Kafka 1.0 send raw SASL tokens, which can be mistaken for requests.
-fn logs_in_with_bare_tokens(address: &str) {
+fn authenticate_with_raw_tokens(address: &str) {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
-    let mut ask = |frame: &[u8]| {
+    let mut round_trip = |frame: &[u8]| {
         stream.write_all(frame).unwrap();
         let mut size = [0; 4];
         stream.read_exact(&mut size).unwrap();
-        let mut answer = vec![0; u32::from_be_bytes(size) as usize];
-        stream.read_exact(&mut answer).unwrap();
-        bytes::Bytes::from(answer)
+        let mut response = vec![0; u32::from_be_bytes(size) as usize];
+        stream.read_exact(&mut response).unwrap();
+        bytes::Bytes::from(response)
     };
     let request = |api_key, api_version, request: Request| {
         let header = RequestHeader { api_key, api_version, correlation_id: 1, client_id: None };
         encode_request(&header, &request).unwrap()
     };
     let plain = SaslHandshakeRequest::default().with_mechanism("PLAIN".to_owned().into());
-    ask(&request(ApiKey::SaslHandshake, 0, plain.into()));
-    assert_eq!(ask(b"\0\0\0\x09\0bob\0bobs"), "");
-    let answer = ask(&request(ApiKey::Metadata, 1, MetadataRequest::default().into()));
-    let (_, answer) = decode_response(ApiKey::Metadata, 1, answer).unwrap();
-    let ResponseKind::Metadata(metadata) = answer else { panic!("{answer:?}") };
+    round_trip(&request(ApiKey::SaslHandshake, 0, plain.into()));
+    assert_eq!(round_trip(b"\0\0\0\x09\0bob\0bobs"), "");
+    let response = round_trip(&request(ApiKey::Metadata, 1, MetadataRequest::default().into()));
+    let (_, response) = decode_response(ApiKey::Metadata, 1, response).unwrap();
+    let ResponseKind::Metadata(metadata) = response else { panic!("{response:?}") };
     assert_eq!(metadata.brokers.len(), 2);
 }
 
 /// Returns the text banner of `klamm serve`, up to the line about Ctrl-C.
-fn announced(arguments: &[&str]) -> String {
+fn banner(arguments: &[&str]) -> String {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_klamm"));
     command.args(["serve", "--port", "0"]).args(arguments).stdout(std::process::Stdio::piped());
     let mut serve = command.spawn().unwrap();
     let mut lines = std::io::BufReader::new(serve.stdout.take().unwrap()).lines().map(Result::unwrap);
-    let said: Vec<_> = lines.by_ref().take_while(|line| !line.starts_with("Press Ctrl-C")).collect();
+    let printed: Vec<_> = lines.by_ref().take_while(|line| !line.starts_with("Press Ctrl-C")).collect();
     serve.kill().unwrap();
     serve.wait().unwrap();
-    said.join("\n")
+    printed.join("\n")
 }
 
 #[test]
-fn only_files_that_are_there_are_announced() {
+fn banner_lists_only_existing_files() {
     let (folder, tokens) = (tempfile::tempdir().unwrap(), "sasl.enabled.mechanisms=OAUTHBEARER");
     let dir = folder.path().to_str().unwrap();
-    let secured = |protocol| announced(&["--secure", protocol, "--secure-dir", dir, "--config", tokens]);
+    let secured = |protocol| banner(&["--secure", protocol, "--secure-dir", dir, "--config", tokens]);
     assert!(!secured("sasl_plaintext").contains("configuration files"), "there are no client files");
-    let said = secured("sasl_ssl");
+    let printed = secured("sasl_ssl");
     assert!(
-        said.contains("configuration files") && said.ends_with("\n  ca.pem, the CA certificate to trust\n"),
-        "{said}"
+        printed.contains("configuration files") && printed.ends_with("\n  ca.pem, the CA certificate to trust\n"),
+        "{printed}"
     );
     assert!(folder.path().join("ca.pem").is_file());
 }

@@ -1,10 +1,10 @@
 //! Tests of `topics`, `produce`, `consume` and `groups` against a cluster.
 
-use crate::process::{Served, klamm, klamm_ok};
+use crate::process::{KlammProcess, klamm, klamm_ok};
 
 #[test]
-fn records_come_back_as_they_went_in() {
-    let served = Served::start(&[]);
+fn records_round_trip_with_every_codec() {
+    let served = KlammProcess::start(&[]);
     let at = ["--bootstrap", served.bootstrap()];
     assert_eq!(
         klamm_ok(&[&["topics"], &at[..], &["create", "orders:3:3"]].concat(), ""),
@@ -42,8 +42,8 @@ fn records_come_back_as_they_went_in() {
 }
 
 #[test]
-fn consume_begins_where_it_is_told_and_stops_after_a_count() {
-    let served = Served::start(&["--topic", "numbers:1:3"]);
+fn consume_honors_from_and_count() {
+    let served = KlammProcess::start(&["--topic", "numbers:1:3"]);
     let at = ["--bootstrap", served.bootstrap()];
     klamm_ok(&[&["produce"], &at[..], &["numbers"]].concat(), "zero\none\ntwo\nthree\n");
     let line = klamm_ok(
@@ -58,27 +58,27 @@ fn consume_begins_where_it_is_told_and_stops_after_a_count() {
 }
 
 #[test]
-fn each_topic_and_group_gets_its_own_answer() {
-    let served = Served::start(&["--brokers", "1", "--topic", "a:2", "--topic", "b"]);
+fn each_topic_and_group_gets_its_own_result() {
+    let served = KlammProcess::start(&["--brokers", "1", "--topic", "a:2", "--topic", "b"]);
     let at = served.bootstrap();
-    let said = |arguments: &[&str]| {
+    let printed = |arguments: &[&str]| {
         let output = klamm(arguments);
         let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
         (output.status.code(), text(output.stdout), text(output.stderr))
     };
-    let (code, out, err) = said(&["topics", "describe", "none", "b", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "describe", "none", "b", "--bootstrap", at]);
     assert_eq!((code, out.lines().count()), (Some(1), 2), "{out}");
     assert_eq!(err, "klamm: topic none: UNKNOWN_TOPIC_OR_PARTITION\n");
-    let (code, out, err) = said(&["topics", "create", "c:2", "a", "d", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "create", "c:2", "a", "d", "--bootstrap", at]);
     let created = "created c: 2 partitions, 1 replicas\ncreated d: 1 partitions, 1 replicas\n";
     assert_eq!((code, out.as_str()), (Some(1), created));
     assert_eq!(err, "klamm: topic a: Topic 'a' already exists. (TOPIC_ALREADY_EXISTS)\n");
-    let (code, out, _) = said(&["topics", "create", "e", "f:0", "--bootstrap", at]);
+    let (code, out, _) = printed(&["topics", "create", "e", "f:0", "--bootstrap", at]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "nothing is created if one spec is invalid");
-    let (code, out, err) = said(&["topics", "delete", "a", "no", "nor", "b", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "delete", "a", "no", "nor", "b", "--bootstrap", at]);
     assert_eq!((code, out.as_str()), (Some(1), "deleted a\ndeleted b\n"));
     assert_eq!(err.lines().count(), 2, "{err}");
-    let (code, out, err) = said(&["groups", "delete", "x", "y", "--json", "--bootstrap", at]);
+    let (code, out, err) = printed(&["groups", "delete", "x", "y", "--json", "--bootstrap", at]);
     let line =
         |group| format!("{{\"deleted\":false,\"error\":\"GROUP_ID_NOT_FOUND\",\"group\":\"{group}\"}}\n");
     assert_eq!((code, out), (Some(1), [line("x"), line("y")].concat()));
@@ -86,8 +86,8 @@ fn each_topic_and_group_gets_its_own_answer() {
 }
 
 #[test]
-fn topics_are_objects_for_programs() {
-    let served = Served::start(&["--brokers", "1"]);
+fn topics_commands_print_json() {
+    let served = KlammProcess::start(&["--brokers", "1"]);
     let at = served.bootstrap();
     let json = |arguments: &[&str]| {
         let lines = klamm_ok(&[&["topics", "--json"], arguments, &["--bootstrap", at]].concat(), "");
@@ -106,8 +106,8 @@ fn topics_are_objects_for_programs() {
 }
 
 #[test]
-fn a_cluster_without_groups_lists_none() {
-    let served = Served::start(&["--brokers", "1"]);
+fn group_list_is_empty_without_groups() {
+    let served = KlammProcess::start(&["--brokers", "1"]);
     let listed = klamm_ok(&["groups", "--bootstrap", served.bootstrap()], "");
     assert_eq!(listed.lines().collect::<Vec<_>>(), ["GROUP  TYPE  STATE  PROTOCOL  COORDINATOR"]);
     let output = klamm(&["groups", "--bootstrap", served.bootstrap(), "delete", "nobody"]);
@@ -116,10 +116,10 @@ fn a_cluster_without_groups_lists_none() {
 }
 
 #[test]
-fn a_group_is_described_with_its_lag() {
-    let served = Served::start(&["--brokers", "1"]);
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("commit.kdl");
+fn group_description_includes_lag() {
+    let served = KlammProcess::start(&["--brokers", "1"]);
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("commit.kdl");
     let text = r#"
 scenario "COMMIT" title="a position of three records, one of them read"
 topic numbers replicas="1"
@@ -159,22 +159,22 @@ transaction p commit
 }
 
 #[test]
-fn what_is_not_there_is_named() {
-    let served = Served::start(&["--brokers", "1", "--config", "auto.create.topics.enable=false"]);
+fn unknown_topic_error_names_the_topic() {
+    let served = KlammProcess::start(&["--brokers", "1", "--config", "auto.create.topics.enable=false"]);
     let output = klamm(&["consume", "--bootstrap", served.bootstrap(), "nothing"]);
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: topic nothing: UNKNOWN_TOPIC_OR_PARTITION\n");
 }
 
 #[test]
-fn a_partition_without_a_leader_is_named() {
+fn leaderless_partition_error_names_the_partition() {
     let home = tempfile::tempdir().unwrap();
-    let folder = home.path().to_str().unwrap();
-    Served::start(&["--data-dir", folder, "--topic", "orders:1"]).signal("TERM");
-    let served = Served::start(&["--data-dir", folder, "--first-broker-id", "10"]);
+    let dir = home.path().to_str().unwrap();
+    KlammProcess::start(&["--data-dir", dir, "--topic", "orders:1"]).signal("TERM");
+    let served = KlammProcess::start(&["--data-dir", dir, "--first-broker-id", "10"]);
     for from in ["earliest", "0"] {
         let output = klamm(&["consume", "--bootstrap", served.bootstrap(), "orders", "--from", from]);
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(said, "klamm: orders-0 has no leader; run `klamm doctor` for details\n");
+        let printed = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(printed, "klamm: orders-0 has no leader; run `klamm doctor` for details\n");
     }
 }

@@ -7,19 +7,19 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Interval for checking that the parent process is alive. Linux can send a signal instead, but it
 /// does so when the parent *thread* exits, which may be earlier.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A shutdown trigger: SIGINT, SIGTERM or, optionally, the exit of the parent process.
-pub(crate) struct End {
+pub(crate) struct ShutdownSignal {
     interrupt: Signal,
     terminate: Signal,
     parent: Option<u32>,
 }
 
-impl End {
+impl ShutdownSignal {
     /// Installs the signal handlers. No signal is lost after this call. `parent` is the process to
     /// watch.
-    pub(crate) fn awaited(parent: Option<u32>) -> std::io::Result<Self> {
+    pub(crate) fn install(parent: Option<u32>) -> std::io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,
@@ -28,19 +28,19 @@ impl End {
     }
 
     /// Waits until shutdown is requested.
-    pub(crate) async fn come(&mut self) {
+    pub(crate) async fn recv(&mut self) {
         tokio::select! {
             _ = self.interrupt.recv() => {}
             _ = self.terminate.recv() => {}
-            () = is_gone(self.parent) => {}
+            () = parent_exited(self.parent) => {}
         }
     }
 }
 
 /// Waits until the parent process has exited. Never completes if `parent` is `None`.
-async fn is_gone(parent: Option<u32>) {
+async fn parent_exited(parent: Option<u32>) {
     let Some(parent) = parent else { return std::future::pending().await };
     while parent_id() == parent {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -8,17 +8,17 @@ use klamm_tls::{Stores, server_config};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tokio_rustls::TlsAcceptor;
 
-use crate::process::{Served, klamm_ok};
-use crate::secured::{Files, SCENARIO, refused};
+use crate::process::{KlammProcess, klamm_ok};
+use crate::sasl::{ConfigFiles, SCENARIO, klamm_err};
 
 /// A CA, and a certificate that it issued for `localhost`.
-struct Authority {
+struct TestCa {
     pem: String,
     certificate: String,
     key: String,
 }
 
-impl Authority {
+impl TestCa {
     fn new() -> Self {
         let mut params = CertificateParams::new([]).unwrap();
         params.distinguished_name.push(DnType::CommonName, "an authority");
@@ -36,16 +36,16 @@ impl Authority {
 /// A broker that is reachable at `localhost` with TLS and SASL (user alice), and at
 /// `served.bootstrap()` with neither.
 struct Cluster {
-    served: Served,
+    served: KlammProcess,
     port: u16,
 }
 
 impl Cluster {
-    fn start(authority: &Authority, client_auth: &str) -> Self {
+    fn start(test_ca: &TestCa, client_auth: &str) -> Self {
         let front = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = front.local_addr().unwrap().port();
         let target = format!("127.0.0.2:{port}");
-        let served = Served::start(
+        let served = KlammProcess::start(
             &[
                 &["--brokers", "1", "--user", "alice:secret", "--topic", "orders:1:1"][..],
                 &["--listener", &format!("FRONT={target}@localhost:{port}")],
@@ -55,22 +55,22 @@ impl Cluster {
         );
         let settings = [
             ("ssl.keystore.type", "PEM"),
-            ("ssl.keystore.key", &*authority.key),
-            ("ssl.keystore.certificate.chain", &*authority.certificate),
+            ("ssl.keystore.key", &*test_ca.key),
+            ("ssl.keystore.certificate.chain", &*test_ca.certificate),
             ("ssl.truststore.type", "PEM"),
-            ("ssl.truststore.certificates", &*authority.pem),
+            ("ssl.truststore.certificates", &*test_ca.pem),
             ("ssl.client.auth", client_auth),
         ];
         let settings = settings.map(|(key, value)| (key.to_owned(), value.to_owned())).into_iter().collect();
         let config = server_config(&settings, &Stores::read(&settings).unwrap()).unwrap();
         let acceptor = TlsAcceptor::from(Arc::new(config));
-        std::thread::spawn(move || speak_tls(front, &acceptor, &target));
+        std::thread::spawn(move || terminate_tls(front, &acceptor, &target));
         Self { served, port }
     }
 }
 
 /// Terminates TLS and forwards connections to `target` for the rest of the test.
-fn speak_tls(front: TcpListener, acceptor: &TlsAcceptor, target: &str) {
+fn terminate_tls(front: TcpListener, acceptor: &TlsAcceptor, target: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
         front.set_nonblocking(true).unwrap();
@@ -86,7 +86,7 @@ fn speak_tls(front: TcpListener, acceptor: &TlsAcceptor, target: &str) {
     });
 }
 
-const LOGIN: &str =
+const SASL_SSL_PROPERTIES: &str =
     "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nsasl.username=alice\nsasl.password=secret\n";
 
 /// Escapes newlines for a Java properties file.
@@ -95,17 +95,17 @@ fn inline(pem: &str) -> String {
 }
 
 #[test]
-fn every_command_speaks_tls() {
-    let authority = Authority::new();
-    let cluster = Cluster::start(&authority, "none");
-    let files = Files::new();
-    let ca = files.write("ca.pem", &authority.pem);
+fn every_command_supports_tls() {
+    let test_ca = TestCa::new();
+    let cluster = Cluster::start(&test_ca, "none");
+    let files = ConfigFiles::new();
+    let ca = files.write("ca.pem", &test_ca.pem);
     let java = format!(
-        "{LOGIN}bootstrap.servers=localhost:{}\nssl.truststore.type=PEM\nssl.truststore.location={ca}\n",
+        "{SASL_SSL_PROPERTIES}bootstrap.servers=localhost:{}\nssl.truststore.type=PEM\nssl.truststore.location={ca}\n",
         cluster.port
     );
     let java = ["--command-config", &files.write("java", &java)];
-    let librdkafka = format!("{LOGIN}bootstrap.servers=localhost:{}\nssl.ca.location={ca}\n", cluster.port);
+    let librdkafka = format!("{SASL_SSL_PROPERTIES}bootstrap.servers=localhost:{}\nssl.ca.location={ca}\n", cluster.port);
     let librdkafka = ["--command-config", &files.write("librdkafka", &librdkafka)];
     let line = "x".repeat(100_000);
     klamm_ok(&[&["produce", "orders"], &java[..]].concat(), &format!("{line}\n{line}\n"));
@@ -117,8 +117,8 @@ fn every_command_speaks_tls() {
     klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap", &at], &java[..]].concat(), "");
 
     // Clients of the proxy use no TLS, but authenticate as usual.
-    let proxy = Served::run(&[&["proxy", "--json", "--upstream", &at], &java[..]].concat());
-    let plain = files.write("plain", &LOGIN.replace("SASL_SSL", "SASL_PLAINTEXT"));
+    let proxy = KlammProcess::run(&[&["proxy", "--json", "--upstream", &at], &java[..]].concat());
+    let plain = files.write("plain", &SASL_SSL_PROPERTIES.replace("SASL_SSL", "SASL_PLAINTEXT"));
     let through = ["--bootstrap", proxy.bootstrap(), "--command-config", &plain];
     klamm_ok(&[&["produce", "orders"], &through[..]].concat(), &format!("{line}\n"));
     let read = klamm_ok(&[&["consume", "orders", "--exit", "--raw"], &through[..]].concat(), "");
@@ -126,45 +126,45 @@ fn every_command_speaks_tls() {
 }
 
 #[test]
-fn each_mismatch_says_what_to_set() {
-    let authority = Authority::new();
-    let cluster = Cluster::start(&authority, "required");
-    let files = Files::new();
+fn tls_errors_name_the_setting_to_fix() {
+    let test_ca = TestCa::new();
+    let cluster = Cluster::start(&test_ca, "required");
+    let files = ConfigFiles::new();
     let at = format!("localhost:{}", cluster.port);
-    let said = |at: &str, name: &str, settings: &str| {
+    let error_with = |at: &str, name: &str, settings: &str| {
         let file = files.write(name, settings);
-        refused(&["topics", "--bootstrap", at, "--command-config", &file])
+        klamm_err(&["topics", "--bootstrap", at, "--command-config", &file])
     };
-    let trusting = |pem: &str| format!("{LOGIN}ssl.ca.pem={}\n", inline(pem));
+    let trusting = |pem: &str| format!("{SASL_SSL_PROPERTIES}ssl.ca.pem={}\n", inline(pem));
 
-    let plain = refused(&["topics", "--bootstrap", &at]);
+    let plain = klamm_err(&["topics", "--bootstrap", &at]);
     assert!(
         plain.contains(
             "the listener requires TLS: pass --command-config a file that sets security.protocol to SSL"
         ),
         "{plain}"
     );
-    let plain = said(&at, "plain", &LOGIN.replace("SASL_SSL", "SASL_PLAINTEXT"));
+    let plain = error_with(&at, "plain", &SASL_SSL_PROPERTIES.replace("SASL_SSL", "SASL_PLAINTEXT"));
     assert!(plain.contains("the listener requires TLS"), "{plain}");
-    let no_tls = said(cluster.served.bootstrap(), "no tls", &trusting(&authority.pem));
+    let no_tls = error_with(cluster.served.bootstrap(), "no tls", &trusting(&test_ca.pem));
     assert!(no_tls.contains("set security.protocol to PLAINTEXT or SASL_PLAINTEXT"), "{no_tls}");
-    let other = said(&at, "other", &trusting(&Authority::new().pem));
+    let other = error_with(&at, "other", &trusting(&TestCa::new().pem));
     assert!(other.contains("set ssl.truststore.location to the CA certificate"), "{other}");
-    let name = said(&format!("127.0.0.1:{}", cluster.port), "name", &trusting(&authority.pem));
+    let name = error_with(&format!("127.0.0.1:{}", cluster.port), "name", &trusting(&test_ca.pem));
     assert!(
         name.contains(
             "the broker's certificate is not valid for 127.0.0.1: connect with a host name that it lists"
         ),
         "{name}"
     );
-    let nobody = said(&at, "nobody", &trusting(&authority.pem));
-    assert!(nobody.contains("a client certificate: set ssl.keystore.location"), "{nobody}");
+    let no_certificate = error_with(&at, "nobody", &trusting(&test_ca.pem));
+    assert!(no_certificate.contains("a client certificate: set ssl.keystore.location"), "{no_certificate}");
 
-    let [certificate, key] = [("certificate.pem", &authority.certificate), ("key.pem", &authority.key)]
+    let [certificate, key] = [("certificate.pem", &test_ca.certificate), ("key.pem", &test_ca.key)]
         .map(|(name, text)| files.write(name, text));
     let keys = format!("ssl.certificate.location={certificate}\nssl.key.location={key}\n");
-    let somebody = files.write("somebody", &(trusting(&authority.pem) + &keys));
-    klamm_ok(&["topics", "--bootstrap", &at, "--command-config", &somebody], "");
-    let gone = said(&at, "gone", &(trusting(&authority.pem) + "ssl.key.location=/nowhere\n"));
-    assert!(gone.contains("gone: ssl.key.location: cannot read /nowhere"), "{gone}");
+    let with_certificate = files.write("somebody", &(trusting(&test_ca.pem) + &keys));
+    klamm_ok(&["topics", "--bootstrap", &at, "--command-config", &with_certificate], "");
+    let missing_key = error_with(&at, "gone", &(trusting(&test_ca.pem) + "ssl.key.location=/nowhere\n"));
+    assert!(missing_key.contains("gone: ssl.key.location: cannot read /nowhere"), "{missing_key}");
 }

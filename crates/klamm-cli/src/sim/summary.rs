@@ -15,24 +15,24 @@ pub(super) trait Summary: Send + 'static {
 }
 
 /// Prints a summary at the end of a simulation, or when it is interrupted.
-pub(super) struct Closing<S> {
+pub(super) struct SummaryPrinter<S> {
     /// `None` once the summary has been printed.
     summary: Arc<Mutex<Option<S>>>,
-    begun: Instant,
+    started_at: Instant,
     json: bool,
 }
 
-impl<S: Summary> Closing<S> {
+impl<S: Summary> SummaryPrinter<S> {
     /// Starts timing and installs signal handlers. From now on, SIGINT and SIGTERM print the
     /// current summary and exit with 128 plus the signal number, as in a shell.
-    pub(super) fn begin(summary: S, json: bool) -> std::io::Result<Self> {
-        let closing = Self { summary: Arc::new(Mutex::new(Some(summary))), begun: Instant::now(), json };
+    pub(super) fn start(summary: S, json: bool) -> std::io::Result<Self> {
+        let printer = Self { summary: Arc::new(Mutex::new(Some(summary))), started_at: Instant::now(), json };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
         let entered = runtime.enter();
         let (mut interrupt, mut terminate) =
             (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
         drop(entered);
-        let shared = Self { summary: Arc::clone(&closing.summary), ..closing };
+        let shared = Self { summary: Arc::clone(&printer.summary), ..printer };
         std::thread::spawn(move || {
             let signal = runtime.block_on(async {
                 tokio::select! {
@@ -40,24 +40,24 @@ impl<S: Summary> Closing<S> {
                     _ = terminate.recv() => SignalKind::terminate(),
                 }
             });
-            shared.tell(true);
+            shared.print(true);
             std::process::exit(128 + signal.as_raw_value());
         });
-        Ok(closing)
+        Ok(printer)
     }
 
     /// Calls `f` to update the summary and print progress, unless the summary has been printed. The
     /// summary is therefore always the last output.
-    pub(super) fn add(&self, f: impl FnOnce(&mut S)) {
+    pub(super) fn update(&self, f: impl FnOnce(&mut S)) {
         if let Some(summary) = &mut *self.summary.lock().unwrap_or_else(PoisonError::into_inner) {
             f(summary);
         }
     }
 
     /// Prints the summary, at most once.
-    pub(super) fn tell(&self, interrupted: bool) {
+    pub(super) fn print(&self, interrupted: bool) {
         let mut summary = self.summary.lock().unwrap_or_else(PoisonError::into_inner);
-        let seconds = self.begun.elapsed().as_secs_f64();
+        let seconds = self.started_at.elapsed().as_secs_f64();
         match summary.take() {
             Some(summary) if self.json => println!("{}", summary.json(seconds, interrupted)),
             Some(summary) if interrupted => println!("interrupted: {}", summary.text(seconds)),

@@ -8,31 +8,31 @@ use klamm_wire::messages::fetch_response::AbortedTransaction;
 use klamm_wire::record::control::ControlType;
 
 /// Maximum decompressed size of a batch, in bytes.
-const LIMIT: usize = 64 << 20;
+const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 
 /// A filter for the batches of the aborted transactions listed in one fetch response.
 #[derive(Debug, Clone)]
-pub struct Aborted {
-    to_come: VecDeque<AbortedTransaction>,
+pub struct AbortedTxnFilter {
+    upcoming: VecDeque<AbortedTransaction>,
     open: SortedSet<i64>,
 }
 
-impl Aborted {
+impl AbortedTxnFilter {
     /// Creates a filter from the aborted transactions of a fetch response.
     pub fn new(mut transactions: Vec<AbortedTransaction>) -> Self {
         transactions.sort_by_key(|transaction| transaction.first_offset);
-        Self { to_come: transactions.into(), open: SortedSet::new() }
+        Self { upcoming: transactions.into(), open: SortedSet::new() }
     }
 
     /// Returns `true` if the batch must be skipped: it belongs to an aborted transaction or is a
     /// control batch. Batches must be passed in offset order.
-    pub fn hides(&mut self, batch: &RecordBatch) -> Result<bool, String> {
+    pub fn should_skip(&mut self, batch: &RecordBatch) -> Result<bool, String> {
         let header = &batch.header;
-        while let Some(next) = self.to_come.pop_front_if(|next| next.first_offset <= header.last_offset()) {
+        while let Some(next) = self.upcoming.pop_front_if(|next| next.first_offset <= header.last_offset()) {
             self.open.insert(next.producer_id.0);
         }
         if header.is_control() {
-            let records = batch.records(LIMIT).map_err(|error| error.to_string())?;
+            let records = batch.records(MAX_DECOMPRESSED_BYTES).map_err(|error| error.to_string())?;
             let first = records.iter().next().transpose().map_err(|error| error.to_string())?;
             let kind = first.and_then(|record| ControlType::from_key(record.key?));
             if kind == Some(ControlType::Abort) {

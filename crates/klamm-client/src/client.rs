@@ -9,14 +9,14 @@ use klamm_node::{ConnectionId, EventId, NodeId, Rng, Timestamp, TopicPartition, 
 use klamm_wire::{Response, StrBytes};
 
 use crate::address::{ClientId, Connections, node_of};
-use crate::ctx::{Actions, Answer, Calls, ClientCtx};
+use crate::ctx::{Actions, ClientResponse, InFlightRequests, ClientCtx};
 use crate::load::{
     Consumer, ConsumerReport, ConsumerSpec, Producer, ProducerReport, ProducerSpec, Transactional,
-    TransactionalReport, TransactionalSpec, Watcher, WatcherSpec,
+    TransactionalReport, TransactionalSpec, OffsetPoller, WatcherSpec,
 };
 use crate::scripted::{
     AdminSpec, ClientError, ClientOp, ClientSettings, KnownLeader, MemberStatus, OpId, OpRecord, Ops,
-    Scripted, ScriptedConsumerSpec, ScriptedProducerSpec,
+    ScriptedClient, ScriptedConsumerSpec, ScriptedProducerSpec,
 };
 
 /// The kind and configuration of a simulated client.
@@ -66,7 +66,7 @@ pub enum ClientEvent {
     /// Time has passed.
     Time,
     /// A response has arrived.
-    Answer {
+    Response {
         /// The connection that the response arrived on.
         connection: ConnectionId,
         /// The request's correlation id.
@@ -75,7 +75,7 @@ pub enum ClientEvent {
         response: Response,
     },
     /// A connection was lost.
-    Lost(ConnectionId),
+    Disconnected(ConnectionId),
     /// An operation was submitted.
     Op(OpId, Box<ClientOp>),
 }
@@ -89,17 +89,17 @@ pub struct Client {
     role: Role,
     is_running: bool,
     rng: Rng,
-    calls: Calls,
+    calls: InFlightRequests,
     connections: Connections,
     ops: Ops,
     /// The time of the next timer event.
     deadline: Timestamp,
     /// The pending timers as of the last step.
-    waits: Vec<Timestamp>,
+    timers: Vec<Timestamp>,
     /// The cause of each timer: the last trace event of the step that set it.
-    causes: Vec<(Timestamp, Option<EventId>)>,
+    timer_causes: Vec<(Timestamp, Option<EventId>)>,
     /// The causes of the previous step. The next step reuses the allocation.
-    past_causes: Vec<(Timestamp, Option<EventId>)>,
+    previous_causes: Vec<(Timestamp, Option<EventId>)>,
 }
 
 #[derive(Debug, Clone)]
@@ -107,45 +107,45 @@ enum Role {
     Producer(Producer),
     Transactional(Box<Transactional>),
     Consumer(Consumer),
-    Watcher(Watcher),
-    Scripted(Box<Scripted>),
+    Watcher(OffsetPoller),
+    Scripted(Box<ScriptedClient>),
 }
 
 impl Role {
-    fn ask(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
+    fn submit(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
         match self {
             Self::Producer(_) | Self::Transactional(_) | Self::Consumer(_) | Self::Watcher(_) => {
-                ctx.refuse(id, "a load client does not accept operations; use a scripted client");
+                ctx.reject(id, "a load client does not accept operations; use a scripted client");
             }
-            Self::Scripted(client) => client.ask(ctx, id, op),
+            Self::Scripted(client) => client.submit(ctx, id, op),
         }
     }
 
-    fn on_lost(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
+    fn on_disconnect(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         if let Self::Scripted(client) = self {
-            client.on_lost(ctx, broker);
+            client.on_disconnect(ctx, broker);
         }
     }
 
-    fn on_answer(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, answer: Answer) {
-        let response = |answer| if let Answer::Response(response) = answer { Some(response) } else { None };
+    fn on_response(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, outcome: ClientResponse) {
+        let response = |outcome| if let ClientResponse::Response(response) = outcome { Some(response) } else { None };
         match self {
-            Self::Producer(client) => client.on_answer(ctx, correlation_id, response(answer)),
-            Self::Transactional(client) => client.on_answer(ctx, correlation_id, answer),
-            Self::Consumer(client) => client.on_answer(ctx, correlation_id, response(answer)),
-            Self::Watcher(client) => client.on_answer(ctx, correlation_id, response(answer)),
-            Self::Scripted(client) => client.on_answer(ctx, correlation_id, answer),
+            Self::Producer(client) => client.on_response(ctx, correlation_id, response(outcome)),
+            Self::Transactional(client) => client.on_response(ctx, correlation_id, outcome),
+            Self::Consumer(client) => client.on_response(ctx, correlation_id, response(outcome)),
+            Self::Watcher(client) => client.on_response(ctx, correlation_id, response(outcome)),
+            Self::Scripted(client) => client.on_response(ctx, correlation_id, outcome),
         }
     }
 
     /// Makes as much progress as is possible now.
-    fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
+    fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
         match self {
-            Self::Producer(client) => client.go_on(ctx),
-            Self::Transactional(client) => client.go_on(ctx),
-            Self::Consumer(client) => client.go_on(ctx),
-            Self::Watcher(client) => client.go_on(ctx),
-            Self::Scripted(client) => client.go_on(ctx),
+            Self::Producer(client) => client.poll(ctx),
+            Self::Transactional(client) => client.poll(ctx),
+            Self::Consumer(client) => client.poll(ctx),
+            Self::Watcher(client) => client.poll(ctx),
+            Self::Scripted(client) => client.poll(ctx),
         }
     }
 
@@ -168,10 +168,10 @@ impl Client {
             ClientSpec::Producer(spec) => Role::Producer(Producer::new(id, spec)),
             ClientSpec::Transactional(spec) => Role::Transactional(Box::new(Transactional::new(id, spec))),
             ClientSpec::Consumer(spec) => Role::Consumer(Consumer::new(spec)),
-            ClientSpec::Watcher(spec) => Role::Watcher(Watcher::new(spec)),
-            ClientSpec::ScriptedProducer(spec) => Role::Scripted(Box::new(Scripted::producer(spec))),
-            ClientSpec::ScriptedConsumer(spec) => Role::Scripted(Box::new(Scripted::consumer(spec))),
-            ClientSpec::Admin(spec) => Role::Scripted(Box::new(Scripted::admin(spec))),
+            ClientSpec::Watcher(spec) => Role::Watcher(OffsetPoller::new(spec)),
+            ClientSpec::ScriptedProducer(spec) => Role::Scripted(Box::new(ScriptedClient::producer(spec))),
+            ClientSpec::ScriptedConsumer(spec) => Role::Scripted(Box::new(ScriptedClient::consumer(spec))),
+            ClientSpec::Admin(spec) => Role::Scripted(Box::new(ScriptedClient::admin(spec))),
         };
         let name = match &role {
             Role::Producer(_) | Role::Transactional(_) | Role::Consumer(_) | Role::Watcher(_) => {
@@ -185,13 +185,13 @@ impl Client {
             role,
             is_running: true,
             rng: Rng::stream(seed, &format!("client {}", id.0)),
-            calls: Calls::default(),
+            calls: InFlightRequests::default(),
             connections: Connections::new(id),
             ops: Ops::default(),
             deadline: Timestamp::ZERO,
-            waits: Vec::new(),
-            causes: Vec::new(),
-            past_causes: Vec::new(),
+            timers: Vec::new(),
+            timer_causes: Vec::new(),
+            previous_causes: Vec::new(),
         }
     }
 
@@ -211,7 +211,7 @@ impl Client {
     }
 
     /// Returns `true` if the client authenticates, and therefore needs a SASL listener.
-    pub fn logs_in(&self) -> bool {
+    pub fn uses_sasl(&self) -> bool {
         self.scripted().is_some_and(|client| client.settings().login.is_some())
     }
 
@@ -223,7 +223,7 @@ impl Client {
     /// Registers an operation that is about to be submitted with [`ClientEvent::Op`]. The client
     /// retains `capacity` operations.
     pub fn begin_op(&mut self, now: Timestamp, capacity: usize) -> OpId {
-        self.ops.ask(now, capacity)
+        self.ops.register(now, capacity)
     }
 
     /// Runs one step and appends its outputs to `actions`. `is_connected` reports whether a
@@ -233,41 +233,41 @@ impl Client {
         (now, wall): (Timestamp, WallTime),
         brokers: &[NodeId],
         event: ClientEvent,
-        is_made: impl Fn(ConnectionId) -> bool,
+        is_connected: impl Fn(ConnectionId) -> bool,
         actions: &mut Actions,
     ) {
         if !self.is_running {
             if let ClientEvent::Op(id, _) = event {
-                self.ops.end(now, id, Err(ClientError::Stopped));
+                self.ops.complete(now, id, Err(ClientError::Stopped));
             }
             return;
         }
         let mut lost = Vec::new();
         let mut failed = Vec::new();
-        let mut answered = None;
-        let mut asked = None;
+        let mut received = None;
+        let mut submitted = None;
         match event {
             ClientEvent::Time => {}
-            ClientEvent::Answer { connection, correlation_id, response } => {
-                if self.connections.address(connection).is_some() && self.calls.end(correlation_id) {
-                    answered = Some((correlation_id, response));
+            ClientEvent::Response { connection, correlation_id, response } => {
+                if self.connections.address(connection).is_some() && self.calls.remove(correlation_id) {
+                    received = Some((correlation_id, response));
                 }
             }
-            ClientEvent::Lost(connection) => {
+            ClientEvent::Disconnected(connection) => {
                 if let Some(broker) = self.connections.address(connection) {
                     self.connections.close(broker);
                     lost.push(broker);
-                    failed.extend(self.calls.fail(broker).into_iter().map(|id| (id, Answer::Disconnected)));
+                    failed.extend(self.calls.fail(broker).into_iter().map(|id| (id, ClientResponse::Disconnected)));
                 }
             }
-            ClientEvent::Op(id, op) => asked = Some((id, op)),
+            ClientEvent::Op(id, op) => submitted = Some((id, op)),
         }
         while let Some(broker) =
-            self.calls.overdue(now, |address| self.connections.get(address).is_some_and(&is_made))
+            self.calls.timed_out(now, |address| self.connections.get(address).is_some_and(&is_connected))
         {
             actions.closed.extend(self.connections.close(broker));
             lost.push(broker);
-            failed.extend(self.calls.fail(broker).into_iter().map(|id| (id, Answer::TimedOut)));
+            failed.extend(self.calls.fail(broker).into_iter().map(|id| (id, ClientResponse::TimedOut)));
         }
         let mut ctx = ClientCtx {
             now,
@@ -281,42 +281,42 @@ impl Client {
             actions,
         };
         for broker in lost {
-            self.role.on_lost(&mut ctx, broker);
+            self.role.on_disconnect(&mut ctx, broker);
         }
-        for (correlation_id, answer) in failed {
-            self.role.on_answer(&mut ctx, correlation_id, answer);
+        for (correlation_id, outcome) in failed {
+            self.role.on_response(&mut ctx, correlation_id, outcome);
         }
-        if let Some((correlation_id, response)) = answered {
-            self.role.on_answer(&mut ctx, correlation_id, Answer::Response(response));
+        if let Some((correlation_id, response)) = received {
+            self.role.on_response(&mut ctx, correlation_id, ClientResponse::Response(response));
         }
-        if let Some((id, op)) = asked {
-            self.role.ask(&mut ctx, id, *op);
+        if let Some((id, op)) = submitted {
+            self.role.submit(&mut ctx, id, *op);
         }
-        self.role.go_on(&mut ctx);
+        self.role.poll(&mut ctx);
         // Work that is already due but was not done is waiting for something other than a timer.
-        self.waits.clear();
-        self.role.add_deadlines(&mut self.waits);
-        self.waits.extend(self.calls.deadlines());
-        self.waits.retain(|at| *at > now);
-        self.deadline = self.waits.iter().copied().min().unwrap_or(Timestamp::MAX);
+        self.timers.clear();
+        self.role.add_deadlines(&mut self.timers);
+        self.timers.extend(self.calls.deadlines());
+        self.timers.retain(|at| *at > now);
+        self.deadline = self.timers.iter().copied().min().unwrap_or(Timestamp::MAX);
     }
 
     /// Records `cause` as the trace cause of the timers that the last step set.
     pub fn stamp_timers(&mut self, cause: Option<EventId>) {
-        std::mem::swap(&mut self.causes, &mut self.past_causes);
-        let known = |at| self.past_causes.iter().find(|(known, _)| *known == at).map(|(_, cause)| *cause);
-        self.causes.clear();
-        self.causes.extend(self.waits.iter().map(|at| (*at, known(*at).unwrap_or(cause))));
+        std::mem::swap(&mut self.timer_causes, &mut self.previous_causes);
+        let known = |at| self.previous_causes.iter().find(|(known, _)| *known == at).map(|(_, cause)| *cause);
+        self.timer_causes.clear();
+        self.timer_causes.extend(self.timers.iter().map(|at| (*at, known(*at).unwrap_or(cause))));
     }
 
     /// Returns the trace cause of the next timer.
     pub fn timer_cause(&self) -> Option<EventId> {
-        self.causes.iter().find(|(at, _)| *at == self.deadline).and_then(|(_, cause)| *cause)
+        self.timer_causes.iter().find(|(at, _)| *at == self.deadline).and_then(|(_, cause)| *cause)
     }
 
     /// Stops the client and fails its pending operations. Returns the connections that were open.
     pub fn stop(&mut self, now: Timestamp) -> Vec<ConnectionId> {
-        self.ops.end_all(now, &ClientError::Stopped);
+        self.ops.fail_all(now, &ClientError::Stopped);
         self.is_running = false;
         self.deadline = Timestamp::MAX;
         self.connections.close_all()
@@ -350,7 +350,7 @@ impl Client {
 
 /// State accessors for scripted clients. They return empty values for load clients.
 impl Client {
-    const fn scripted(&self) -> Option<&Scripted> {
+    const fn scripted(&self) -> Option<&ScriptedClient> {
         if let Role::Scripted(client) = &self.role { Some(client) } else { None }
     }
 
@@ -361,7 +361,7 @@ impl Client {
 
     /// Returns the id that the next operation will get.
     pub const fn next_op(&self) -> OpId {
-        OpId(self.ops.asked())
+        OpId(self.ops.submitted())
     }
 
     /// Returns `true` if all operations have completed.
@@ -376,7 +376,7 @@ impl Client {
 
     /// Returns a consumer's assigned partitions with their positions, where known.
     pub fn positions(&self) -> BTreeMap<TopicPartition, Option<i64>> {
-        self.scripted().map(Scripted::positions).unwrap_or_default()
+        self.scripted().map(ScriptedClient::positions).unwrap_or_default()
     }
 
     /// Returns a consumer's own view of its group membership.

@@ -21,16 +21,16 @@ pub const DELIVERY_TIMEOUT: Duration = Duration::from_secs(120);
 #[derive(Debug, Default)]
 pub struct Actions {
     /// The requests to send, in order.
-    pub sent: Vec<Sent>,
+    pub sent: Vec<OutgoingRequest>,
     /// The connections to close after the requests are sent.
     pub closed: Vec<ConnectionId>,
     /// The new history entries, in order.
-    pub happened: Vec<HistoryEntry>,
+    pub history: Vec<HistoryEntry>,
 }
 
 /// A request that a client sends.
 #[derive(Debug, Clone)]
-pub struct Sent {
+pub struct OutgoingRequest {
     /// The connection to send it on.
     pub connection: ConnectionId,
     /// Whether this is the first request on the connection.
@@ -49,7 +49,7 @@ pub struct Sent {
 
 /// The outcome of a request.
 #[derive(Debug, Clone)]
-pub(crate) enum Answer {
+pub(crate) enum ClientResponse {
     /// The broker responded.
     Response(Response),
     /// The connection was lost.
@@ -67,7 +67,7 @@ pub(crate) struct ClientCtx<'a> {
     /// The brokers' node ids, used as `bootstrap.servers`.
     pub(crate) brokers: &'a [NodeId],
     pub(crate) client: ClientId,
-    pub(crate) calls: &'a mut Calls,
+    pub(crate) calls: &'a mut InFlightRequests,
     pub(crate) connections: &'a mut Connections,
     pub(crate) ops: &'a mut Ops,
     pub(crate) actions: &'a mut Actions,
@@ -75,12 +75,12 @@ pub(crate) struct ClientCtx<'a> {
 
 impl ClientCtx<'_> {
     /// Sends a request and returns its correlation id.
-    pub(crate) fn ask(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
-        self.ask_within(to, api_key, api_version, request, REQUEST_TIMEOUT)
+    pub(crate) fn send_request(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
+        self.send_with_timeout(to, api_key, api_version, request, REQUEST_TIMEOUT)
     }
 
     /// Sends a request. The connection is closed if no response arrives within `timeout`.
-    pub(crate) fn ask_within(
+    pub(crate) fn send_with_timeout(
         &mut self,
         to: NodeId,
         api_key: ApiKey,
@@ -88,15 +88,15 @@ impl ClientCtx<'_> {
         request: Request,
         timeout: Duration,
     ) -> i32 {
-        let correlation_id = self.send(to, api_key, api_version, request);
-        self.calls.open.insert(correlation_id, Call { to, times_out: self.now + timeout, setup: None });
+        let correlation_id = self.enqueue(to, api_key, api_version, request);
+        self.calls.open.insert(correlation_id, InFlightRequest { to, deadline: self.now + timeout, setup: None });
         correlation_id
     }
 
     /// Sends the first request on a new connection. The connection is closed if it is not
     /// established within `setup`, or if it is established and no response arrives within
     /// `timeout`.
-    pub(crate) fn ask_first(
+    pub(crate) fn send_first(
         &mut self,
         to: NodeId,
         api_key: ApiKey,
@@ -104,22 +104,22 @@ impl ClientCtx<'_> {
         request: Request,
         (setup, timeout): (Duration, Duration),
     ) -> i32 {
-        let correlation_id = self.send(to, api_key, api_version, request);
-        let (times_out, setup) = (self.now + timeout, Some(self.now + setup));
-        self.calls.open.insert(correlation_id, Call { to, times_out, setup });
+        let correlation_id = self.enqueue(to, api_key, api_version, request);
+        let (deadline, setup) = (self.now + timeout, Some(self.now + setup));
+        self.calls.open.insert(correlation_id, InFlightRequest { to, deadline, setup });
         correlation_id
     }
 
     /// Sends a request that has no response.
-    pub(crate) fn tell(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) {
-        self.send(to, api_key, api_version, request);
+    pub(crate) fn send_without_response(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) {
+        self.enqueue(to, api_key, api_version, request);
     }
 
-    fn send(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
+    fn enqueue(&mut self, to: NodeId, api_key: ApiKey, api_version: i16, request: Request) -> i32 {
         let correlation_id = self.calls.next;
         self.calls.next += 1;
         let Route { connection, opens, broker } = self.connections.route(to);
-        let sent = Sent { connection, opens, broker, correlation_id, api_key, api_version, request };
+        let sent = OutgoingRequest { connection, opens, broker, correlation_id, api_key, api_version, request };
         self.actions.sent.push(sent);
         correlation_id
     }
@@ -130,22 +130,22 @@ impl ClientCtx<'_> {
     }
 
     /// Records a history event.
-    pub(crate) fn happened(&mut self, op: Option<OpId>, event: HistoryEvent) {
-        self.actions.happened.push(HistoryEntry { at: self.now, client: self.client, op, event });
+    pub(crate) fn record_event(&mut self, op: Option<OpId>, event: HistoryEvent) {
+        self.actions.history.push(HistoryEntry { at: self.now, client: self.client, op, event });
     }
 
     /// Completes an operation.
-    pub(crate) fn end(&mut self, op: OpId, result: OpResult) {
-        self.ops.end(self.now, op, result);
+    pub(crate) fn complete(&mut self, op: OpId, result: OpResult) {
+        self.ops.complete(self.now, op, result);
     }
 
     /// Fails an operation that the client does not support.
-    pub(crate) fn refuse(&mut self, op: OpId, why: impl Into<String>) {
-        self.end(op, Err(ClientError::Unsupported(why.into())));
+    pub(crate) fn reject(&mut self, op: OpId, reason: impl Into<String>) {
+        self.complete(op, Err(ClientError::Unsupported(reason.into())));
     }
 
     /// Returns a random broker.
-    pub(crate) fn any_broker(&mut self) -> Option<NodeId> {
+    pub(crate) fn random_broker(&mut self) -> Option<NodeId> {
         let count = u64::try_from(self.brokers.len()).ok().filter(|count| *count > 0)?;
         self.brokers.get(self.rng.below(count) as usize).copied()
     }
@@ -153,23 +153,23 @@ impl ClientCtx<'_> {
 
 /// A client's in-flight requests, by correlation id.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Calls {
-    open: SortedMap<i32, Call>,
+pub(crate) struct InFlightRequests {
+    open: SortedMap<i32, InFlightRequest>,
     next: i32,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Call {
+struct InFlightRequest {
     /// The broker's address.
     to: NodeId,
-    times_out: Timestamp,
+    deadline: Timestamp,
     /// The connection setup deadline, if this is the first request on the connection.
     setup: Option<Timestamp>,
 }
 
-impl Calls {
+impl InFlightRequests {
     /// Removes a request. Returns `false` if it is not in flight.
-    pub(crate) fn end(&mut self, id: i32) -> bool {
+    pub(crate) fn remove(&mut self, id: i32) -> bool {
         self.open.remove(&id).is_some()
     }
 
@@ -180,16 +180,16 @@ impl Calls {
 
     /// Returns a broker whose request or connection setup has timed out. `is_connected` reports
     /// whether the connection to an address is established.
-    pub(crate) fn overdue(&self, now: Timestamp, is_made: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-        let is_late = |call: &&Call| match call.setup {
-            Some(setup) if !is_made(call.to) => setup <= now,
-            _ => call.times_out <= now,
+    pub(crate) fn timed_out(&self, now: Timestamp, is_connected: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+        let is_timed_out = |call: &&InFlightRequest| match call.setup {
+            Some(setup) if !is_connected(call.to) => setup <= now,
+            _ => call.deadline <= now,
         };
-        self.open.values().find(is_late).map(|call| call.to)
+        self.open.values().find(is_timed_out).map(|call| call.to)
     }
 
     /// Returns every time at which a request may time out.
     pub(crate) fn deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        self.open.values().flat_map(|call| [Some(call.times_out), call.setup]).flatten()
+        self.open.values().flat_map(|call| [Some(call.deadline), call.setup]).flatten()
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! A [`Client`] is a state machine without sockets, clocks or threads. Its driver passes events to
 //! [`Client::step`], which returns the requests to send, the connections to close and the history
-//! entries. `klamm-world` drives clients over its simulated network; an [`OutsideClient`] can be
+//! entries. `klamm-world` drives clients over its simulated network; an [`StandaloneClient`] can be
 //! driven against any broker.
 //!
 //! Load clients run one workload for their whole lifetime and keep a report. [`scripted`] clients
@@ -16,15 +16,15 @@ mod client;
 mod ctx;
 mod load;
 pub mod login;
-mod outside;
+mod standalone;
 pub mod scripted;
 
-pub use aborted::Aborted;
+pub use aborted::AbortedTxnFilter;
 pub use address::{ClientId, is_client, node_of, owner};
 pub use client::{Client, ClientEvent, ClientSpec};
-pub use ctx::{Actions, DELIVERY_TIMEOUT, Sent};
+pub use ctx::{Actions, DELIVERY_TIMEOUT, OutgoingRequest};
 pub use load::{
     Acknowledged, ConsumerReport, ConsumerSpec, ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome,
     TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
 };
-pub use outside::{Does, Heard, OutsideClient};
+pub use standalone::{ClientOutput, ClientInput, StandaloneClient};

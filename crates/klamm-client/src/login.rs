@@ -60,8 +60,8 @@ pub enum Progress {
 /// Returns the time after which a client re-authenticates: 85% to 95% of the session lifetime, so
 /// that clients do not all do it at the same time (`SaslClientAuthenticator.ReauthInfo`). The
 /// second argument is a random number below 1000.
-pub fn renew_after(lifetime: Duration, drawn: u64) -> Duration {
-    lifetime.mul_f64(0.85 + drawn as f64 / 10_000.0)
+pub fn renew_after(lifetime: Duration, random: u64) -> Duration {
+    lifetime.mul_f64(0.85 + random as f64 / 10_000.0)
 }
 
 /// The SASL authentication state of one connection.
@@ -78,23 +78,23 @@ impl Login {
     pub fn begin(credentials: Credentials, rng: &mut Rng) -> (Self, Asked) {
         let mechanism = StrBytes::from_static_str(credentials.mechanism.name());
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism);
-        let login = Self { credentials, nonce: nonce(rng), exchange: None };
-        (login, (ApiKey::SaslHandshake, 1, Request::SaslHandshake(request)))
+        let authenticator = Self { credentials, nonce: nonce(rng), exchange: None };
+        (authenticator, (ApiKey::SaslHandshake, 1, Request::SaslHandshake(request)))
     }
 
     /// Handles the response to the last request.
     pub fn take(&mut self, response: &Response) -> Progress {
         let Response::Other(kind) = response else { return failed() };
         match (&**kind, &mut self.exchange) {
-            (ResponseKind::SaslHandshake(answer), _) if answer.error_code != 0 => refused(answer.error_code),
-            (ResponseKind::SaslAuthenticate(answer), _) if answer.error_code != 0 => {
-                refused(answer.error_code)
+            (ResponseKind::SaslHandshake(body), _) if body.error_code != 0 => rejected(body.error_code),
+            (ResponseKind::SaslAuthenticate(body), _) if body.error_code != 0 => {
+                rejected(body.error_code)
             }
-            (ResponseKind::SaslHandshake(_), None) => self.introduce(),
-            (ResponseKind::SaslAuthenticate(answer), Some(exchange)) => {
-                match exchange.answer(&self.credentials.password, &answer.auth_bytes) {
-                    Ok(Some(token)) => say(token),
-                    Ok(None) => Progress::Done(lifetime(answer)),
+            (ResponseKind::SaslHandshake(_), None) => self.send_initial_response(),
+            (ResponseKind::SaslAuthenticate(body), Some(exchange)) => {
+                match exchange.answer(&self.credentials.password, &body.auth_bytes) {
+                    Ok(Some(token)) => authenticate_request(token),
+                    Ok(None) => Progress::Done(lifetime(body)),
                     Err(_) => failed(),
                 }
             }
@@ -103,12 +103,12 @@ impl Login {
     }
 
     /// Sends the mechanism's initial response, which for PLAIN is the only message.
-    fn introduce(&mut self) -> Progress {
+    fn send_initial_response(&mut self) -> Progress {
         let Credentials { mechanism, user, password, .. } = &self.credentials;
         let (exchange, token) =
             Exchange::begin(*mechanism, user, password, false, std::mem::take(&mut self.nonce));
         self.exchange = Some(exchange);
-        say(token)
+        authenticate_request(token)
     }
 
     /// Returns `true` if the client re-authenticates before its session expires.
@@ -117,7 +117,7 @@ impl Login {
     }
 }
 
-fn say(token: Vec<u8>) -> Progress {
+fn authenticate_request(token: Vec<u8>) -> Progress {
     let request = SaslAuthenticateRequest::default().with_auth_bytes(token.into());
     Progress::Ask((ApiKey::SaslAuthenticate, 2, Request::SaslAuthenticate(request)))
 }
@@ -126,11 +126,11 @@ const fn failed() -> Progress {
     Progress::Refused(ErrorCode::SaslAuthenticationFailed)
 }
 
-fn refused(code: i16) -> Progress {
+fn rejected(code: i16) -> Progress {
     Progress::Refused(ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError))
 }
 
 /// Returns the session lifetime, or `None` if the session lasts as long as the connection.
-fn lifetime(answer: &SaslAuthenticateResponse) -> Option<Duration> {
-    u64::try_from(answer.session_lifetime_ms).ok().filter(|millis| *millis > 0).map(Duration::from_millis)
+fn lifetime(body: &SaslAuthenticateResponse) -> Option<Duration> {
+    u64::try_from(body.session_lifetime_ms).ok().filter(|millis| *millis > 0).map(Duration::from_millis)
 }

@@ -80,7 +80,7 @@ impl Event {
             Self::FromClient { request, .. } | Self::FromOutside { request, .. } => {
                 produced(&request.request)
             }
-            Self::ToClient(_, ClientEvent::Answer { response, .. })
+            Self::ToClient(_, ClientEvent::Response { response, .. })
             | Self::ToOutside { output: Output::Response { response, .. }, .. } => fetched(response),
             _ => 0,
         };

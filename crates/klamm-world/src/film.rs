@@ -92,7 +92,7 @@ impl Film {
             Event::FromClient { request, .. } | Event::FromOutside { request, .. } => {
                 (Says::Request, self.ask(request))
             }
-            Event::ToClient(_, ClientEvent::Answer { connection, correlation_id, .. }) => {
+            Event::ToClient(_, ClientEvent::Response { connection, correlation_id, .. }) => {
                 let exchange = Exchange::Client(*connection, *correlation_id);
                 let Some(asked) = self.end(exchange, arrives) else { return };
                 (Says::Answer, asked)

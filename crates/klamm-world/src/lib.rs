@@ -62,7 +62,7 @@ pub use klamm_client::login;
 #[doc(inline)]
 pub use klamm_client::scripted;
 pub use klamm_client::{
-    Acknowledged, ClientId, ClientSpec, ConsumerReport, ConsumerSpec, Does, Heard, OutsideClient,
+    Acknowledged, ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ClientOutput, ClientInput, StandaloneClient,
     ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec,
     WatcherSpec,
 };

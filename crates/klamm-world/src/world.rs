@@ -395,7 +395,7 @@ impl World {
                 if opens {
                     let host = StrBytes::from_static_str("simulated");
                     let client = klamm_client::owner(request.connection).and_then(|id| self.client(id));
-                    let login = client.filter(|client| client.logs_in()).map(|_| LOGINS);
+                    let login = client.filter(|client| client.uses_sasl()).map(|_| LOGINS);
                     self.open_connection(request.connection, broker, host.into(), login, out);
                 }
                 self.queue_request(*request, out);

@@ -7,7 +7,7 @@ use klamm_node::{ConnectionId, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_scenario::theatre::{Answer, Ticket};
 use klamm_theatre::Sockets;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
-use klamm_world::{ClientId, ClientSpec, Does, Heard, OutsideClient};
+use klamm_world::{ClientId, ClientSpec, ClientOutput, ClientInput, StandaloneClient};
 
 /// The first socket client number. Lower numbers belong to the runner's own clients.
 const FIRST: u32 = 1 << 20;
@@ -15,7 +15,7 @@ const FIRST: u32 = 1 << 20;
 /// The simulated clients of a run.
 #[derive(Default)]
 pub(crate) struct Clients {
-    clients: BTreeMap<ClientId, OutsideClient>,
+    clients: BTreeMap<ClientId, StandaloneClient>,
     /// The socket client number of each connection.
     connections: BTreeMap<ConnectionId, u32>,
     open: BTreeMap<Ticket, Open>,
@@ -43,18 +43,18 @@ pub(crate) struct Now<'a> {
 impl Clients {
     pub(crate) fn add(&mut self, spec: ClientSpec, brokers: Vec<NodeId>) {
         let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
-        self.clients.insert(id, OutsideClient::new(id, 0, spec, brokers));
+        self.clients.insert(id, StandaloneClient::new(id, 0, spec, brokers));
     }
 
     pub(crate) fn ask(&mut self, now: &mut Now<'_>, client: ClientId, op: ClientOp) -> Option<OpId> {
-        let (id, does) = self.clients.get_mut(&client)?.ask(now.now, now.wall, op);
+        let (id, does) = self.clients.get_mut(&client)?.submit(now.now, now.wall, op);
         self.carry_out(now, client, does);
         Some(id)
     }
 
     pub(crate) fn end(&mut self, now: &mut Now<'_>, client: ClientId) {
         let Some(ended) = self.clients.get_mut(&client) else { return };
-        let left = ended.stop(now.now).into_iter().map(Does::Close).collect();
+        let left = ended.stop(now.now).into_iter().map(ClientOutput::Close).collect();
         self.carry_out(now, client, left);
     }
 
@@ -70,44 +70,44 @@ impl Clients {
             let Open { client, connection, correlation_id } = open;
             let heard = match answer {
                 Answer::Response(response) => {
-                    Heard::Answer { connection, correlation_id, response: *response }
+                    ClientInput::Response { connection, correlation_id, response: *response }
                 }
                 Answer::Nothing => continue,
                 Answer::Closed => {
                     self.connections.remove(&connection);
-                    Heard::Lost(connection)
+                    ClientInput::Disconnected(connection)
                 }
             };
             self.hear(now, client, heard);
         }
         let due = self.clients.iter().filter(|(_, client)| client.next_deadline() <= now.now);
         for client in due.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.hear(now, client, Heard::Time);
+            self.hear(now, client, ClientInput::Time);
         }
     }
 
-    fn hear(&mut self, now: &mut Now<'_>, client: ClientId, heard: Heard) {
+    fn hear(&mut self, now: &mut Now<'_>, client: ClientId, heard: ClientInput) {
         let Some(hears) = self.clients.get_mut(&client) else { return };
-        let does = hears.hear(now.now, now.wall, heard);
+        let does = hears.handle(now.now, now.wall, heard);
         self.carry_out(now, client, does);
     }
 
-    fn carry_out(&mut self, now: &mut Now<'_>, client: ClientId, all: Vec<Does>) {
+    fn carry_out(&mut self, now: &mut Now<'_>, client: ClientId, all: Vec<ClientOutput>) {
         for does in all {
             match does {
-                Does::Send { connection, broker, correlation_id, api_key, api_version, request } => {
+                ClientOutput::Send { connection, broker, correlation_id, api_key, api_version, request } => {
                     let number = *self.connections.entry(connection).or_insert_with(|| {
                         self.next_number += 1;
                         FIRST + self.next_number
                     });
                     let Some(sender) = self.clients.get(&client) else { continue };
                     now.sockets.name(number, &sender.name());
-                    let addresses = if sender.logs_in() { now.logins } else { now.addresses };
+                    let addresses = if sender.uses_sasl() { now.logins } else { now.addresses };
                     let address = addresses.get(&broker).cloned().unwrap_or_default();
                     let ticket = now.sockets.ask(number, broker, &address, (api_key, api_version), &request);
                     self.open.insert(ticket, Open { client, connection, correlation_id });
                 }
-                Does::Close(connection) => {
+                ClientOutput::Close(connection) => {
                     self.connections.remove(&connection);
                     let over = self.open.iter().filter(|(_, open)| open.connection == connection);
                     for ticket in over.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
@@ -121,7 +121,7 @@ impl Clients {
 
     /// Returns the earliest timer deadline of all clients.
     pub(crate) fn next_deadline(&self) -> Timestamp {
-        self.clients.values().map(OutsideClient::next_deadline).min().unwrap_or(Timestamp::MAX)
+        self.clients.values().map(StandaloneClient::next_deadline).min().unwrap_or(Timestamp::MAX)
     }
 
     pub(crate) fn op(&self, client: ClientId, id: OpId) -> Option<OpResult> {
@@ -133,7 +133,7 @@ impl Clients {
     }
 
     pub(crate) fn positions(&self, client: ClientId) -> BTreeMap<TopicPartition, Option<i64>> {
-        self.clients.get(&client).map(OutsideClient::positions).unwrap_or_default()
+        self.clients.get(&client).map(StandaloneClient::positions).unwrap_or_default()
     }
 
     pub(crate) fn reads(&self, client: ClientId, partition: &TopicPartition) -> Vec<Option<Bytes>> {

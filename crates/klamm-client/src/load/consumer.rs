@@ -10,7 +10,7 @@ use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, RecordBatch, Request, Response, StrBytes};
 
 use super::leaders::Leaders;
-use crate::aborted::Aborted;
+use crate::aborted::AbortedTxnFilter;
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
 
 const FETCH_VERSION: i16 = 12;
@@ -94,8 +94,8 @@ impl Consumer {
         self.leaders.next_deadline().into_iter().chain(retries)
     }
 
-    pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        self.leaders.go_on(ctx);
+    pub(crate) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        self.leaders.poll(ctx);
         self.partitions.resize_with(self.leaders.partitions(), Partition::default);
         for broker in ctx.brokers {
             if self.fetching.values().all(|fetching| fetching != broker) {
@@ -104,26 +104,26 @@ impl Consumer {
         }
     }
 
-    pub(crate) fn on_answer(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, answer: Option<Response>) {
-        if self.leaders.on_answer(ctx, correlation_id, answer.as_ref()) {
+    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+        if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }
         let Some(broker) = self.fetching.remove(&correlation_id) else { return };
-        let Some(Response::Fetch(answer)) = answer else {
+        let Some(Response::Fetch(response)) = response else {
             self.retry_all_of(ctx.now, broker);
             return;
         };
-        if answer.error_code != ErrorCode::None {
+        if response.error_code != ErrorCode::None {
             self.retry_all_of(ctx.now, broker);
         }
-        for partition in answer.topics.into_iter().flat_map(|topic| topic.partitions) {
+        for partition in response.topics.into_iter().flat_map(|topic| topic.partitions) {
             let Ok(index) = usize::try_from(partition.partition) else { continue };
             if index >= self.partitions.len() {
                 continue;
             }
             match partition.error_code {
                 ErrorCode::None => {
-                    let aborted = Aborted::new(partition.aborted_transactions.unwrap_or_default());
+                    let aborted = AbortedTxnFilter::new(partition.aborted_transactions.unwrap_or_default());
                     self.read(index, join(partition.records), partition.high_watermark, aborted);
                 }
                 ErrorCode::OffsetOutOfRange => {
@@ -186,11 +186,11 @@ impl Consumer {
             .with_session_id(0)
             .with_session_epoch(-1)
             .with_topics(vec![topic]);
-        let correlation_id = ctx.ask(broker, ApiKey::Fetch, FETCH_VERSION, Request::Fetch(request));
+        let correlation_id = ctx.send_request(broker, ApiKey::Fetch, FETCH_VERSION, Request::Fetch(request));
         self.fetching.insert(correlation_id, broker);
     }
 
-    fn read(&mut self, index: usize, mut rest: Bytes, high_watermark: i64, mut aborted: Aborted) {
+    fn read(&mut self, index: usize, mut rest: Bytes, high_watermark: i64, mut aborted: AbortedTxnFilter) {
         let partition = i32::try_from(index).unwrap_or(i32::MAX);
         while !rest.is_empty() {
             let batch = match RecordBatch::read(&rest) {
@@ -198,16 +198,16 @@ impl Consumer {
                 // A partial batch at the end of a response is fetched again in full.
                 Ok(None) => return,
                 Err(error) => {
-                    self.contradict(format!("partition {partition}: {error}"));
+                    self.report_violation(format!("partition {partition}: {error}"));
                     return;
                 }
             };
             rest = rest.slice(batch.size()..);
-            let hidden = if self.spec.read_committed { aborted.hides(&batch) } else { Ok(false) };
+            let hidden = if self.spec.read_committed { aborted.should_skip(&batch) } else { Ok(false) };
             let read =
                 hidden.and_then(|hidden| self.read_batch(index, partition, &batch, high_watermark, hidden));
             if let Err(error) = read {
-                self.contradict(format!("partition {partition}: {error}"));
+                self.report_violation(format!("partition {partition}: {error}"));
             }
         }
     }
@@ -249,8 +249,8 @@ impl Consumer {
         Ok(())
     }
 
-    fn contradict(&mut self, what: String) {
-        self.report.contradictions.push(what);
+    fn report_violation(&mut self, message: String) {
+        self.report.contradictions.push(message);
     }
 }
 

@@ -14,14 +14,14 @@ const VERSION: i16 = 12;
 pub(super) struct Leaders {
     topic: StrBytes,
     leaders: Vec<Option<NodeId>>,
-    asked: Option<i32>,
+    in_flight: Option<i32>,
     /// The time of the next refresh, or `None` if the cache is up to date.
-    ask_at: Option<Timestamp>,
+    refresh_at: Option<Timestamp>,
 }
 
 impl Leaders {
     pub(super) const fn new(topic: StrBytes) -> Self {
-        Self { topic, leaders: Vec::new(), asked: None, ask_at: Some(Timestamp::ZERO) }
+        Self { topic, leaders: Vec::new(), in_flight: None, refresh_at: Some(Timestamp::ZERO) }
     }
 
     pub(super) fn partitions(&self) -> usize {
@@ -34,50 +34,50 @@ impl Leaders {
 
     /// Marks the cache as stale.
     pub(super) fn refresh(&mut self, now: Timestamp) {
-        if self.ask_at.is_none() {
-            self.ask_at = Some(now);
+        if self.refresh_at.is_none() {
+            self.refresh_at = Some(now);
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        if self.asked.is_some() { None } else { self.ask_at }
+        if self.in_flight.is_some() { None } else { self.refresh_at }
     }
 
     /// Sends a Metadata request if a refresh is due.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        if self.asked.is_some() || self.ask_at.is_none_or(|at| at > ctx.now) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        if self.in_flight.is_some() || self.refresh_at.is_none_or(|at| at > ctx.now) {
             return;
         }
-        let Some(broker) = ctx.any_broker() else { return };
+        let Some(broker) = ctx.random_broker() else { return };
         let topic = MetadataRequestTopic::default().with_name(Some(TopicName(self.topic.clone())));
         let request = MetadataRequest::default().with_topics(Some(vec![topic]));
-        self.asked = Some(ctx.ask(broker, ApiKey::Metadata, VERSION, Request::Metadata(request)));
-        self.ask_at = None;
+        self.in_flight = Some(ctx.send_request(broker, ApiKey::Metadata, VERSION, Request::Metadata(request)));
+        self.refresh_at = None;
     }
 
     /// Handles the response to the Metadata request. Returns `false` if the response is for another
     /// request.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &ClientCtx<'_>,
         correlation_id: i32,
-        answer: Option<&Response>,
+        response: Option<&Response>,
     ) -> bool {
-        if self.asked != Some(correlation_id) {
+        if self.in_flight != Some(correlation_id) {
             return false;
         }
-        self.asked = None;
-        if !answer.is_some_and(|answer| self.learn(answer)) {
-            self.ask_at = Some(ctx.now + RETRY_BACKOFF);
+        self.in_flight = None;
+        if !response.is_some_and(|response| self.update(response)) {
+            self.refresh_at = Some(ctx.now + RETRY_BACKOFF);
         }
         true
     }
 
     /// Updates the leaders. Returns `false` if some partition's leader is still unknown.
-    fn learn(&mut self, answer: &Response) -> bool {
-        let Response::Other(answer) = answer else { return false };
-        let ResponseKind::Metadata(answer) = &**answer else { return false };
-        let Some(topic) = answer.topics.first() else { return false };
+    fn update(&mut self, response: &Response) -> bool {
+        let Response::Other(response) = response else { return false };
+        let ResponseKind::Metadata(response) = &**response else { return false };
+        let Some(topic) = response.topics.first() else { return false };
         if topic.error_code != 0 || topic.partitions.is_empty() {
             return false;
         }

@@ -4,7 +4,7 @@ mod consumer;
 mod leaders;
 mod producer;
 mod transactional;
-mod watcher;
+mod offset_poller;
 
 pub(crate) use self::consumer::Consumer;
 pub use self::consumer::{ConsumerReport, ConsumerSpec, SeenRecord};
@@ -13,5 +13,5 @@ pub use self::producer::{Acknowledged, ProducerReport, ProducerSpec};
 pub(crate) use self::transactional::Transactional;
 pub use self::transactional::read_key;
 pub use self::transactional::{TransactionOutcome, TransactionalReport, TransactionalSpec};
-pub(crate) use self::watcher::Watcher;
-pub use self::watcher::WatcherSpec;
+pub(crate) use self::offset_poller::OffsetPoller;
+pub use self::offset_poller::WatcherSpec;

@@ -76,9 +76,9 @@ pub(crate) struct Producer {
     spec: ProducerSpec,
     leaders: Leaders,
     /// Producer id and epoch.
-    identity: Option<(i64, i16)>,
-    asked_identity: Option<i32>,
-    ask_identity_at: Timestamp,
+    id_and_epoch: Option<(i64, i16)>,
+    init_in_flight: Option<i32>,
+    init_retry_at: Timestamp,
     partitions: Vec<Partition>,
     next_value: u64,
     next_batch_at: Timestamp,
@@ -93,14 +93,14 @@ pub(crate) struct Producer {
 struct Partition {
     unacked: VecDeque<Batch>,
     /// The producer id and epoch that the sequence numbers belong to.
-    identity: Option<(i64, i16)>,
+    id_and_epoch: Option<(i64, i16)>,
     next_sequence: i32,
     /// The last acknowledged sequence number, or -1.
     last_acked: i32,
     /// The sequence number after the batches that expired with an unknown outcome.
     unresolved: Option<i32>,
     /// Whether the sequence has a gap, which requires an epoch bump.
-    hole: bool,
+    has_gap: bool,
     retry_at: Timestamp,
 }
 
@@ -112,9 +112,9 @@ struct Batch {
     /// Whether the sequence was reassigned for a later epoch since the last send.
     renumbered: bool,
     /// The correlation id of the in-flight request.
-    asked: Option<i32>,
+    in_flight: Option<i32>,
     sent_before: bool,
-    made_at: Timestamp,
+    created_at: Timestamp,
 }
 
 impl Batch {
@@ -124,12 +124,12 @@ impl Batch {
 }
 
 impl Partition {
-    fn has_numbered(&self) -> bool {
+    fn has_sequenced_batches(&self) -> bool {
         self.unacked.front().is_some_and(|batch| batch.sequence.is_some())
     }
 
     /// Assigns the next sequence number to a batch that is about to be sent for the first time.
-    fn number(&mut self, at: usize) {
+    fn assign_sequence(&mut self, at: usize) {
         self.unacked[at].sequence = Some(self.next_sequence);
         // Sequences wrap to 0 (`DefaultRecordBatch.incrementSequence`).
         self.next_sequence = self.next_sequence.checked_add(self.unacked[at].records() as i32).unwrap_or(0);
@@ -137,20 +137,20 @@ impl Partition {
 
     /// Restarts the sequence at 0 and renumbers the batches that were already sent
     /// (`TxnPartitionEntry.startSequencesAtBeginning`).
-    fn begin(&mut self, identity: Option<(i64, i16)>) {
-        self.identity = identity;
+    fn restart_sequences(&mut self, id_and_epoch: Option<(i64, i16)>) {
+        self.id_and_epoch = id_and_epoch;
         self.next_sequence = 0;
         self.last_acked = -1;
         let numbered = self.unacked.iter().take_while(|batch| batch.sequence.is_some()).count();
         for at in 0..numbered {
-            self.number(at);
+            self.assign_sequence(at);
             self.unacked[at].renumbered = true;
         }
     }
 
     /// Removes the oldest batch if it was created at or before `at`.
     fn expire(&mut self, at: Timestamp) -> Option<Batch> {
-        let batch = self.unacked.pop_front_if(|batch| batch.made_at <= at)?;
+        let batch = self.unacked.pop_front_if(|batch| batch.created_at <= at)?;
         if let Some(sequence) = batch.sequence {
             let next = sequence.saturating_add(batch.records() as i32);
             self.unresolved = self.unresolved.max(Some(next));
@@ -161,9 +161,9 @@ impl Partition {
     /// Checks whether expired batches left a sequence gap, once no sent batch is pending
     /// (`maybeResolveSequences`).
     fn resolve(&mut self) {
-        if self.unresolved.is_some() && !self.has_numbered() {
+        if self.unresolved.is_some() && !self.has_sequenced_batches() {
             self.unresolved = None;
-            self.hole |= self.next_sequence.wrapping_sub(self.last_acked) != 1;
+            self.has_gap |= self.next_sequence.wrapping_sub(self.last_acked) != 1;
         }
     }
 
@@ -173,7 +173,7 @@ impl Partition {
         let batch = &self.unacked[at];
         let Some(sequence) = batch.sequence else { return };
         let is_next = sequence.wrapping_sub(self.last_acked) == 1;
-        self.hole |= match self.unresolved {
+        self.has_gap |= match self.unresolved {
             None => is_next && !batch.renumbered,
             Some(unresolved) => sequence == unresolved,
         };
@@ -186,9 +186,9 @@ impl Producer {
             client,
             leaders: Leaders::new(spec.topic.clone()),
             spec,
-            identity: None,
-            asked_identity: None,
-            ask_identity_at: Timestamp::ZERO,
+            id_and_epoch: None,
+            init_in_flight: None,
+            init_retry_at: Timestamp::ZERO,
             partitions: Vec::new(),
             next_value: 0,
             next_batch_at: Timestamp::ZERO,
@@ -206,7 +206,7 @@ impl Producer {
     /// after `at`.
     pub(crate) fn undecided_since(&self, at: Timestamp) -> u64 {
         let batches = self.partitions.iter().flat_map(|partition| &partition.unacked);
-        let waiting: u64 = batches.filter(|batch| batch.made_at < at).map(Batch::records).sum();
+        let waiting: u64 = batches.filter(|batch| batch.created_at < at).map(Batch::records).sum();
         let expired = self.expired.iter().filter(|(when, _)| *when > at).map(|(_, records)| records);
         waiting + expired.sum::<u64>()
     }
@@ -218,56 +218,56 @@ impl Producer {
             .next_deadline()
             .into_iter()
             .chain(retries)
-            .chain(oldest.map(|batch| batch.made_at + DELIVERY_TIMEOUT))
-            .chain([self.ask_identity_at, self.next_batch_at])
+            .chain(oldest.map(|batch| batch.created_at + DELIVERY_TIMEOUT))
+            .chain([self.init_retry_at, self.next_batch_at])
     }
 
-    pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        self.leaders.go_on(ctx);
-        self.identify(ctx);
+    pub(crate) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        self.leaders.poll(ctx);
+        self.init_producer_id(ctx);
         self.partitions.resize_with(self.leaders.partitions(), Partition::default);
         self.expire(ctx.now);
-        self.close_holes();
-        self.make_batches(ctx.now);
+        self.maybe_bump_epoch();
+        self.create_batches(ctx.now);
         for partition in 0..self.partitions.len() {
             self.send(ctx, partition);
         }
     }
 
-    pub(crate) fn on_answer(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, answer: Option<Response>) {
-        if self.leaders.on_answer(ctx, correlation_id, answer.as_ref()) {
+    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+        if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }
-        if self.asked_identity == Some(correlation_id) {
-            self.asked_identity = None;
-            self.ask_identity_at = ctx.now + RETRY_BACKOFF;
-            if let Some(Response::Other(answer)) = answer
-                && let ResponseKind::InitProducerId(answer) = *answer
-                && answer.error_code == 0
+        if self.init_in_flight == Some(correlation_id) {
+            self.init_in_flight = None;
+            self.init_retry_at = ctx.now + RETRY_BACKOFF;
+            if let Some(Response::Other(response)) = response
+                && let ResponseKind::InitProducerId(response) = *response
+                && response.error_code == 0
             {
-                self.identity = Some((answer.producer_id.0, answer.producer_epoch));
+                self.id_and_epoch = Some((response.producer_id.0, response.producer_epoch));
             }
             return;
         }
-        let (error, base_offset) = answer.map_or((None, -1), |answer| outcome(&answer));
-        self.on_produced(ctx, correlation_id, error, base_offset);
+        let (error, base_offset) = response.map_or((None, -1), |response| outcome(&response));
+        self.on_produce_response(ctx, correlation_id, error, base_offset);
     }
 
-    fn identify(&mut self, ctx: &mut ClientCtx<'_>) {
+    fn init_producer_id(&mut self, ctx: &mut ClientCtx<'_>) {
         if !self.spec.idempotent
-            || self.identity.is_some()
-            || self.asked_identity.is_some()
-            || self.ask_identity_at > ctx.now
+            || self.id_and_epoch.is_some()
+            || self.init_in_flight.is_some()
+            || self.init_retry_at > ctx.now
         {
             return;
         }
-        let Some(broker) = ctx.any_broker() else { return };
+        let Some(broker) = ctx.random_broker() else { return };
         let request = InitProducerIdRequest::default()
             .with_transactional_id(None)
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1);
-        self.asked_identity =
-            Some(ctx.ask(broker, ApiKey::InitProducerId, INIT_VERSION, Request::InitProducerId(request)));
+        self.init_in_flight =
+            Some(ctx.send_request(broker, ApiKey::InitProducerId, INIT_VERSION, Request::InitProducerId(request)));
     }
 
     /// Expires the batches that are older than `delivery.timeout.ms`.
@@ -285,20 +285,20 @@ impl Producer {
 
     /// Bumps the epoch if a partition has a sequence gap. Other partitions keep the old epoch until
     /// their sent batches have completed.
-    fn close_holes(&mut self) {
-        if !self.partitions.iter().any(|partition| partition.hole) {
+    fn maybe_bump_epoch(&mut self) {
+        if !self.partitions.iter().any(|partition| partition.has_gap) {
             return;
         }
         // When the epoch is exhausted, a new producer id is requested.
-        self.identity = self.identity.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
-        for partition in self.partitions.iter_mut().filter(|partition| partition.hole) {
-            partition.hole = false;
+        self.id_and_epoch = self.id_and_epoch.and_then(|(id, epoch)| Some((id, epoch.checked_add(1)?)));
+        for partition in self.partitions.iter_mut().filter(|partition| partition.has_gap) {
+            partition.has_gap = false;
             partition.unresolved = None;
-            partition.begin(self.identity);
+            partition.restart_sequences(self.id_and_epoch);
         }
     }
 
-    fn make_batches(&mut self, now: Timestamp) {
+    fn create_batches(&mut self, now: Timestamp) {
         while self.next_value < self.spec.records && self.next_batch_at <= now && !self.partitions.is_empty()
         {
             let count = self.partitions.len();
@@ -316,9 +316,9 @@ impl Producer {
                 values,
                 sequence: None,
                 renumbered: false,
-                asked: None,
+                in_flight: None,
                 sent_before: false,
-                made_at: now,
+                created_at: now,
             });
         }
     }
@@ -326,7 +326,7 @@ impl Producer {
     /// Sends a partition's batches in order. A batch never overtakes an earlier one that needs a
     /// retry.
     fn send(&mut self, ctx: &mut ClientCtx<'_>, index: usize) {
-        if self.spec.idempotent && self.identity.is_none() {
+        if self.spec.idempotent && self.id_and_epoch.is_none() {
             return;
         }
         let Some(leader) = self.leaders.of(index) else { return };
@@ -334,45 +334,45 @@ impl Producer {
         if partition.retry_at > ctx.now {
             return;
         }
-        let in_flight = partition.unacked.iter().filter(|batch| batch.asked.is_some()).count();
+        let in_flight = partition.unacked.iter().filter(|batch| batch.in_flight.is_some()).count();
         let mut room = self.spec.in_flight.clamp(1, MAX_UNACKED).saturating_sub(in_flight);
         let mut at = 0;
         while room > 0 && at < partition.unacked.len() {
-            if partition.unacked[at].asked.is_some() {
+            if partition.unacked[at].in_flight.is_some() {
                 at += 1;
                 continue;
             }
             if self.spec.idempotent {
                 // Follows `RecordAccumulator.shouldStopDrainBatchesForPartition`.
-                let stale = partition.identity != self.identity;
-                let has_numbered = partition.has_numbered();
+                let stale = partition.id_and_epoch != self.id_and_epoch;
+                let has_sequenced_batches = partition.has_sequenced_batches();
                 match partition.unacked[at].sequence {
                     Some(_) if at > 0 => return,
-                    Some(_) if partition.identity.is_none() => partition.begin(self.identity),
+                    Some(_) if partition.id_and_epoch.is_none() => partition.restart_sequences(self.id_and_epoch),
                     Some(_) => {}
-                    None if partition.unresolved.is_some() || (stale && has_numbered) => return,
+                    None if partition.unresolved.is_some() || (stale && has_sequenced_batches) => return,
                     None => {
                         if stale {
-                            partition.begin(self.identity);
+                            partition.restart_sequences(self.id_and_epoch);
                         }
-                        partition.number(at);
+                        partition.assign_sequence(at);
                     }
                 }
-            } else if partition.unacked.range(at..).any(|batch| batch.asked.is_some()) {
+            } else if partition.unacked.range(at..).any(|batch| batch.in_flight.is_some()) {
                 return;
             }
-            let identity = partition.identity;
+            let id_and_epoch = partition.id_and_epoch;
             let batch = &mut partition.unacked[at];
             self.report.retries += u64::from(batch.sent_before);
             (batch.sent_before, batch.renumbered) = (true, false);
-            let request = produce(&self.spec, self.client, identity, index, batch, ctx.wall.millis());
+            let request = produce(&self.spec, self.client, id_and_epoch, index, batch, ctx.wall.millis());
             if self.spec.acks == 0 {
-                ctx.tell(leader, ApiKey::Produce, PRODUCE_VERSION, request);
+                ctx.send_without_response(leader, ApiKey::Produce, PRODUCE_VERSION, request);
                 if let Some(batch) = partition.unacked.remove(at) {
                     self.report.records += batch.records();
                 }
             } else {
-                batch.asked = Some(ctx.ask(leader, ApiKey::Produce, PRODUCE_VERSION, request));
+                batch.in_flight = Some(ctx.send_request(leader, ApiKey::Produce, PRODUCE_VERSION, request));
                 at += 1;
             }
             room -= 1;
@@ -380,7 +380,7 @@ impl Producer {
     }
 
     /// Handles a Produce response. `error` is `None` if the connection was lost.
-    fn on_produced(
+    fn on_produce_response(
         &mut self,
         ctx: &ClientCtx<'_>,
         correlation_id: i32,
@@ -388,7 +388,7 @@ impl Producer {
         base_offset: i64,
     ) {
         let found = self.partitions.iter_mut().enumerate().find_map(|(index, partition)| {
-            let at = partition.unacked.iter().position(|batch| batch.asked == Some(correlation_id))?;
+            let at = partition.unacked.iter().position(|batch| batch.in_flight == Some(correlation_id))?;
             Some((index, partition, at))
         });
         let Some((index, partition, at)) = found else { return };
@@ -407,7 +407,7 @@ impl Producer {
                 self.report.acknowledged.push(Acknowledged { partition, base_offset, values });
             }
             Some(error) if !error.is_retriable() && error != ErrorCode::OutOfOrderSequenceNumber => {
-                partition.hole |= batch.sequence.is_some();
+                partition.has_gap |= batch.sequence.is_some();
                 partition.unacked.remove(at);
                 self.report.failed += records;
             }
@@ -415,7 +415,7 @@ impl Producer {
                 if error == Some(ErrorCode::OutOfOrderSequenceNumber) {
                     partition.out_of_order(at);
                 }
-                partition.unacked[at].asked = None;
+                partition.unacked[at].in_flight = None;
                 partition.retry_at = ctx.now + RETRY_BACKOFF;
                 self.leaders.refresh(ctx.now);
             }
@@ -426,13 +426,13 @@ impl Producer {
 fn produce(
     spec: &ProducerSpec,
     client: ClientId,
-    identity: Option<(i64, i16)>,
+    id_and_epoch: Option<(i64, i16)>,
     partition: usize,
     batch: &Batch,
     wall: i64,
 ) -> Request {
     let mut builder = BatchBuilder::new();
-    if let (Some((id, epoch)), Some(sequence)) = (identity, batch.sequence) {
+    if let (Some((id, epoch)), Some(sequence)) = (id_and_epoch, batch.sequence) {
         builder = builder.producer(id, epoch, sequence);
     }
     for value in batch.values.clone() {
@@ -453,10 +453,10 @@ fn produce(
 }
 
 /// Returns the error and base offset of the only partition in a Produce response.
-fn outcome(answer: &Response) -> (Option<ErrorCode>, i64) {
-    let Response::Other(answer) = answer else { return (None, -1) };
-    let ResponseKind::Produce(answer) = &**answer else { return (None, -1) };
-    let partition = answer.responses.first().and_then(|topic| topic.partition_responses.first());
+fn outcome(response: &Response) -> (Option<ErrorCode>, i64) {
+    let Response::Other(response) = response else { return (None, -1) };
+    let ResponseKind::Produce(response) = &**response else { return (None, -1) };
+    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
     partition.map_or((None, -1), |partition| {
         let error = ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
         (Some(error), partition.base_offset)
@@ -476,13 +476,13 @@ mod tests {
             values: number * 2..number * 2 + 2,
             sequence: None,
             renumbered: false,
-            asked: None,
+            in_flight: None,
             sent_before: false,
-            made_at: Timestamp(number),
+            created_at: Timestamp(number),
         };
         let mut partition = Partition { unacked: (0..5).map(batch).collect(), ..Partition::default() };
-        partition.begin(FIRST);
-        (0..3).for_each(|at| partition.number(at));
+        partition.restart_sequences(FIRST);
+        (0..3).for_each(|at| partition.assign_sequence(at));
         partition
     }
 
@@ -491,45 +491,45 @@ mod tests {
     }
 
     #[test]
-    fn the_next_batch_out_of_order_shows_a_hole() {
+    fn out_of_order_error_on_next_batch_indicates_gap() {
         let mut partition = partition();
         partition.out_of_order(1);
-        assert!(!partition.hole, "the previous batch failed and will be retried");
+        assert!(!partition.has_gap, "the previous batch failed and will be retried");
         partition.out_of_order(0);
-        assert!(partition.hole);
-        partition.hole = false;
-        partition.begin(SECOND);
+        assert!(partition.has_gap);
+        partition.has_gap = false;
+        partition.restart_sequences(SECOND);
         assert_eq!(sequences(&partition), [Some(0), Some(2), Some(4), None, None]);
         partition.out_of_order(0);
-        assert!(!partition.hole, "the response refers to the batch's sequence in the first epoch");
+        assert!(!partition.has_gap, "the response refers to the batch's sequence in the first epoch");
         partition.unacked[0].renumbered = false;
         partition.out_of_order(0);
-        assert!(partition.hole);
+        assert!(partition.has_gap);
     }
 
     #[test]
-    fn what_was_given_up_leaves_a_hole_unless_what_followed_is_written() {
+    fn expired_batch_leaves_gap_unless_later_batches_are_written() {
         let mut partition = partition();
         assert_eq!(partition.expire(Timestamp(0)).map(|batch| batch.values), Some(0..2));
         assert!(partition.expire(Timestamp(0)).is_none());
         partition.out_of_order(1);
-        assert!(!partition.hole, "the second batch is sent first");
+        assert!(!partition.has_gap, "the second batch is sent first");
         partition.resolve();
         assert_eq!(partition.unresolved, Some(2), "other batches are still pending");
         let mut written = partition.clone();
         written.unacked.drain(..2);
         written.last_acked = 5;
         written.resolve();
-        assert_eq!((written.unresolved, written.hole), (None, false));
+        assert_eq!((written.unresolved, written.has_gap), (None, false));
         partition.out_of_order(0);
-        assert!(partition.hole, "the batch after the expired one is rejected");
+        assert!(partition.has_gap, "the batch after the expired one is rejected");
     }
 
     #[test]
-    fn when_all_is_given_up_the_next_epoch_begins() {
+    fn epoch_is_bumped_when_all_batches_expire() {
         let mut partition = partition();
         while partition.expire(Timestamp(4)).is_some() {}
         partition.resolve();
-        assert_eq!((partition.unresolved, partition.hole), (None, true));
+        assert_eq!((partition.unresolved, partition.has_gap), (None, true));
     }
 }

@@ -17,7 +17,7 @@ impl Backoff {
     }
 
     /// Returns the delay after a failure that was preceded by `attempts` failed attempts.
-    pub(super) fn wait(&self, rng: &mut Rng, attempts: u32) -> Duration {
+    pub(super) fn delay(&self, rng: &mut Rng, attempts: u32) -> Duration {
         if self.max <= self.initial {
             return self.initial;
         }

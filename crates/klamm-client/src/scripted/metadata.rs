@@ -9,9 +9,9 @@ use klamm_wire::messages::{MetadataRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
 use super::backoff::Backoff;
-use super::channels::Channels;
+use super::network_client::NetworkClient;
 use super::settings::ClientSettings;
-use crate::ctx::{Answer, ClientCtx};
+use crate::ctx::{ClientResponse, ClientCtx};
 
 const VERSION: i16 = 13;
 
@@ -40,9 +40,9 @@ pub(super) struct Metadata {
     request_timeout: std::time::Duration,
     auto_create: bool,
     topics: SortedMap<StrBytes, Topic>,
-    wanted: SortedSet<StrBytes>,
-    asked: Option<i32>,
-    requested: bool,
+    requested_topics: SortedSet<StrBytes>,
+    in_flight: Option<i32>,
+    needs_update: bool,
     frozen: bool,
     /// The number of consecutive failed refreshes, and of consecutive responses without changes.
     failures: u32,
@@ -62,9 +62,9 @@ impl Metadata {
             request_timeout: settings.request_timeout,
             auto_create,
             topics: SortedMap::new(),
-            wanted: SortedSet::new(),
-            asked: None,
-            requested: false,
+            requested_topics: SortedSet::new(),
+            in_flight: None,
+            needs_update: false,
             frozen: false,
             failures: 0,
             equivalent: 0,
@@ -75,9 +75,9 @@ impl Metadata {
     }
 
     /// Adds a topic to those that are requested.
-    pub(super) fn want(&mut self, topic: &StrBytes) {
-        if self.wanted.insert(topic.clone()) {
-            self.requested = true;
+    pub(super) fn add_topic(&mut self, topic: &StrBytes) {
+        if self.requested_topics.insert(topic.clone()) {
+            self.needs_update = true;
             self.equivalent = 0;
             self.allowed_at = Timestamp::ZERO;
         }
@@ -89,7 +89,7 @@ impl Metadata {
 
     /// Marks the cache as stale.
     pub(super) const fn request_update(&mut self) {
-        self.requested = true;
+        self.needs_update = true;
     }
 
     pub(super) fn leader(&self, partition: &TopicPartition) -> Option<KnownLeader> {
@@ -119,7 +119,7 @@ impl Metadata {
 
     /// Applies a leader hint (KIP-951) if it is newer than the cached leader
     /// (`Metadata.updatePartitionLeadership`).
-    pub(super) fn hint(&mut self, partition: &TopicPartition, leader: NodeId, epoch: i32) -> bool {
+    pub(super) fn apply_leader_hint(&mut self, partition: &TopicPartition, leader: NodeId, epoch: i32) -> bool {
         if self.frozen || leader.0 < 0 || epoch < 0 {
             return false;
         }
@@ -138,41 +138,41 @@ impl Metadata {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        if self.asked.is_some() || self.frozen || self.wanted.is_empty() {
+        if self.in_flight.is_some() || self.frozen || self.requested_topics.is_empty() {
             return None;
         }
-        Some(if self.requested { self.allowed_at } else { self.expires_at.max(self.allowed_at) })
+        Some(if self.needs_update { self.allowed_at } else { self.expires_at.max(self.allowed_at) })
     }
 
     /// Sends a Metadata request if a refresh is due.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, channels: &mut Channels) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, network: &mut NetworkClient) {
         if self.next_deadline().is_none_or(|at| at > ctx.now) {
             return;
         }
-        let Some(broker) = channels.least_loaded(ctx) else { return };
+        let Some(broker) = network.least_loaded(ctx) else { return };
         let topic =
             |name: &StrBytes| MetadataRequestTopic::default().with_name(Some(TopicName(name.clone())));
         let request = MetadataRequest::default()
             .with_allow_auto_topic_creation(self.auto_create)
-            .with_topics(Some(self.wanted.iter().map(topic).collect()));
-        let version = channels.version(broker, ApiKey::Metadata, VERSION);
+            .with_topics(Some(self.requested_topics.iter().map(topic).collect()));
+        let version = network.version(broker, ApiKey::Metadata, VERSION);
         let request = Request::Metadata(request);
-        self.asked = Some(ctx.ask_within(broker, ApiKey::Metadata, version, request, self.request_timeout));
-        self.requested = false;
+        self.in_flight = Some(ctx.send_with_timeout(broker, ApiKey::Metadata, version, request, self.request_timeout));
+        self.needs_update = false;
     }
 
     /// Handles the Metadata response. Returns `false` for any other response.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         correlation_id: i32,
-        answer: &Answer,
+        received: &ClientResponse,
     ) -> bool {
-        if self.asked != Some(correlation_id) {
+        if self.in_flight != Some(correlation_id) {
             return false;
         }
-        self.asked = None;
-        if let Answer::Response(Response::Other(response)) = answer
+        self.in_flight = None;
+        if let ClientResponse::Response(Response::Other(response)) = received
             && let ResponseKind::Metadata(response) = &**response
         {
             self.failures = 0;
@@ -180,7 +180,7 @@ impl Metadata {
             self.expires_at = ctx.now + self.max_age;
             let before = self.changes;
             for topic in &response.topics {
-                self.learn(topic);
+                self.update_topic(topic);
             }
             if self.changes != before {
                 self.equivalent = 0;
@@ -188,33 +188,33 @@ impl Metadata {
         } else {
             self.failures += 1;
             self.equivalent = 0;
-            self.requested = true;
+            self.needs_update = true;
         }
-        let failed = self.backoff.wait(ctx.rng, self.failures.saturating_sub(1));
+        let failed = self.backoff.delay(ctx.rng, self.failures.saturating_sub(1));
         let idle = self
             .equivalent
             .checked_sub(1)
-            .map_or(std::time::Duration::ZERO, |n| self.backoff.wait(ctx.rng, n));
+            .map_or(std::time::Duration::ZERO, |n| self.backoff.delay(ctx.rng, n));
         self.allowed_at = ctx.now + failed.max(idle);
         true
     }
 
-    fn learn(&mut self, answer: &MetadataResponseTopic) {
-        let Some(name) = &answer.name else { return };
+    fn update_topic(&mut self, received: &MetadataResponseTopic) {
+        let Some(name) = &received.name else { return };
         let topic = self.topics.entry(name.0.clone()).or_default();
-        let error = ErrorCode::from_code(answer.error_code).unwrap_or(ErrorCode::UnknownServerError);
-        let recreated = !answer.topic_id.is_nil() && answer.topic_id != topic.id;
+        let error = ErrorCode::from_code(received.error_code).unwrap_or(ErrorCode::UnknownServerError);
+        let recreated = !received.topic_id.is_nil() && received.topic_id != topic.id;
         self.changes += u64::from(topic.error != error || recreated);
         topic.error = error;
         if error != ErrorCode::None {
-            self.requested |= error.is_retriable();
+            self.needs_update |= error.is_retriable();
             return;
         }
-        topic.id = answer.topic_id;
+        topic.id = received.topic_id;
         if recreated {
             topic.partitions.clear();
         }
-        for partition in &answer.partitions {
+        for partition in &received.partitions {
             let leader = (partition.leader_id.0 >= 0).then_some(NodeId(partition.leader_id.0));
             let new = KnownLeader { leader, epoch: partition.leader_epoch };
             let known = topic.partitions.entry(partition.partition_index).or_insert_with(|| {
@@ -228,7 +228,7 @@ impl Metadata {
             self.changes += u64::from(*known != new);
             *known = new;
             let error = ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
-            self.requested |= error.is_retriable() && error != ErrorCode::ReplicaNotAvailable;
+            self.needs_update |= error.is_retriable() && error != ErrorCode::ReplicaNotAvailable;
         }
     }
 }

@@ -11,7 +11,7 @@
 
 mod backoff;
 mod base;
-mod channels;
+mod network_client;
 mod consumer;
 mod error;
 mod group;
@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 use klamm_node::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::StrBytes;
 
-use self::base::Base;
+use self::base::ClientBase;
 use self::consumer::Consumer;
 pub use self::error::ClientError;
 pub use self::group::{Assignor, MemberState, MemberStatus};
@@ -44,11 +44,11 @@ pub use self::settings::{
     AdminSpec, ClientSettings, GroupProtocol, GroupSettings, OffsetReset, ScriptedConsumerSpec,
     ScriptedProducerSpec,
 };
-use super::ctx::{Answer, ClientCtx};
+use super::ctx::{ClientResponse, ClientCtx};
 
 #[derive(Debug, Clone)]
-pub(crate) struct Scripted {
-    base: Base,
+pub(crate) struct ScriptedClient {
+    base: ClientBase,
     requests: Requests,
     role: Role,
 }
@@ -60,19 +60,19 @@ enum Role {
     Admin,
 }
 
-impl Scripted {
+impl ScriptedClient {
     pub(crate) fn producer(spec: ScriptedProducerSpec) -> Self {
-        let base = Base::new(spec.client.clone(), true);
+        let base = ClientBase::new(spec.client.clone(), true);
         Self { base, requests: Requests::default(), role: Role::Producer(Box::new(Producer::new(spec))) }
     }
 
     pub(crate) fn consumer(spec: ScriptedConsumerSpec) -> Self {
-        let base = Base::new(spec.client.clone(), true);
+        let base = ClientBase::new(spec.client.clone(), true);
         Self { base, requests: Requests::default(), role: Role::Consumer(Box::new(Consumer::new(spec))) }
     }
 
     pub(crate) fn admin(spec: AdminSpec) -> Self {
-        Self { base: Base::new(spec.client, false), requests: Requests::default(), role: Role::Admin }
+        Self { base: ClientBase::new(spec.client, false), requests: Requests::default(), role: Role::Admin }
     }
 
     pub(crate) const fn settings(&self) -> &ClientSettings {
@@ -108,65 +108,65 @@ impl Scripted {
     }
 
     /// Submits an operation.
-    pub(crate) fn ask(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
+    pub(crate) fn submit(&mut self, ctx: &mut ClientCtx<'_>, id: OpId, op: ClientOp) {
         match (op, &mut self.role) {
             (ClientOp::Request(request), _) => self.requests.add(ctx, &mut self.base, id, request),
             (ClientOp::FreezeMetadata(frozen), _) => {
                 self.base.metadata.freeze(frozen);
-                ctx.end(id, Ok(OpValue::Done));
+                ctx.complete(id, Ok(OpValue::Done));
             }
             (ClientOp::Send(send), Role::Producer(producer)) => producer.send(ctx, &mut self.base, id, send),
             (ClientOp::Flush, Role::Producer(producer)) => producer.flush(ctx, id),
-            (ClientOp::Consumer(op), Role::Consumer(consumer)) => consumer.ask(id, op),
-            (ClientOp::Send(_), _) => ctx.refuse(id, "only a producer can send"),
-            (ClientOp::Flush, _) => ctx.refuse(id, "only a producer can flush"),
-            (ClientOp::Consumer(_), _) => ctx.refuse(id, "only a consumer supports this operation"),
+            (ClientOp::Consumer(op), Role::Consumer(consumer)) => consumer.submit(id, op),
+            (ClientOp::Send(_), _) => ctx.reject(id, "only a producer can send"),
+            (ClientOp::Flush, _) => ctx.reject(id, "only a producer can flush"),
+            (ClientOp::Consumer(_), _) => ctx.reject(id, "only a consumer supports this operation"),
         }
     }
 
-    pub(crate) fn on_lost(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
-        self.base.on_lost(ctx, broker);
+    pub(crate) fn on_disconnect(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
+        self.base.on_disconnect(ctx, broker);
         if let Role::Consumer(consumer) = &mut self.role {
-            consumer.on_lost(broker);
+            consumer.on_disconnect(broker);
         }
     }
 
-    pub(crate) fn on_answer(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, answer: Answer) {
-        if self.base.on_answer(ctx, correlation_id, &answer) {
+    pub(crate) fn on_response(&mut self, ctx: &mut ClientCtx<'_>, correlation_id: i32, response: ClientResponse) {
+        if self.base.on_response(ctx, correlation_id, &response) {
             return;
         }
-        let Some(answer) = self.requests.on_answer(ctx, correlation_id, answer) else { return };
+        let Some(response) = self.requests.on_response(ctx, correlation_id, response) else { return };
         match &mut self.role {
-            Role::Producer(producer) => producer.on_answer(ctx, &mut self.base, correlation_id, &answer),
-            Role::Consumer(consumer) => consumer.on_answer(ctx, &mut self.base, correlation_id, answer),
+            Role::Producer(producer) => producer.on_response(ctx, &mut self.base, correlation_id, &response),
+            Role::Consumer(consumer) => consumer.on_response(ctx, &mut self.base, correlation_id, response),
             Role::Admin => {}
         }
     }
 
     /// Makes as much progress as is possible now.
-    pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        if let Some(error) = self.base.channels.refusal()
-            && self.tell_refusal(ctx, &ClientError::Broker(error))
+    pub(crate) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        if let Some(error) = self.base.network.authentication_error()
+            && self.fail_pending(ctx, &ClientError::Broker(error))
         {
-            self.base.channels.forget_refusal();
+            self.base.network.clear_authentication_error();
         }
-        self.requests.go_on(ctx, &mut self.base);
+        self.requests.poll(ctx, &mut self.base);
         match &mut self.role {
-            Role::Producer(producer) => producer.go_on(ctx, &mut self.base),
-            Role::Consumer(consumer) => consumer.go_on(ctx, &mut self.base),
+            Role::Producer(producer) => producer.poll(ctx, &mut self.base),
+            Role::Consumer(consumer) => consumer.poll(ctx, &mut self.base),
             Role::Admin => {}
         }
-        self.base.go_on(ctx);
+        self.base.poll(ctx);
     }
 
     /// Fails all operations that wait for a connection, because authentication failed. Returns
     /// `false` if there are none; the next operation then gets the error (`Metadata.fatalError`).
-    fn tell_refusal(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
-        let asked = self.requests.refuse(ctx, error);
-        asked
+    fn fail_pending(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
+        let any_failed = self.requests.fail_pending(ctx, error);
+        any_failed
             | match &mut self.role {
-                Role::Producer(producer) => producer.refuse(ctx, error),
-                Role::Consumer(consumer) => consumer.refuse(ctx, error),
+                Role::Producer(producer) => producer.fail_pending(ctx, error),
+                Role::Consumer(consumer) => consumer.fail_pending(ctx, error),
                 Role::Admin => false,
             }
     }

@@ -339,15 +339,15 @@ impl OpRecord {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ops {
     records: BTreeMap<OpId, OpRecord>,
-    asked: u64,
+    submitted: u64,
 }
 
 impl Ops {
     /// Registers a new operation. Beyond `capacity`, evicts the oldest operation if it has
     /// completed.
-    pub(crate) fn ask(&mut self, at: Timestamp, capacity: usize) -> OpId {
-        let id = OpId(self.asked);
-        self.asked += 1;
+    pub(crate) fn register(&mut self, at: Timestamp, capacity: usize) -> OpId {
+        let id = OpId(self.submitted);
+        self.submitted += 1;
         self.records.insert(id, OpRecord { asked_at: at, ended: None });
         while self.records.len() > capacity.max(1)
             && self.records.first_key_value().is_some_and(|(_, record)| record.ended.is_some())
@@ -357,7 +357,7 @@ impl Ops {
         id
     }
 
-    pub(crate) fn end(&mut self, at: Timestamp, id: OpId, result: OpResult) {
+    pub(crate) fn complete(&mut self, at: Timestamp, id: OpId, result: OpResult) {
         if let Some(record) = self.records.get_mut(&id)
             && record.ended.is_none()
         {
@@ -369,8 +369,8 @@ impl Ops {
         self.records.get(&id)
     }
 
-    pub(crate) const fn asked(&self) -> u64 {
-        self.asked
+    pub(crate) const fn submitted(&self) -> u64 {
+        self.submitted
     }
 
     /// Returns `true` if all operations have completed.
@@ -379,7 +379,7 @@ impl Ops {
     }
 
     /// Fails all pending operations.
-    pub(crate) fn end_all(&mut self, at: Timestamp, error: &ClientError) {
+    pub(crate) fn fail_all(&mut self, at: Timestamp, error: &ClientError) {
         for record in self.records.values_mut().filter(|record| record.ended.is_none()) {
             record.ended = Some((at, Err(error.clone())));
         }

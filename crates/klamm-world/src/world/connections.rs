@@ -310,11 +310,11 @@ impl World {
             Output::Response { connection, correlation_id, response, .. }
                 if client::owner(connection).is_some() =>
             {
-                (client::owner(connection), ClientEvent::Answer { connection, correlation_id, response })
+                (client::owner(connection), ClientEvent::Response { connection, correlation_id, response })
             }
             Output::NoResponse { connection, .. } if client::owner(connection).is_some() => return,
             Output::Close { connection } if client::owner(connection).is_some() => {
-                (client::owner(connection), ClientEvent::Lost(connection))
+                (client::owner(connection), ClientEvent::Disconnected(connection))
             }
             output if self.faults.network.is_armed() => {
                 self.transmit_past_faults(

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use klamm_client::scripted::{ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord};
 use klamm_client::{
-    Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, ProducerReport, Sent, TransactionalReport,
+    Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, ProducerReport, OutgoingRequest, TransactionalReport,
 };
 use klamm_node::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};
 
@@ -46,7 +46,7 @@ impl World {
         let is_made = |connection| self.connections.is_open(connection);
         client.step((self.now, wall), &self.brokers, event, is_made, &mut actions);
         let (id, from) = (client.id(), client.node());
-        for entry in actions.happened.drain(..) {
+        for entry in actions.history.drain(..) {
             self.trace_client_event(index, &entry.event);
             self.client_history.record(entry);
         }
@@ -54,7 +54,7 @@ impl World {
         if self.trace.is_enabled() {
             self.clients[index].stamp_timers(self.trace.effect());
         }
-        for Sent { connection, opens, broker, correlation_id, api_key, api_version, request } in
+        for OutgoingRequest { connection, opens, broker, correlation_id, api_key, api_version, request } in
             actions.sent.drain(..)
         {
             let request = Box::new(ClientRequest {

@@ -7,7 +7,7 @@ use klamm_wire::messages::{ProduceRequest, ResponseKind, TopicName, Transactiona
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
-use super::{Transactional, TransactionalSpec, fences};
+use super::{Transactional, TransactionalSpec, is_fencing_error};
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
 #[derive(Debug, Clone)]
@@ -16,7 +16,7 @@ pub(super) struct Transaction {
     /// Whether to commit (`true`) or abort.
     pub(super) commit: bool,
     /// Whether an EndTxn request to commit was sent.
-    pub(super) asked_to_commit: bool,
+    pub(super) commit_requested: bool,
     /// The input partition and its next offset.
     pub(super) read: Option<(i32, i64)>,
     /// Whether a failure left a sequence gap. If so, the transaction can only be aborted.
@@ -32,20 +32,20 @@ pub(super) struct Transaction {
 struct Batch {
     partition: i32,
     numbers: Vec<u64>,
-    made_at: Timestamp,
+    created_at: Timestamp,
     /// The earliest time to send the batch.
     due: Timestamp,
     sequence: Option<i32>,
-    asked: Option<i32>,
+    in_flight: Option<i32>,
     written: bool,
     /// Whether the batch will not be sent again, regardless of whether it was written.
-    given_up: bool,
+    abandoned: bool,
 }
 
 impl Batch {
     /// Returns `true` if the batch still has to be written.
-    const fn is_open(&self) -> bool {
-        !self.written && !self.given_up
+    const fn is_pending(&self) -> bool {
+        !self.written && !self.abandoned
     }
 }
 
@@ -61,22 +61,22 @@ impl Transaction {
     ) -> Self {
         let chunks = numbers.chunks(spec.batch.max(1) as usize).enumerate();
         let batches = chunks.map(|(i, numbers)| {
-            let made_at = now + spec.interval.saturating_mul(u32::try_from(i).unwrap_or(u32::MAX));
+            let created_at = now + spec.interval.saturating_mul(u32::try_from(i).unwrap_or(u32::MAX));
             Batch {
                 partition: ((number as usize).wrapping_add(i) % partitions.max(1)) as i32,
                 numbers: numbers.to_vec(),
-                made_at,
-                due: made_at,
+                created_at,
+                due: created_at,
                 sequence: None,
-                asked: None,
+                in_flight: None,
                 written: false,
-                given_up: false,
+                abandoned: false,
             }
         });
         Self {
             number,
             commit,
-            asked_to_commit: false,
+            commit_requested: false,
             read,
             failed: false,
             added: SortedSet::new(),
@@ -90,8 +90,8 @@ impl Transaction {
     }
 
     pub(super) fn deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        let open = self.batches.iter().filter(|batch| batch.is_open());
-        open.flat_map(|batch| [batch.due, batch.made_at + DELIVERY_TIMEOUT])
+        let open = self.batches.iter().filter(|batch| batch.is_pending());
+        open.flat_map(|batch| [batch.due, batch.created_at + DELIVERY_TIMEOUT])
     }
 
     /// Abandons the batches created at or before `at` that are not known to be written, and with
@@ -100,15 +100,15 @@ impl Transaction {
     /// (`TransactionManager.maybeTransitionToErrorState`). Returns the number of expired records.
     pub(super) fn expire(&mut self, at: Timestamp) -> u64 {
         let mut records = 0;
-        for batch in self.batches.iter_mut().filter(|batch| batch.is_open() && batch.made_at <= at) {
-            batch.given_up = true;
-            batch.asked = None;
+        for batch in self.batches.iter_mut().filter(|batch| batch.is_pending() && batch.created_at <= at) {
+            batch.abandoned = true;
+            batch.in_flight = None;
             records += batch.numbers.len() as u64;
         }
         if records > 0 {
             self.failed = true;
             for batch in self.batches.iter_mut().filter(|batch| batch.sequence.is_none()) {
-                batch.given_up = true;
+                batch.abandoned = true;
             }
         }
         records
@@ -118,7 +118,7 @@ impl Transaction {
     /// outcome is known, even if the transaction will be aborted
     /// (`Sender.maybeSendAndPollTransactionalRequest`).
     pub(super) fn is_settled(&self) -> bool {
-        !self.batches.iter().any(Batch::is_open)
+        !self.batches.iter().any(Batch::is_pending)
     }
 
     /// Returns `true` if every batch was sent at least once.
@@ -127,13 +127,13 @@ impl Transaction {
     }
 
     /// Returns `true` if the coordinator may know about this transaction.
-    pub(super) fn is_known(&self, v2: bool) -> bool {
+    pub(super) fn is_known_to_coordinator(&self, v2: bool) -> bool {
         if v2 { self.batches.iter().any(|batch| batch.sequence.is_some()) } else { !self.added.is_empty() }
     }
 
     /// Returns the partitions that have a batch due and are not yet added to the transaction.
-    pub(super) fn to_add(&self, now: Timestamp) -> Vec<i32> {
-        let due = self.batches.iter().filter(|batch| batch.due <= now && !batch.given_up);
+    pub(super) fn partitions_to_add(&self, now: Timestamp) -> Vec<i32> {
+        let due = self.batches.iter().filter(|batch| batch.due <= now && !batch.abandoned);
         let due = due.map(|batch| batch.partition);
         let new: SortedSet<i32> = due.filter(|partition| !self.added.contains(partition)).collect();
         new.into_iter().collect()
@@ -146,13 +146,13 @@ impl Transactional {
         let Some(mut transaction) = self.transaction.take() else { return };
         let mut busy = SortedSet::new();
         let read = transaction.read.map_or(-1, |(partition, _)| partition);
-        for batch in transaction.batches.iter_mut().filter(|batch| batch.is_open()) {
-            if !busy.insert(batch.partition) || batch.asked.is_some() || batch.due > ctx.now {
+        for batch in transaction.batches.iter_mut().filter(|batch| batch.is_pending()) {
+            if !busy.insert(batch.partition) || batch.in_flight.is_some() || batch.due > ctx.now {
                 continue;
             }
             let added = self.spec.v2 || transaction.added.contains(&batch.partition);
-            let leader = usize::try_from(batch.partition).ok().and_then(|index| self.to.of(index));
-            let (true, Some(leader), Some(identity)) = (added, leader, self.identity) else { continue };
+            let leader = usize::try_from(batch.partition).ok().and_then(|index| self.output_leaders.of(index));
+            let (true, Some(leader), Some(identity)) = (added, leader, self.id_and_epoch) else { continue };
             let next = self.sequences.entry(batch.partition).or_default();
             let sequence = *batch.sequence.get_or_insert_with(|| {
                 let sequence = *next;
@@ -181,30 +181,30 @@ impl Transactional {
                 .with_topic_data(vec![topic]);
             // Since version 12, the leader adds its partition to the transaction.
             let version = if self.spec.v2 { 12 } else { 11 };
-            batch.asked = Some(ctx.ask(leader, ApiKey::Produce, version, Request::Produce(request)));
+            batch.in_flight = Some(ctx.send_request(leader, ApiKey::Produce, version, Request::Produce(request)));
         }
         self.transaction = Some(transaction);
     }
 
-    pub(super) fn on_produced(&mut self, now: Timestamp, correlation_id: i32, response: Option<&Response>) {
+    pub(super) fn on_produce_response(&mut self, now: Timestamp, correlation_id: i32, response: Option<&Response>) {
         let Some(transaction) = &mut self.transaction else { return };
-        let batch = transaction.batches.iter_mut().find(|batch| batch.asked == Some(correlation_id));
+        let batch = transaction.batches.iter_mut().find(|batch| batch.in_flight == Some(correlation_id));
         let Some(batch) = batch else { return };
-        batch.asked = None;
+        batch.in_flight = None;
         let error = response.map(error_of);
         match error {
             Some(ErrorCode::None | ErrorCode::DuplicateSequenceNumber) => {
                 batch.written = true;
-                self.since = now;
+                self.phase_started_at = now;
             }
-            Some(error) if fences(error) => self.fenced(now),
+            Some(error) if is_fencing_error(error) => self.on_fenced(now),
             Some(ErrorCode::OutOfOrderSequenceNumber) if self.spec.hasty => {
                 batch.due = now + RETRY_BACKOFF;
             }
             Some(error) if !error.is_retriable() => self.abort(now),
             _ => {
                 batch.due = now + RETRY_BACKOFF;
-                self.to.refresh(now);
+                self.output_leaders.refresh(now);
             }
         }
     }
@@ -213,8 +213,8 @@ impl Transactional {
 /// Returns the error of the only partition in a Produce response.
 fn error_of(response: &Response) -> ErrorCode {
     let Response::Other(kind) = response else { return ErrorCode::UnknownServerError };
-    let ResponseKind::Produce(answer) = &**kind else { return ErrorCode::UnknownServerError };
-    let partition = answer.responses.first().and_then(|topic| topic.partition_responses.first());
+    let ResponseKind::Produce(response) = &**kind else { return ErrorCode::UnknownServerError };
+    let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
     let code = partition.map_or(-1, |partition| partition.error_code);
     ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError)
 }
@@ -254,13 +254,13 @@ mod tests {
         };
         let mut open = Transaction::new(0, true, &[0, 1, 2, 3, 4, 5], None, &spec, 3, Timestamp::ZERO);
         for batch in &mut open.batches[..2] {
-            (batch.sequence, batch.asked) = (Some(0), Some(7));
+            (batch.sequence, batch.in_flight) = (Some(0), Some(7));
         }
         open
     }
 
     #[test]
-    fn what_is_too_old_leaves_a_transaction_that_can_only_be_aborted() {
+    fn expired_batch_makes_transaction_abort_only() {
         let second = |seconds| Timestamp::ZERO + Duration::from_secs(seconds);
         let mut open = transaction();
         assert!(open.deadlines().any(|at| at == Timestamp::ZERO + DELIVERY_TIMEOUT));
@@ -270,13 +270,13 @@ mod tests {
         assert_eq!((open.expire(second(0)), open.failed), (2, true));
         assert!(!open.is_settled(), "the outcome of the second batch is unknown");
         assert!(
-            open.to_add(second(9)).iter().all(|partition| *partition != 2),
+            open.partitions_to_add(second(9)).iter().all(|partition| *partition != 2),
             "the third batch was never sent"
         );
         assert_eq!(open.expire(second(0)), 0, "once");
         let mut written = open.clone();
         written.batches[1].written = true;
-        assert!(written.is_settled() && written.is_known(true));
+        assert!(written.is_settled() && written.is_known_to_coordinator(true));
         assert_eq!(open.expire(second(1)), 2);
         assert!(open.is_settled());
     }

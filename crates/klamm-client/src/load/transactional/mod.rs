@@ -6,7 +6,7 @@
 //! fenced producer pauses, then restarts like a new instance: with InitProducerId and no previous
 //! state.
 
-mod answer;
+mod responses;
 mod batches;
 mod requests;
 
@@ -18,10 +18,10 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use self::batches::Transaction;
 pub use self::batches::read_key;
-use self::requests::Asked;
+use self::requests::PendingRequest;
 use super::leaders::Leaders;
 use crate::address::ClientId;
-use crate::ctx::{Answer, ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::ctx::{ClientResponse, ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 
 /// The configuration of a transactional load producer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,10 +56,10 @@ pub struct TransactionalSpec {
 
 impl TransactionalSpec {
     /// Returns the maximum number of records per transaction.
-    fn size(&self) -> u64 {
+    fn max_records(&self) -> u64 {
         /// Limits the work done in a single step.
-        const MOST: u32 = 10_000;
-        u64::from(self.batches.max(1).saturating_mul(self.batch.max(1)).min(MOST))
+        const MAX_RECORDS: u32 = 10_000;
+        u64::from(self.batches.max(1).saturating_mul(self.batch.max(1)).min(MAX_RECORDS))
     }
 }
 
@@ -99,15 +99,15 @@ enum Phase {
     /// because a sequence has a gap.
     Init { recover: bool },
     /// Between transactions.
-    Rest,
+    Idle,
     /// Fetching the group's committed offsets for the input topic.
-    Position,
+    FetchOffsets,
     /// Fetching input records.
     Read,
     /// Sending batches.
     Send,
     /// Adding the input position to the transaction.
-    Offsets,
+    CommitOffsets,
     /// Committing or aborting the transaction.
     End { commit: bool },
 }
@@ -116,25 +116,25 @@ enum Phase {
 pub(crate) struct Transactional {
     client: ClientId,
     spec: TransactionalSpec,
-    to: Leaders,
-    from: Option<Leaders>,
+    output_leaders: Leaders,
+    input_leaders: Option<Leaders>,
     coordinator: Option<NodeId>,
     group_coordinator: Option<NodeId>,
     /// Producer id and epoch.
-    identity: Option<(i64, i16)>,
+    id_and_epoch: Option<(i64, i16)>,
     /// The next sequence number for each partition.
     sequences: BTreeMap<i32, i32>,
     /// The next input offset for each partition. Empty if the offsets must be fetched.
     positions: BTreeMap<i32, i64>,
     /// The input partition to read next.
-    reading: usize,
+    input_partition: usize,
     phase: Phase,
     /// The start of the current phase, used to detect a lack of progress.
-    since: Timestamp,
+    phase_started_at: Timestamp,
     /// The time of the next scheduled action.
     next_at: Timestamp,
     retry_at: Timestamp,
-    asked: Option<(i32, Asked)>,
+    in_flight: Option<(i32, PendingRequest)>,
     transaction: Option<Transaction>,
     next_transaction: u64,
     next_number: u64,
@@ -147,20 +147,20 @@ impl Transactional {
     pub(crate) fn new(client: ClientId, spec: TransactionalSpec) -> Self {
         Self {
             client,
-            to: Leaders::new(spec.topic.clone()),
-            from: spec.reads.clone().map(Leaders::new),
+            output_leaders: Leaders::new(spec.topic.clone()),
+            input_leaders: spec.reads.clone().map(Leaders::new),
             spec,
             coordinator: None,
             group_coordinator: None,
-            identity: None,
+            id_and_epoch: None,
             sequences: BTreeMap::new(),
             positions: BTreeMap::new(),
-            reading: 0,
+            input_partition: 0,
             phase: Phase::Init { recover: false },
-            since: Timestamp::ZERO,
+            phase_started_at: Timestamp::ZERO,
             next_at: Timestamp::ZERO,
             retry_at: Timestamp::ZERO,
-            asked: None,
+            in_flight: None,
             transaction: None,
             next_transaction: 0,
             next_number: 0,
@@ -179,8 +179,8 @@ impl Transactional {
     pub(crate) fn undecided_since(&self, at: Timestamp) -> u64 {
         let expired = self.expired.iter().filter(|(when, _)| *when > at).map(|(_, records)| records);
         let expired = expired.sum::<u64>();
-        let waits = matches!(self.phase, Phase::Rest | Phase::Read);
-        if waits || self.since >= at {
+        let is_waiting = matches!(self.phase, Phase::Idle | Phase::Read);
+        if is_waiting || self.phase_started_at >= at {
             return expired;
         }
         expired + self.transaction.as_ref().map_or(1, |transaction| transaction.records().max(1))
@@ -188,83 +188,83 @@ impl Transactional {
 
     pub(crate) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         let batches = self.transaction.iter().flat_map(Transaction::deadlines);
-        let leaders = self.to.next_deadline().into_iter();
-        let leaders = leaders.chain(self.from.as_ref().and_then(Leaders::next_deadline));
+        let leaders = self.output_leaders.next_deadline().into_iter();
+        let leaders = leaders.chain(self.input_leaders.as_ref().and_then(Leaders::next_deadline));
         leaders.chain([self.next_at, self.retry_at]).chain(batches)
     }
 
-    pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        self.to.go_on(ctx);
-        if let Some(from) = &mut self.from {
-            from.go_on(ctx);
+    pub(crate) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        self.output_leaders.poll(ctx);
+        if let Some(from) = &mut self.input_leaders {
+            from.poll(ctx);
         }
-        if self.to.partitions() == 0 {
+        if self.output_leaders.partitions() == 0 {
             return;
         }
-        if self.phase == Phase::Rest && self.next_at <= ctx.now {
-            self.begin(ctx.now);
+        if self.phase == Phase::Idle && self.next_at <= ctx.now {
+            self.begin_transaction(ctx.now);
         }
         if self.phase == Phase::Send {
             self.expire(ctx.now);
             self.send_batches(ctx);
-            self.sent(ctx.now);
+            self.maybe_finish_sending(ctx.now);
         }
-        if self.asked.is_none() && self.retry_at <= ctx.now && self.next_at <= ctx.now {
-            self.ask_coordinators(ctx);
+        if self.in_flight.is_none() && self.retry_at <= ctx.now && self.next_at <= ctx.now {
+            self.send_next_request(ctx);
         }
     }
 
-    pub(crate) fn on_answer(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, answer: Answer) {
-        let response = if let Answer::Response(response) = answer { Some(response) } else { None };
-        if self.to.on_answer(ctx, correlation_id, response.as_ref()) {
+    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, outcome: ClientResponse) {
+        let response = if let ClientResponse::Response(response) = outcome { Some(response) } else { None };
+        if self.output_leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }
-        if let Some(from) = &mut self.from
-            && from.on_answer(ctx, correlation_id, response.as_ref())
+        if let Some(from) = &mut self.input_leaders
+            && from.on_response(ctx, correlation_id, response.as_ref())
         {
             return;
         }
-        if let Some((_, asked)) = self.asked.take_if(|(asked, _)| *asked == correlation_id) {
-            self.on_asked(ctx, asked, response);
+        if let Some((_, in_flight)) = self.in_flight.take_if(|(in_flight, _)| *in_flight == correlation_id) {
+            self.on_pending_response(ctx, in_flight, response);
         } else {
-            self.on_produced(ctx.now, correlation_id, response.as_ref());
+            self.on_produce_response(ctx.now, correlation_id, response.as_ref());
         }
     }
 
     fn enter(&mut self, now: Timestamp, phase: Phase) {
         self.phase = phase;
-        self.since = now;
+        self.phase_started_at = now;
         self.retry_at = Timestamp::ZERO;
     }
 
     /// Starts the next transaction, if any remain.
-    fn begin(&mut self, now: Timestamp) {
+    fn begin_transaction(&mut self, now: Timestamp) {
         if self.next_transaction >= self.spec.transactions {
             return;
         }
-        if let Some(from) = &self.from {
+        if let Some(from) = &self.input_leaders {
             let known = self.positions.len();
             if from.partitions() > 0 {
-                let phase = if known < from.partitions() { Phase::Position } else { Phase::Read };
+                let phase = if known < from.partitions() { Phase::FetchOffsets } else { Phase::Read };
                 self.enter(now, phase);
             }
             return;
         }
-        let size = self.spec.size();
-        let numbers = (self.next_number..self.next_number + size).collect();
-        self.next_number += size;
-        self.begin_with(now, numbers, None);
+        let max_records = self.spec.max_records();
+        let numbers = (self.next_number..self.next_number + max_records).collect();
+        self.next_number += max_records;
+        self.begin_transaction_with(now, numbers, None);
     }
 
     /// Starts a transaction with the given record numbers. `read` is the input partition that they
     /// came from and its next offset.
-    fn begin_with(&mut self, now: Timestamp, numbers: Vec<u64>, read: Option<(i32, i64)>) {
+    fn begin_transaction_with(&mut self, now: Timestamp, numbers: Vec<u64>, read: Option<(i32, i64)>) {
         let number = self.next_transaction;
         self.next_transaction += 1;
         // Each transaction has its own random stream, so its outcome does not affect the others.
         let mut rng = Rng::stream(u64::from(self.client.0), &format!("transaction {number}"));
         let commit = rng.below(100) >= u64::from(self.spec.aborts);
-        let partitions = self.to.partitions();
+        let partitions = self.output_leaders.partitions();
         self.transaction =
             Some(Transaction::new(number, commit, &numbers, read, &self.spec, partitions, now));
         self.enter(now, Phase::Send);
@@ -283,21 +283,21 @@ impl Transactional {
 
     /// Leaves the send phase once every batch is written or abandoned. A `hasty` producer that
     /// aborts leaves it once every batch is sent.
-    fn sent(&mut self, now: Timestamp) {
+    fn maybe_finish_sending(&mut self, now: Timestamp) {
         let Some(transaction) = &self.transaction else { return };
-        let over = match transaction.commit {
+        let is_done = match transaction.commit {
             false if self.spec.hasty => transaction.all_sent(),
             _ => transaction.is_settled(),
         };
-        if transaction.failed && (over || self.spec.hasty) {
+        if transaction.failed && (is_done || self.spec.hasty) {
             return self.abort(now);
         }
-        if !over {
+        if !is_done {
             return;
         }
         let commit = transaction.commit;
         let with_offsets = transaction.read.is_some() && (commit || !self.spec.hasty);
-        self.enter(now, if with_offsets { Phase::Offsets } else { Phase::End { commit } });
+        self.enter(now, if with_offsets { Phase::CommitOffsets } else { Phase::End { commit } });
     }
 
     /// Records the outcome of the transaction. `committed` is `None` if it is unknown.
@@ -306,7 +306,7 @@ impl Transactional {
             let records = transaction.records();
             let outcome = match committed {
                 Some(true) => TransactionOutcome::Committed { records },
-                None if transaction.asked_to_commit => TransactionOutcome::Unknown { records },
+                None if transaction.commit_requested => TransactionOutcome::Unknown { records },
                 Some(false) | None => TransactionOutcome::Aborted,
             };
             self.report.outcomes.insert(transaction.number, outcome);
@@ -318,7 +318,7 @@ impl Transactional {
             }
         }
         self.next_at = now + self.spec.interval;
-        self.enter(now, Phase::Rest);
+        self.enter(now, Phase::Idle);
     }
 
     /// Marks the transaction as failed and starts to abort it.
@@ -331,25 +331,25 @@ impl Transactional {
 
     /// Handles fencing: another instance has the transactional id, or the coordinator bumped the
     /// epoch.
-    fn fenced(&mut self, now: Timestamp) {
+    fn on_fenced(&mut self, now: Timestamp) {
         self.finish(now, None);
         self.report.fenced += 1;
-        self.identity = None;
+        self.id_and_epoch = None;
         self.sequences.clear();
         self.positions.clear();
-        self.asked = None;
+        self.in_flight = None;
         self.next_at = now + self.spec.rest;
         self.enter(self.next_at, Phase::Init { recover: false });
     }
 
     /// Schedules a retry after the backoff.
-    fn again(&mut self, now: Timestamp) {
+    fn schedule_retry(&mut self, now: Timestamp) {
         self.retry_at = now + RETRY_BACKOFF;
     }
 }
 
 /// Returns `true` if the error means that this producer has been fenced.
-const fn fences(error: ErrorCode) -> bool {
+const fn is_fencing_error(error: ErrorCode) -> bool {
     matches!(
         error,
         ErrorCode::InvalidProducerEpoch

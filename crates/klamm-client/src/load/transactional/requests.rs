@@ -20,7 +20,7 @@ use crate::ctx::ClientCtx;
 
 /// An in-flight request, with the context needed to handle its response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Asked {
+pub(super) enum PendingRequest {
     /// FindCoordinator for the transactional id (`true`) or the group (`false`).
     Coordinator(bool),
     Init,
@@ -42,59 +42,59 @@ impl Transactional {
 
     /// Returns the transaction or group coordinator. If it is unknown, sends FindCoordinator and
     /// returns `None`.
-    fn coordinator(&mut self, ctx: &mut ClientCtx<'_>, of_transactions: bool) -> Option<NodeId> {
-        let known = if of_transactions { self.coordinator } else { self.group_coordinator };
+    fn coordinator(&mut self, ctx: &mut ClientCtx<'_>, for_transaction: bool) -> Option<NodeId> {
+        let known = if for_transaction { self.coordinator } else { self.group_coordinator };
         if known.is_none() {
-            let (kind, key) = if of_transactions { (1, self.spec.id.clone()) } else { (0, self.group()) };
+            let (kind, key) = if for_transaction { (1, self.spec.id.clone()) } else { (0, self.group()) };
             let request =
                 FindCoordinatorRequest::default().with_key_type(kind).with_coordinator_keys(vec![key]);
-            let broker = ctx.any_broker()?;
+            let broker = ctx.random_broker()?;
             let request = Request::FindCoordinator(request);
-            self.ask(ctx, broker, ApiKey::FindCoordinator, 4, request, Asked::Coordinator(of_transactions));
+            self.send_request(ctx, broker, ApiKey::FindCoordinator, 4, request, PendingRequest::Coordinator(for_transaction));
         }
         known
     }
 
-    fn ask(
+    fn send_request(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         to: NodeId,
         key: ApiKey,
         version: i16,
         request: Request,
-        asked: Asked,
+        pending: PendingRequest,
     ) {
-        self.asked = Some((ctx.ask(to, key, version, request), asked));
+        self.in_flight = Some((ctx.send_request(to, key, version, request), pending));
     }
 
     /// Sends the next request of the current phase.
-    pub(super) fn ask_coordinators(&mut self, ctx: &mut ClientCtx<'_>) {
+    pub(super) fn send_next_request(&mut self, ctx: &mut ClientCtx<'_>) {
         match self.phase {
-            Phase::Init { recover } => self.ask_init(ctx, recover),
-            Phase::Rest => {}
-            Phase::Position => self.ask_positions(ctx),
-            Phase::Read => self.ask_read(ctx),
+            Phase::Init { recover } => self.send_init_producer_id(ctx, recover),
+            Phase::Idle => {}
+            Phase::FetchOffsets => self.send_offset_fetch(ctx),
+            Phase::Read => self.send_fetch(ctx),
             Phase::Send if self.spec.v2 => {}
-            Phase::Send => self.ask_add_partitions(ctx),
-            Phase::Offsets => self.ask_offsets(ctx),
-            Phase::End { commit } => self.ask_end(ctx, commit),
+            Phase::Send => self.send_add_partitions_to_txn(ctx),
+            Phase::CommitOffsets => self.send_txn_offset_commit(ctx),
+            Phase::End { commit } => self.send_end_txn(ctx, commit),
         }
     }
 
-    fn ask_init(&mut self, ctx: &mut ClientCtx<'_>, recover: bool) {
+    fn send_init_producer_id(&mut self, ctx: &mut ClientCtx<'_>, recover: bool) {
         let Some(to) = self.coordinator(ctx, true) else { return };
-        let (id, epoch) = self.identity.filter(|_| recover).unwrap_or((-1, -1));
+        let (id, epoch) = self.id_and_epoch.filter(|_| recover).unwrap_or((-1, -1));
         let request = InitProducerIdRequest::default()
             .with_transactional_id(Some(TransactionalId(self.spec.id.clone())))
             .with_transaction_timeout_ms(i32::try_from(self.spec.timeout.as_millis()).unwrap_or(i32::MAX))
             .with_producer_id(ProducerId(id))
             .with_producer_epoch(epoch);
         let version = if self.spec.v2 { 5 } else { 4 };
-        self.ask(ctx, to, ApiKey::InitProducerId, version, Request::InitProducerId(request), Asked::Init);
+        self.send_request(ctx, to, ApiKey::InitProducerId, version, Request::InitProducerId(request), PendingRequest::Init);
     }
 
-    fn ask_positions(&mut self, ctx: &mut ClientCtx<'_>) {
-        let (Some(topic), Some(from)) = (self.spec.reads.clone(), &self.from) else { return };
+    fn send_offset_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
+        let (Some(topic), Some(from)) = (self.spec.reads.clone(), &self.input_leaders) else { return };
         let partitions = (0..i32::try_from(from.partitions()).unwrap_or(0)).collect();
         let Some(to) = self.coordinator(ctx, false) else { return };
         let topic = OffsetFetchRequestTopics::default()
@@ -105,26 +105,26 @@ impl Transactional {
             .with_member_epoch(-1)
             .with_topics(Some(vec![topic]));
         let request = OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(true);
-        self.ask(ctx, to, ApiKey::OffsetFetch, 8, Request::OffsetFetch(request), Asked::Positions);
+        self.send_request(ctx, to, ApiKey::OffsetFetch, 8, Request::OffsetFetch(request), PendingRequest::Positions);
     }
 
-    fn ask_read(&mut self, ctx: &mut ClientCtx<'_>) {
-        let (Some(topic), Some(from)) = (self.spec.reads.clone(), &mut self.from) else { return };
-        let index = self.reading % from.partitions().max(1);
+    fn send_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
+        let (Some(topic), Some(from)) = (self.spec.reads.clone(), &mut self.input_leaders) else { return };
+        let index = self.input_partition % from.partitions().max(1);
         let Some(leader) = from.of(index) else {
             from.refresh(ctx.now);
-            return self.again(ctx.now);
+            return self.schedule_retry(ctx.now);
         };
         let partition = i32::try_from(index).unwrap_or(i32::MAX);
         let position = self.positions.get(&partition).copied().unwrap_or(0);
-        let asked = FetchPartition::default()
+        let pending = FetchPartition::default()
             .with_partition(partition)
             .with_current_leader_epoch(-1)
             .with_last_fetched_epoch(-1)
             .with_log_start_offset(-1)
             .with_fetch_offset(position)
             .with_partition_max_bytes(1 << 16);
-        let topic = FetchTopic::default().with_topic(TopicName(topic)).with_partitions(vec![asked]);
+        let topic = FetchTopic::default().with_topic(TopicName(topic)).with_partitions(vec![pending]);
         let request = FetchRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_max_wait_ms(200)
@@ -134,12 +134,12 @@ impl Transactional {
             .with_session_id(0)
             .with_session_epoch(-1)
             .with_topics(vec![topic]);
-        self.ask(ctx, leader, ApiKey::Fetch, 12, Request::Fetch(request), Asked::Read(index));
+        self.send_request(ctx, leader, ApiKey::Fetch, 12, Request::Fetch(request), PendingRequest::Read(index));
     }
 
-    fn ask_add_partitions(&mut self, ctx: &mut ClientCtx<'_>) {
-        let new = self.transaction.as_ref().map(|open| open.to_add(ctx.now)).unwrap_or_default();
-        let (false, Some(identity)) = (new.is_empty(), self.identity) else { return };
+    fn send_add_partitions_to_txn(&mut self, ctx: &mut ClientCtx<'_>) {
+        let new = self.transaction.as_ref().map(|open| open.partitions_to_add(ctx.now)).unwrap_or_default();
+        let (false, Some(identity)) = (new.is_empty(), self.id_and_epoch) else { return };
         let Some(to) = self.coordinator(ctx, true) else { return };
         let topic = AddPartitionsToTxnTopic::default()
             .with_name(TopicName(self.spec.topic.clone()))
@@ -150,11 +150,11 @@ impl Transactional {
             .with_v3_and_below_producer_epoch(identity.1)
             .with_v3_and_below_topics(vec![topic]);
         let request = Request::AddPartitionsToTxn(request);
-        self.ask(ctx, to, ApiKey::AddPartitionsToTxn, 3, request, Asked::AddPartitions(new));
+        self.send_request(ctx, to, ApiKey::AddPartitionsToTxn, 3, request, PendingRequest::AddPartitions(new));
     }
 
-    fn ask_offsets(&mut self, ctx: &mut ClientCtx<'_>) {
-        let (Some(open), Some(identity)) = (&self.transaction, self.identity) else { return };
+    fn send_txn_offset_commit(&mut self, ctx: &mut ClientCtx<'_>) {
+        let (Some(open), Some(identity)) = (&self.transaction, self.id_and_epoch) else { return };
         let (Some((partition, next)), Some(topic)) = (open.read, self.spec.reads.clone()) else { return };
         if !self.spec.v2 && !open.added_group {
             let Some(to) = self.coordinator(ctx, true) else { return };
@@ -164,7 +164,7 @@ impl Transactional {
                 .with_producer_epoch(identity.1)
                 .with_group_id(GroupId(self.group()));
             let request = Request::AddOffsetsToTxn(request);
-            return self.ask(ctx, to, ApiKey::AddOffsetsToTxn, 4, request, Asked::AddOffsets);
+            return self.send_request(ctx, to, ApiKey::AddOffsetsToTxn, 4, request, PendingRequest::AddOffsets);
         }
         let Some(to) = self.coordinator(ctx, false) else { return };
         let position = TxnOffsetCommitRequestPartition::default()
@@ -184,24 +184,24 @@ impl Transactional {
             .with_topics(vec![topic]);
         // Since version 5, the group's offsets partition is added to the transaction implicitly.
         let version = if self.spec.v2 { 5 } else { 4 };
-        self.ask(
+        self.send_request(
             ctx,
             to,
             ApiKey::TxnOffsetCommit,
             version,
             Request::TxnOffsetCommit(request),
-            Asked::Offsets,
+            PendingRequest::Offsets,
         );
     }
 
-    fn ask_end(&mut self, ctx: &mut ClientCtx<'_>, commit: bool) {
-        let Some(identity) = self.identity else { return };
-        if !self.transaction.as_ref().is_some_and(|open| open.is_known(self.spec.v2)) {
+    fn send_end_txn(&mut self, ctx: &mut ClientCtx<'_>, commit: bool) {
+        let Some(identity) = self.id_and_epoch else { return };
+        if !self.transaction.as_ref().is_some_and(|open| open.is_known_to_coordinator(self.spec.v2)) {
             return self.finish(ctx.now, Some(false));
         }
         let Some(to) = self.coordinator(ctx, true) else { return };
         if let Some(open) = &mut self.transaction {
-            open.asked_to_commit |= commit;
+            open.commit_requested |= commit;
         }
         let request = EndTxnRequest::default()
             .with_transactional_id(TransactionalId(self.spec.id.clone()))
@@ -210,6 +210,6 @@ impl Transactional {
             .with_committed(commit);
         // Since version 5, the response carries the epoch for the next transaction.
         let version = if self.spec.v2 { 5 } else { 4 };
-        self.ask(ctx, to, ApiKey::EndTxn, version, Request::EndTxn(request), Asked::End { commit });
+        self.send_request(ctx, to, ApiKey::EndTxn, version, Request::EndTxn(request), PendingRequest::End { commit });
     }
 }

@@ -5,16 +5,16 @@ use klamm_wire::messages::fetch_request::{FetchPartition as Asked, FetchTopic};
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, Request, Response, StrBytes, Uuid};
 
-use super::assigned::{Position, State};
+use super::subscription_state::{Position, FetchState};
 use super::{Consumer, records};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::Member;
 
 /// The highest Fetch version, and the highest that identifies topics by name.
 const VERSION: i16 = 18;
-const BY_NAME: i16 = 12;
+const TOPIC_NAME_VERSION: i16 = 12;
 
 /// An in-flight Fetch request.
 #[derive(Debug, Clone)]
@@ -25,15 +25,15 @@ pub(super) struct Fetch {
 
 impl Consumer {
     /// Fetches every partition that has no buffered records.
-    pub(super) fn fetch_all(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn fetch_all(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         let mut wanted: klamm_sorted::SortedMap<NodeId, Vec<(TopicPartition, Uuid, Position)>> =
             klamm_sorted::SortedMap::new();
         for (name, assigned) in &mut self.assigned {
-            let Some(position) = assigned.position.filter(|_| assigned.state == State::Fetching) else {
+            let Some(position) = assigned.position.filter(|_| assigned.state == FetchState::Fetching) else {
                 continue;
             };
-            let at_hand = !assigned.fetched.is_empty() || assigned.behind_fetched.is_some();
-            if assigned.asked || at_hand || assigned.retry_at > ctx.now {
+            let is_buffered = !assigned.fetched.is_empty() || assigned.position_after_fetched.is_some();
+            if assigned.in_flight || is_buffered || assigned.retry_at > ctx.now {
                 continue;
             }
             let preferred =
@@ -47,7 +47,7 @@ impl Consumer {
             wanted.entry(to).or_default().push((name.clone(), base.metadata.topic_id(&name.topic), position));
         }
         for (to, partitions) in wanted {
-            if self.fetches.values().all(|fetch| fetch.to != to) && base.channels.ready(ctx, to) {
+            if self.fetches.values().all(|fetch| fetch.to != to) && base.network.ready(ctx, to) {
                 self.fetch(ctx, base, to, partitions);
             }
         }
@@ -56,15 +56,15 @@ impl Consumer {
     fn fetch(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         to: NodeId,
         partitions: Vec<(TopicPartition, Uuid, Position)>,
     ) {
         let by_id = partitions.iter().all(|(_, id, _)| !id.is_nil());
-        let version = base.channels.version(to, ApiKey::Fetch, if by_id { VERSION } else { BY_NAME });
+        let version = base.network.version(to, ApiKey::Fetch, if by_id { VERSION } else { TOPIC_NAME_VERSION });
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (name, id, position) in &partitions {
-            let asked = Asked::default()
+            let requested = Asked::default()
                 .with_partition(name.partition)
                 .with_current_leader_epoch(position.leader.map_or(-1, |leader| leader.epoch))
                 .with_fetch_offset(position.offset)
@@ -75,18 +75,18 @@ impl Consumer {
                 if version >= 13 { topic.topic_id == *id } else { topic.topic.0 == name.topic }
             };
             match topics.iter_mut().find(same) {
-                Some(topic) => topic.partitions.push(asked),
+                Some(topic) => topic.partitions.push(requested),
                 None if version >= 13 => {
-                    topics.push(FetchTopic::default().with_topic_id(*id).with_partitions(vec![asked]));
+                    topics.push(FetchTopic::default().with_topic_id(*id).with_partitions(vec![requested]));
                 }
                 None => topics.push(
                     FetchTopic::default()
                         .with_topic(TopicName(name.topic.clone()))
-                        .with_partitions(vec![asked]),
+                        .with_partitions(vec![requested]),
                 ),
             }
             if let Some(assigned) = self.assigned.get_mut(name) {
-                assigned.asked = true;
+                assigned.in_flight = true;
             }
         }
         let request = FetchRequest::default()
@@ -99,40 +99,40 @@ impl Consumer {
             .with_session_epoch(-1)
             .with_topics(topics)
             .with_rack_id(self.spec.rack.clone().unwrap_or_default());
-        let patience = base.settings.request_timeout;
-        let correlation_id = ctx.ask_within(to, ApiKey::Fetch, version, Request::Fetch(request), patience);
+        let timeout = base.settings.request_timeout;
+        let correlation_id = ctx.send_with_timeout(to, ApiKey::Fetch, version, Request::Fetch(request), timeout);
         self.fetches.insert(correlation_id, Fetch { to, partitions });
     }
 
     /// Handles a connection that was lost or could not be established. Its fetches have failed and
     /// are retried at the leader (`AbstractFetch.handleFetchFailure`).
-    pub(in crate::scripted) fn on_lost(&mut self, broker: NodeId) {
+    pub(in crate::scripted) fn on_disconnect(&mut self, broker: NodeId) {
         for assigned in self.assigned.values_mut() {
             assigned.preferred.take_if(|(replica, _)| *replica == broker);
         }
         if let Some(Member::Modern(member)) = &mut self.member {
-            member.on_lost(broker);
+            member.on_disconnect(broker);
         }
     }
 
     /// Handles a Fetch response.
-    pub(super) fn on_fetched(
+    pub(super) fn on_fetch_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         fetch: Fetch,
-        answer: Answer,
+        response: ClientResponse,
     ) {
-        let response = match answer {
-            Answer::Response(Response::Fetch(response)) => Some(response),
+        let response = match response {
+            ClientResponse::Response(Response::Fetch(response)) => Some(response),
             _ => None,
         };
         let failed = response.as_ref().is_none_or(|response| response.error_code != ErrorCode::None);
         for (name, _, position) in &fetch.partitions {
             let Some(assigned) = self.assigned.get_mut(name) else { continue };
             // Ignore the response for partitions that had a seek or reset in the meantime.
-            if assigned.position == Some(*position) && assigned.state == State::Fetching {
-                assigned.asked = false;
+            if assigned.position == Some(*position) && assigned.state == FetchState::Fetching {
+                assigned.in_flight = false;
                 if failed {
                     assigned.retry_at = ctx.now + self.spec.client.retry_backoff;
                     assigned.preferred = None;
@@ -146,7 +146,7 @@ impl Consumer {
         let FetchResponse { topics, .. } = response.unwrap_or_default();
         for topic in topics {
             for partition in topic.partitions {
-                let asked = fetch.partitions.iter().find(|(name, id, _)| {
+                let requested = fetch.partitions.iter().find(|(name, id, _)| {
                     name.partition == partition.partition
                         && if topic.topic_id.is_nil() {
                             same(&name.topic, &topic.topic)
@@ -154,7 +154,7 @@ impl Consumer {
                             *id == topic.topic_id
                         }
                 });
-                if let Some((name, _, position)) = asked {
+                if let Some((name, _, position)) = requested {
                     self.on_partition(ctx, base, fetch.to, name, *position, partition);
                 }
             }
@@ -164,30 +164,30 @@ impl Consumer {
     fn on_partition(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         from: NodeId,
         name: &TopicPartition,
         position: Position,
-        answer: FetchPartition,
+        response: FetchPartition,
     ) {
         let Some(assigned) = self.assigned.get_mut(name) else { return };
-        if assigned.position != Some(position) || assigned.state != State::Fetching {
+        if assigned.position != Some(position) || assigned.state != FetchState::Fetching {
             return;
         }
         let retry_at = ctx.now + self.spec.client.retry_backoff;
-        match answer.error_code {
+        match response.error_code {
             ErrorCode::None => {
-                if answer.preferred_read_replica.0 >= 0 {
-                    let replica = NodeId(answer.preferred_read_replica.0);
+                if response.preferred_read_replica.0 >= 0 {
+                    let replica = NodeId(response.preferred_read_replica.0);
                     assigned.preferred = Some((replica, ctx.now + self.spec.client.metadata_max_age));
                 }
                 let visible =
-                    if self.spec.read_committed { answer.last_stable_offset } else { answer.high_watermark };
-                match records::read(name, answer, position, self.spec.read_committed) {
-                    Ok((records, behind)) => {
+                    if self.spec.read_committed { response.last_stable_offset } else { response.high_watermark };
+                match records::read(name, response, position, self.spec.read_committed) {
+                    Ok((records, next_position)) => {
                         assigned.fetched_from = (from, visible);
                         assigned.fetched = records;
-                        assigned.behind_fetched = (behind != position).then_some(behind);
+                        assigned.position_after_fetched = (next_position != position).then_some(next_position);
                     }
                     Err(what) => self.fail_poll(ClientError::Corrupt { partition: name.clone(), what }),
                 }
@@ -209,8 +209,8 @@ impl Consumer {
             error if error.is_retriable() => {
                 assigned.retry_at = retry_at;
                 assigned.preferred = None;
-                if let Some(leader) = &answer.current_leader {
-                    base.metadata.hint(name, NodeId(leader.leader_id.0), leader.leader_epoch);
+                if let Some(leader) = &response.current_leader {
+                    base.metadata.apply_leader_hint(name, NodeId(leader.leader_id.0), leader.leader_epoch);
                 }
                 base.metadata.request_update();
             }

@@ -5,7 +5,7 @@
 //! poll. Unlike the Java consumer, it uses no fetch session, does not prefetch between polls, and
 //! waits `retry.backoff.ms` after a failed fetch unless a new leader is known.
 
-mod assigned;
+mod subscription_state;
 mod fetch;
 mod membership;
 mod offsets;
@@ -19,16 +19,16 @@ use klamm_node::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use self::assigned::{Assigned, Position, State};
+use self::subscription_state::{TopicPartitionState, Position, FetchState};
 use self::fetch::Fetch;
-use self::offsets::Query;
-use super::base::Base;
+use self::offsets::OffsetQuery;
+use super::base::ClientBase;
 use super::error::ClientError;
-use super::group::{Commit, Committed, Member, MemberStatus, OffsetsAnswer};
+use super::group::{PendingCommit, PendingOffsetFetch, Member, MemberStatus, OffsetsProgress};
 use super::history::HistoryEvent;
 use super::op::{ConsumedRecord, ConsumerOp, Offsets, OpId, OpResult, OpValue, SeekTo};
 use super::settings::ScriptedConsumerSpec;
-use crate::ctx::{Answer, ClientCtx};
+use crate::ctx::{ClientResponse, ClientCtx};
 
 /// The special timestamps for the earliest and latest offsets (`ListOffsetsRequest`).
 const EARLIEST: i64 = -2;
@@ -39,7 +39,7 @@ const API_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Debug, Clone)]
 pub(super) struct Consumer {
     spec: ScriptedConsumerSpec,
-    assigned: SortedMap<TopicPartition, Assigned>,
+    assigned: SortedMap<TopicPartition, TopicPartitionState>,
     /// In-flight requests, by correlation id.
     fetches: SortedMap<i32, Fetch>,
     resets: SortedMap<i32, (TopicPartition, i64)>,
@@ -49,7 +49,7 @@ pub(super) struct Consumer {
     /// The group membership, if there is a group id.
     member: Option<Member>,
     /// The pending fetch of committed offsets that initializes the positions.
-    refresh: Option<Committed>,
+    refresh: Option<PendingOffsetFetch>,
     queue: VecDeque<(OpId, ConsumerOp)>,
     current: Option<(OpId, Job)>,
     /// An error to return from the current or next poll.
@@ -60,9 +60,9 @@ pub(super) struct Consumer {
 #[derive(Debug, Clone)]
 enum Job {
     Poll(Poll),
-    Query(Query),
-    Commit(Commit),
-    Committed(Committed),
+    Query(OffsetQuery),
+    Commit(PendingCommit),
+    Committed(PendingOffsetFetch),
 }
 
 #[derive(Debug, Clone)]
@@ -93,9 +93,9 @@ impl Consumer {
 
     /// Returns the position in each assigned partition, or `None` where it is not yet known.
     pub(super) fn positions(&self) -> impl Iterator<Item = (&TopicPartition, Option<i64>)> {
-        let offset = |assigned: &Assigned| match assigned.state {
-            State::Unset | State::AwaitReset(_) => None,
-            State::AwaitValidation | State::Fetching => assigned.position.map(|position| position.offset),
+        let offset = |assigned: &TopicPartitionState| match assigned.state {
+            FetchState::Initializing | FetchState::AwaitReset(_) => None,
+            FetchState::AwaitValidation | FetchState::Fetching => assigned.position.map(|position| position.offset),
         };
         self.assigned.iter().map(move |(name, assigned)| (name, offset(assigned)))
     }
@@ -114,7 +114,7 @@ impl Consumer {
         self.member.as_ref().filter(|member| member.failure().is_none()).map_or(&[], Member::topics)
     }
 
-    pub(super) fn ask(&mut self, id: OpId, op: ConsumerOp) {
+    pub(super) fn submit(&mut self, id: OpId, op: ConsumerOp) {
         self.queue.push_back((id, op));
     }
 
@@ -123,30 +123,30 @@ impl Consumer {
         self.current.as_ref().map(|(id, _)| *id)
     }
 
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         let polls = matches!(self.current, Some((_, Job::Poll(_))));
         if let Some(member) = &mut self.member {
             if polls {
-                member.polled(ctx.now);
+                member.reset_poll_timer(ctx.now);
             }
-            member.go_on(ctx, base);
+            member.poll(ctx, base);
         }
-        self.give_up_lost(ctx);
+        self.drop_lost_partitions(ctx);
         loop {
-            self.see_leaders(base);
+            self.check_leader_changes(base);
             if let Some(result) = self.advance(ctx, base) {
-                self.end(ctx, result);
+                self.complete(ctx, result);
             }
             if self.current.is_some() {
                 return;
             }
             let Some((id, op)) = self.queue.pop_front() else { return };
-            self.begin(ctx, base, id, op);
+            self.start_op(ctx, base, id, op);
         }
     }
 
     /// Starts an operation. Operations that need no request complete immediately.
-    fn begin(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, id: OpId, op: ConsumerOp) {
+    fn start_op(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, id: OpId, op: ConsumerOp) {
         let mut done = Ok(OpValue::Done);
         match op {
             ConsumerOp::Assign(partitions) => {
@@ -170,7 +170,7 @@ impl Consumer {
                         "cannot subscribe to an empty list of topics".to_owned(),
                     ))
                 }
-                None => done = Err(without_group()),
+                None => done = Err(missing_group_id()),
             },
             ConsumerOp::Unsubscribe => {
                 self.assigned.clear();
@@ -182,19 +182,19 @@ impl Consumer {
                 if self.member.is_some() {
                     let offsets = offsets
                         .map_or_else(|| self.offsets_to_commit(), |offsets| offsets.into_iter().collect());
-                    let commit = Commit::new(offsets, Self::api_deadline(ctx));
+                    let commit = PendingCommit::new(offsets, Self::api_deadline(ctx));
                     self.current = Some((id, Job::Commit(commit)));
                     return;
                 }
-                done = Err(without_group());
+                done = Err(missing_group_id());
             }
             ConsumerOp::Committed(partitions) => {
                 if self.member.is_some() {
-                    let committed = Committed::new(partitions, Self::api_deadline(ctx));
+                    let committed = PendingOffsetFetch::new(partitions, Self::api_deadline(ctx));
                     self.current = Some((id, Job::Committed(committed)));
                     return;
                 }
-                done = Err(without_group());
+                done = Err(missing_group_id());
             }
             ConsumerOp::Seek { partition, to } => done = self.seek(ctx, base, id, &partition, to),
             ConsumerOp::FetchFrom(broker) => self.fetch_from = broker,
@@ -206,44 +206,44 @@ impl Consumer {
                     count: 0,
                 };
                 self.current = Some((id, Job::Poll(poll)));
-                self.note_poll(ctx);
+                self.record_poll(ctx);
                 return;
             }
             ConsumerOp::Consume { within } => {
                 let poll = Poll { at_least: u64::MAX, until: ctx.now + within, records: None, count: 0 };
                 self.current = Some((id, Job::Poll(poll)));
-                self.note_poll(ctx);
+                self.record_poll(ctx);
                 return;
             }
             ConsumerOp::ListOffsets { partition, timestamp } => {
-                base.metadata.want(&partition.topic);
-                let gives_up = ctx.now + API_TIMEOUT;
-                let query = Query { partition, timestamp, gives_up, asked: None, retry_at: Timestamp::ZERO };
+                base.metadata.add_topic(&partition.topic);
+                let deadline = ctx.now + API_TIMEOUT;
+                let query = OffsetQuery { partition, timestamp, deadline, in_flight: None, retry_at: Timestamp::ZERO };
                 self.current = Some((id, Job::Query(query)));
                 return;
             }
         }
-        ctx.end(id, done);
+        ctx.complete(id, done);
     }
 
-    fn note_poll(&mut self, ctx: &ClientCtx<'_>) {
+    fn record_poll(&mut self, ctx: &ClientCtx<'_>) {
         if let Some(member) = &mut self.member {
-            member.polled(ctx.now);
+            member.reset_poll_timer(ctx.now);
         }
     }
 
-    fn assign(&mut self, base: &mut Base, partitions: Vec<TopicPartition>) {
+    fn assign(&mut self, base: &mut ClientBase, partitions: Vec<TopicPartition>) {
         self.assigned.retain(|name, _| partitions.contains(name));
         for name in partitions {
-            base.metadata.want(&name.topic);
-            self.assigned.entry(name).or_insert_with(Assigned::new);
+            base.metadata.add_topic(&name.topic);
+            self.assigned.entry(name).or_insert_with(TopicPartitionState::new);
         }
     }
 
     fn seek(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         id: OpId,
         name: &TopicPartition,
         to: SeekTo,
@@ -259,51 +259,51 @@ impl Consumer {
                 // If no leader is known yet, the position is validated against the first one that
                 // appears.
                 let position = Position { offset, epoch: leader_epoch, leader: None };
-                assigned.seek(position, State::Fetching);
+                assigned.seek(position, FetchState::Fetching);
                 if let Some(leader) = base.metadata.leader(name) {
-                    assigned.saw_leader(leader);
+                    assigned.maybe_validate_position(leader);
                 }
                 let (partition, cause) = (name.clone(), "seek");
-                ctx.happened(Some(id), HistoryEvent::Positioned { partition, from, to: offset, cause });
+                ctx.record_event(Some(id), HistoryEvent::Positioned { partition, from, to: offset, cause });
             }
         }
         Ok(OpValue::Done)
     }
 
     /// Advances the current operation. Returns its result once it is complete.
-    fn advance(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<OpResult> {
+    fn advance(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> Option<OpResult> {
         match &mut self.current {
             None => None,
             Some((_, Job::Query(query))) => {
-                if query.gives_up <= ctx.now {
+                if query.deadline <= ctx.now {
                     return Some(Err(ClientError::RequestTimedOut));
                 }
-                query.go_on(ctx, base, self.spec.read_committed);
+                query.poll(ctx, base, self.spec.read_committed);
                 None
             }
             Some((_, Job::Commit(commit))) => {
                 let member = self.member.as_mut()?;
-                if commit.gives_up <= ctx.now {
+                if commit.deadline <= ctx.now {
                     return Some(Err(ClientError::RequestTimedOut));
                 }
                 if commit.offsets.is_empty() {
                     return Some(Ok(OpValue::Done));
                 }
-                commit.go_on(ctx, base, member).err().map(Err)
+                commit.poll(ctx, base, member).err().map(Err)
             }
             Some((_, Job::Committed(committed))) => {
-                if committed.gives_up <= ctx.now {
+                if committed.deadline <= ctx.now {
                     return Some(Err(ClientError::RequestTimedOut));
                 }
-                committed.go_on(ctx, base, self.member.as_mut()?);
+                committed.poll(ctx, base, self.member.as_mut()?);
                 None
             }
-            Some((_, Job::Poll(_))) => self.poll(ctx, base),
+            Some((_, Job::Poll(_))) => self.advance_poll(ctx, base),
         }
     }
 
-    fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<OpResult> {
-        self.hand_out(ctx);
+    fn advance_poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> Option<OpResult> {
+        self.collect_fetch(ctx);
         let Some((_, Job::Poll(poll))) = &mut self.current else { return None };
         let ended = poll.count >= poll.at_least || poll.until <= ctx.now;
         // Return an error only when there are no records to return (`Fetcher.collectFetch`).
@@ -318,47 +318,47 @@ impl Consumer {
             }));
         }
         self.poll_group(ctx, base);
-        self.ask_committed(ctx, base);
-        self.set_positions();
+        self.refresh_committed_offsets(ctx, base);
+        self.reset_missing_positions();
         if let Some(error) = self.error.take() {
             return Some(Err(error));
         }
-        self.ask_resets(ctx, base);
-        self.ask_validations(ctx, base);
+        self.send_reset_requests(ctx, base);
+        self.send_validation_requests(ctx, base);
         self.fetch_all(ctx, base);
         None
     }
 
     /// Applies `auto.offset.reset` to the partitions without a position.
-    fn set_positions(&mut self) {
+    fn reset_missing_positions(&mut self) {
         // A consumer with a group fetches the committed offsets first.
         if self.member.is_some() {
             return;
         }
-        let mut without = None;
+        let mut missing = None;
         for (name, assigned) in &mut self.assigned {
-            if assigned.state != State::Unset {
+            if assigned.state != FetchState::Initializing {
                 continue;
             }
             match self.spec.auto_offset_reset.timestamp() {
                 Some(timestamp) => assigned.reset(timestamp),
-                None => without = without.or_else(|| Some(name.clone())),
+                None => missing = missing.or_else(|| Some(name.clone())),
             }
         }
-        if let Some(partition) = without {
+        if let Some(partition) = missing {
             self.error = Some(ClientError::NoOffset { partition });
         }
     }
 
     /// Moves up to `max.poll.records` buffered records to the current poll.
-    fn hand_out(&mut self, ctx: &mut ClientCtx<'_>) {
+    fn collect_fetch(&mut self, ctx: &mut ClientCtx<'_>) {
         let Some((id, Job::Poll(poll))) = &mut self.current else { return };
         let mut room = self.spec.max_poll_records;
         for assigned in self.assigned.values_mut() {
             // Discard records fetched under another leader while the position is not validated.
-            if assigned.state != State::Fetching {
+            if assigned.state != FetchState::Fetching {
                 assigned.fetched.clear();
-                assigned.behind_fetched = None;
+                assigned.position_after_fetched = None;
                 continue;
             }
             while room > 0
@@ -371,7 +371,7 @@ impl Consumer {
                     position.epoch = Some(record.leader_epoch).filter(|epoch| *epoch >= 0);
                 }
                 let (from, visible_end) = assigned.fetched_from;
-                ctx.happened(
+                ctx.record_event(
                     Some(*id),
                     HistoryEvent::Read {
                         partition: record.partition.clone(),
@@ -389,10 +389,10 @@ impl Consumer {
                 }
             }
             if assigned.fetched.is_empty()
-                && let Some(behind) = assigned.behind_fetched.take()
+                && let Some(next_position) = assigned.position_after_fetched.take()
                 && let Some(position) = &mut assigned.position
             {
-                (position.offset, position.epoch) = (behind.offset, behind.epoch);
+                (position.offset, position.epoch) = (next_position.offset, next_position.epoch);
             }
         }
     }
@@ -401,38 +401,38 @@ impl Consumer {
         self.error.get_or_insert(error);
     }
 
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         correlation_id: i32,
-        answer: Answer,
+        response: ClientResponse,
     ) {
         if let Some(fetch) = self.fetches.remove(&correlation_id) {
-            self.on_fetched(ctx, base, fetch, answer);
+            self.on_fetch_response(ctx, base, fetch, response);
         } else if let Some((name, timestamp)) = self.resets.remove(&correlation_id) {
-            self.on_reset(ctx, base, &name, timestamp, &answer);
+            self.on_reset(ctx, base, &name, timestamp, &response);
         } else if let Some((name, position)) = self.validations.remove(&correlation_id) {
-            self.on_validated(ctx, base, &name, position, &answer);
-        } else if let Some(result) = self.on_job_answer(ctx, base, correlation_id, &answer) {
-            self.end(ctx, result);
+            self.on_validated(ctx, base, &name, position, &response);
+        } else if let Some(result) = self.on_job_response(ctx, base, correlation_id, &response) {
+            self.complete(ctx, result);
         }
     }
 
     /// Handles a response for the current operation or the group membership. Returns the
     /// operation's result if it is now complete.
-    fn on_job_answer(
+    fn on_job_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) -> Option<OpResult> {
         if let Some((_, Job::Query(query))) = &mut self.current
-            && query.asked == Some(correlation_id)
+            && query.in_flight == Some(correlation_id)
         {
-            query.asked = None;
-            return match offsets::outcome(answer) {
+            query.in_flight = None;
+            return match offsets::outcome(response) {
                 Ok(found) => Some(Ok(OpValue::Offset(found))),
                 Err(Some(error)) if !error.is_retriable() => Some(Err(ClientError::Broker(error))),
                 Err(_) => {
@@ -443,35 +443,35 @@ impl Consumer {
             };
         }
         let member = self.member.as_mut()?;
-        if member.on_answer(ctx, base, correlation_id, answer) {
+        if member.on_response(ctx, base, correlation_id, response) {
             return None;
         }
         if let Some(refresh) = &mut self.refresh {
-            match refresh.on_answer(ctx, base, member, correlation_id, answer) {
-                OffsetsAnswer::NotMine => {}
-                OffsetsAnswer::Retry => return None,
-                OffsetsAnswer::Ended(result) => {
-                    self.on_refreshed(ctx, base, result);
+            match refresh.on_response(ctx, base, member, correlation_id, response) {
+                OffsetsProgress::Unrelated => {}
+                OffsetsProgress::Retry => return None,
+                OffsetsProgress::Complete(result) => {
+                    self.on_committed_offsets(ctx, base, result);
                     return None;
                 }
             }
         }
         match &mut self.current {
             Some((id, Job::Commit(commit))) => {
-                match commit.on_answer(ctx, base, member, correlation_id, answer) {
-                    OffsetsAnswer::NotMine | OffsetsAnswer::Retry => None,
-                    OffsetsAnswer::Ended(Err(error)) => Some(Err(error)),
-                    OffsetsAnswer::Ended(Ok(())) => {
+                match commit.on_response(ctx, base, member, correlation_id, response) {
+                    OffsetsProgress::Unrelated | OffsetsProgress::Retry => None,
+                    OffsetsProgress::Complete(Err(error)) => Some(Err(error)),
+                    OffsetsProgress::Complete(Ok(())) => {
                         let (generation, offsets) = (member.generation(), commit.offsets.clone());
-                        ctx.happened(Some(*id), HistoryEvent::Committed { generation, offsets });
+                        ctx.record_event(Some(*id), HistoryEvent::Committed { generation, offsets });
                         Some(Ok(OpValue::Done))
                     }
                 }
             }
             Some((_, Job::Committed(committed))) => {
-                match committed.on_answer(ctx, base, member, correlation_id, answer) {
-                    OffsetsAnswer::NotMine | OffsetsAnswer::Retry => None,
-                    OffsetsAnswer::Ended(result) => Some(result.map(OpValue::Committed)),
+                match committed.on_response(ctx, base, member, correlation_id, response) {
+                    OffsetsProgress::Unrelated | OffsetsProgress::Retry => None,
+                    OffsetsProgress::Complete(result) => Some(result.map(OpValue::Committed)),
                 }
             }
             _ => None,
@@ -479,25 +479,25 @@ impl Consumer {
     }
 
     /// Fails the current operation. Returns `false` if there is none.
-    pub(super) fn refuse(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
+    pub(super) fn fail_pending(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let is_busy = self.current.is_some();
-        self.end(ctx, Err(error.clone()));
+        self.complete(ctx, Err(error.clone()));
         is_busy
     }
 
-    fn end(&mut self, ctx: &mut ClientCtx<'_>, result: OpResult) {
+    fn complete(&mut self, ctx: &mut ClientCtx<'_>, result: OpResult) {
         let Some((id, _)) = self.current.take() else { return };
         let error = result.as_ref().err().cloned();
-        ctx.happened(Some(id), HistoryEvent::Ended { error });
-        ctx.end(id, result);
+        ctx.record_event(Some(id), HistoryEvent::Ended { error });
+        ctx.complete(id, result);
     }
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         let job = match &self.current {
             Some((_, Job::Poll(poll))) => vec![poll.until],
-            Some((_, Job::Query(query))) => vec![query.gives_up, query.retry_at],
-            Some((_, Job::Commit(commit))) => vec![commit.gives_up, commit.retry_at],
-            Some((_, Job::Committed(committed))) => vec![committed.gives_up, committed.retry_at],
+            Some((_, Job::Query(query))) => vec![query.deadline, query.retry_at],
+            Some((_, Job::Commit(commit))) => vec![commit.deadline, commit.retry_at],
+            Some((_, Job::Committed(committed))) => vec![committed.deadline, committed.retry_at],
             None => Vec::new(),
         };
         let refresh = self.refresh.as_ref().map(|refresh| refresh.retry_at);
@@ -508,6 +508,6 @@ impl Consumer {
     }
 }
 
-fn without_group() -> ClientError {
+fn missing_group_id() -> ClientError {
     ClientError::Unsupported("this operation requires a consumer with a group id".to_owned())
 }

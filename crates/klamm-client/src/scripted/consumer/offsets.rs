@@ -7,9 +7,9 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::Consumer;
-use super::assigned::{Position, State};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::subscription_state::{Position, FetchState};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::history::HistoryEvent;
 use crate::scripted::metadata::KnownLeader;
 use crate::scripted::op::FoundOffset;
@@ -18,9 +18,9 @@ const VERSION: i16 = 10;
 
 /// Sends ListOffsets to a partition's leader. Returns `None` if the leader is unknown or not yet
 /// connected.
-pub(super) fn ask(
+pub(super) fn send_list_offsets(
     ctx: &mut ClientCtx<'_>,
-    base: &mut Base,
+    base: &mut ClientBase,
     name: &TopicPartition,
     timestamp: i64,
     read_committed: bool,
@@ -30,7 +30,7 @@ pub(super) fn ask(
         base.metadata.request_update();
         return None;
     };
-    if !base.channels.ready(ctx, leader) {
+    if !base.network.ready(ctx, leader) {
         return None;
     }
     let partition = ListOffsetsPartition::default()
@@ -40,7 +40,7 @@ pub(super) fn ask(
     let topic =
         ListOffsetsTopic::default().with_name(TopicName(name.topic.clone())).with_partitions(vec![partition]);
     let timeout_ms = i32::try_from(base.settings.request_timeout.as_millis()).unwrap_or(i32::MAX);
-    Some(base.ask(ctx, leader, ApiKey::ListOffsets, VERSION, |version| {
+    Some(base.send_request(ctx, leader, ApiKey::ListOffsets, VERSION, |version| {
         let request = ListOffsetsRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_isolation_level(read_committed.into())
@@ -51,8 +51,8 @@ pub(super) fn ask(
 
 /// Returns the offset from a response (`None` if no record has that timestamp or a later one), or
 /// the error (`None` for a lost connection).
-pub(super) fn outcome(answer: &Answer) -> Result<Option<FoundOffset>, Option<ErrorCode>> {
-    let Answer::Response(Response::Other(response)) = answer else { return Err(None) };
+pub(super) fn outcome(client_response: &ClientResponse) -> Result<Option<FoundOffset>, Option<ErrorCode>> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
     let ResponseKind::ListOffsets(response) = &**response else { return Err(None) };
     let partition = response.topics.first().and_then(|topic| topic.partitions.first());
     let Some(ListOffsetsPartitionResponse { error_code, offset, timestamp, leader_epoch, .. }) = partition
@@ -71,14 +71,14 @@ pub(super) fn outcome(answer: &Answer) -> Result<Option<FoundOffset>, Option<Err
 
 impl Consumer {
     /// Sends ListOffsets for the partitions that await a reset.
-    pub(super) fn ask_resets(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn send_reset_requests(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         for (name, assigned) in &mut self.assigned {
-            let State::AwaitReset(timestamp) = assigned.state else { continue };
-            if assigned.asked || assigned.retry_at > ctx.now {
+            let FetchState::AwaitReset(timestamp) = assigned.state else { continue };
+            if assigned.in_flight || assigned.retry_at > ctx.now {
                 continue;
             }
-            if let Some(call) = ask(ctx, base, name, timestamp, self.spec.read_committed) {
-                assigned.asked = true;
+            if let Some(call) = send_list_offsets(ctx, base, name, timestamp, self.spec.read_committed) {
+                assigned.in_flight = true;
                 self.resets.insert(call, (name.clone(), timestamp));
             }
         }
@@ -88,17 +88,17 @@ impl Consumer {
     pub(super) fn on_reset(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         name: &TopicPartition,
         timestamp: i64,
-        answer: &Answer,
+        client_response: &ClientResponse,
     ) {
         let Some(assigned) = self.assigned.get_mut(name) else { return };
-        if assigned.state != State::AwaitReset(timestamp) {
+        if assigned.state != FetchState::AwaitReset(timestamp) {
             return;
         }
-        assigned.asked = false;
-        let Ok(Some(found)) = outcome(answer) else {
+        assigned.in_flight = false;
+        let Ok(Some(found)) = outcome(client_response) else {
             assigned.retry_at = ctx.now + self.spec.client.retry_backoff;
             base.metadata.request_update();
             return;
@@ -106,8 +106,8 @@ impl Consumer {
         let from = assigned.position.map(|position| position.offset);
         // The epoch of the previous record is unknown, so there is nothing to validate.
         let leader = base.metadata.leader(name);
-        assigned.seek(Position { offset: found.offset, epoch: None, leader }, State::Fetching);
-        ctx.happened(
+        assigned.seek(Position { offset: found.offset, epoch: None, leader }, FetchState::Fetching);
+        ctx.record_event(
             self.op(),
             HistoryEvent::Positioned {
                 partition: name.clone(),
@@ -121,18 +121,18 @@ impl Consumer {
 
 /// A pending offset lookup.
 #[derive(Debug, Clone)]
-pub(super) struct Query {
+pub(super) struct OffsetQuery {
     pub(super) partition: TopicPartition,
     pub(super) timestamp: i64,
-    pub(super) gives_up: Timestamp,
-    pub(super) asked: Option<i32>,
+    pub(super) deadline: Timestamp,
+    pub(super) in_flight: Option<i32>,
     pub(super) retry_at: Timestamp,
 }
 
-impl Query {
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, read_committed: bool) {
-        if self.asked.is_none() && self.retry_at <= ctx.now {
-            self.asked = ask(ctx, base, &self.partition, self.timestamp, read_committed);
+impl OffsetQuery {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, read_committed: bool) {
+        if self.in_flight.is_none() && self.retry_at <= ctx.now {
+            self.in_flight = send_list_offsets(ctx, base, &self.partition, self.timestamp, read_committed);
         }
     }
 }

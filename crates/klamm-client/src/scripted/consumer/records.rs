@@ -6,12 +6,12 @@ use bytes::Bytes;
 use klamm_node::TopicPartition;
 use klamm_wire::{FetchPartition, RecordBatch};
 
-use super::assigned::Position;
-use crate::aborted::Aborted;
+use super::subscription_state::Position;
+use crate::aborted::AbortedTxnFilter;
 use crate::scripted::op::ConsumedRecord;
 
 /// Maximum decompressed size of a batch, in bytes.
-const LIMIT: usize = 64 << 20;
+const MAX_DECOMPRESSED_BYTES: usize = 64 << 20;
 
 /// Returns the visible records from `position` on, and the position after them.
 ///
@@ -20,16 +20,16 @@ const LIMIT: usize = 64 << 20;
 /// Returns a description of the problem if the data is corrupt.
 pub(super) fn read(
     name: &TopicPartition,
-    answer: FetchPartition,
+    response: FetchPartition,
     position: Position,
     read_committed: bool,
 ) -> Result<(VecDeque<ConsumedRecord>, Position), String> {
-    let mut filter = Aborted::new(answer.aborted_transactions.unwrap_or_default());
-    let mut rest: Bytes = match answer.records.len() {
-        1 => answer.records[0].clone(),
-        _ => answer.records.concat().into(),
+    let mut filter = AbortedTxnFilter::new(response.aborted_transactions.unwrap_or_default());
+    let mut rest: Bytes = match response.records.len() {
+        1 => response.records[0].clone(),
+        _ => response.records.concat().into(),
     };
-    let (mut records, mut behind) = (VecDeque::new(), position);
+    let (mut records, mut next_position) = (VecDeque::new(), position);
     while !rest.is_empty() {
         // A partial batch at the end of a response is fetched again in full.
         let Some(batch) = RecordBatch::read(&rest).map_err(|error| error.to_string())? else { break };
@@ -37,25 +37,25 @@ pub(super) fn read(
         if !batch.crc_holds() {
             return Err(format!("the batch at {} has a wrong CRC", batch.header.base_offset));
         }
-        let hidden = read_committed && filter.hides(&batch)?;
+        let hidden = read_committed && filter.should_skip(&batch)?;
         if !batch.header.is_control() && !hidden {
-            show(name, &batch, position.offset, &mut records)?;
+            push_records(name, &batch, position.offset, &mut records)?;
         }
-        if batch.header.next_offset() > behind.offset {
-            behind.offset = batch.header.next_offset();
-            behind.epoch = Some(batch.header.partition_leader_epoch).filter(|epoch| *epoch >= 0);
+        if batch.header.next_offset() > next_position.offset {
+            next_position.offset = batch.header.next_offset();
+            next_position.epoch = Some(batch.header.partition_leader_epoch).filter(|epoch| *epoch >= 0);
         }
     }
-    Ok((records, behind))
+    Ok((records, next_position))
 }
 
-fn show(
+fn push_records(
     name: &TopicPartition,
     batch: &RecordBatch,
     from: i64,
     to: &mut VecDeque<ConsumedRecord>,
 ) -> Result<(), String> {
-    let records = batch.records(LIMIT).map_err(|error| error.to_string())?;
+    let records = batch.records(MAX_DECOMPRESSED_BYTES).map_err(|error| error.to_string())?;
     let header = &batch.header;
     for record in &records {
         let record = record.map_err(|error| error.to_string())?;

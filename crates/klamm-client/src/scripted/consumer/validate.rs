@@ -9,9 +9,9 @@ use klamm_wire::messages::{BrokerId, OffsetForLeaderEpochRequest, ResponseKind, 
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::Consumer;
-use super::assigned::{Position, State};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::subscription_state::{Position, FetchState};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::history::HistoryEvent;
 
@@ -21,23 +21,23 @@ const UNDEFINED: i64 = -1;
 
 impl Consumer {
     /// Checks each partition's position against the leader in the current metadata.
-    pub(super) fn see_leaders(&mut self, base: &Base) {
+    pub(super) fn check_leader_changes(&mut self, base: &ClientBase) {
         for (name, assigned) in &mut self.assigned {
             if let Some(leader) = base.metadata.leader(name) {
-                assigned.saw_leader(leader);
+                assigned.maybe_validate_position(leader);
             }
         }
     }
 
     /// Sends OffsetForLeaderEpoch for the positions that await validation.
-    pub(super) fn ask_validations(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn send_validation_requests(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         for (name, assigned) in &mut self.assigned {
-            if assigned.state != State::AwaitValidation || assigned.asked || assigned.retry_at > ctx.now {
+            if assigned.state != FetchState::AwaitValidation || assigned.in_flight || assigned.retry_at > ctx.now {
                 continue;
             }
             let Some(position) = assigned.position else { continue };
             let (Some(epoch), Some(known)) = (position.epoch, position.leader) else { continue };
-            let Some(leader) = known.leader.filter(|leader| base.channels.ready(ctx, *leader)) else {
+            let Some(leader) = known.leader.filter(|leader| base.network.ready(ctx, *leader)) else {
                 continue;
             };
             let partition = OffsetForLeaderPartition::default()
@@ -47,12 +47,12 @@ impl Consumer {
             let topic = OffsetForLeaderTopic::default()
                 .with_topic(TopicName(name.topic.clone()))
                 .with_partitions(vec![partition]);
-            let call = base.ask(ctx, leader, ApiKey::OffsetForLeaderEpoch, VERSION, |version| {
+            let call = base.send_request(ctx, leader, ApiKey::OffsetForLeaderEpoch, VERSION, |version| {
                 let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
                 let replica = BrokerId(if version >= 3 { -1 } else { -2 });
                 Request::OffsetForLeaderEpoch(request.with_replica_id(replica))
             });
-            assigned.asked = true;
+            assigned.in_flight = true;
             self.validations.insert(call, (name.clone(), position));
         }
     }
@@ -61,17 +61,17 @@ impl Consumer {
     pub(super) fn on_validated(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         name: &TopicPartition,
         position: Position,
-        answer: &Answer,
+        client_response: &ClientResponse,
     ) {
         let Some(assigned) = self.assigned.get_mut(name) else { return };
-        if assigned.state != State::AwaitValidation || assigned.position != Some(position) {
+        if assigned.state != FetchState::AwaitValidation || assigned.position != Some(position) {
             return;
         }
-        assigned.asked = false;
-        let Some(end) = outcome(answer).filter(|end| end.error_code == ErrorCode::None.code()) else {
+        assigned.in_flight = false;
+        let Some(end) = outcome(client_response).filter(|end| end.error_code == ErrorCode::None.code()) else {
             assigned.retry_at = ctx.now + self.spec.client.retry_backoff;
             base.metadata.request_update();
             return;
@@ -82,17 +82,17 @@ impl Consumer {
             // unknown.
             match reset {
                 Some(timestamp) => assigned.reset(timestamp),
-                None => self.truncated(ctx, name, position, None),
+                None => self.report_truncation(ctx, name, position, None),
             }
         } else if end.end_offset < position.offset {
             if reset.is_none() {
-                self.truncated(ctx, name, position, Some((end.end_offset, end.leader_epoch)));
+                self.report_truncation(ctx, name, position, Some((end.end_offset, end.leader_epoch)));
                 return;
             }
             let found =
                 Position { offset: end.end_offset, epoch: Some(end.leader_epoch), leader: position.leader };
-            assigned.seek(found, State::Fetching);
-            ctx.happened(
+            assigned.seek(found, FetchState::Fetching);
+            ctx.record_event(
                 self.op(),
                 HistoryEvent::Positioned {
                     partition: name.clone(),
@@ -102,12 +102,12 @@ impl Consumer {
                 },
             );
         } else {
-            assigned.state = State::Fetching;
+            assigned.state = FetchState::Fetching;
         }
     }
 
     /// Reports a truncation (`LogTruncationException`). The partition then needs a seek.
-    fn truncated(
+    fn report_truncation(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         name: &TopicPartition,
@@ -122,8 +122,8 @@ impl Consumer {
     }
 }
 
-fn outcome(answer: &Answer) -> Option<&EpochEndOffset> {
-    let Answer::Response(Response::Other(response)) = answer else { return None };
+fn outcome(client_response: &ClientResponse) -> Option<&EpochEndOffset> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return None };
     let ResponseKind::OffsetForLeaderEpoch(response) = &**response else { return None };
     response.topics.first()?.partitions.first()
 }

@@ -5,8 +5,8 @@ use klamm_wire::messages::{FindCoordinatorRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use crate::address::second_connection;
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
 const VERSION: i16 = 6;
@@ -14,8 +14,8 @@ const VERSION: i16 = 6;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Coordinator {
     node: Option<NodeId>,
-    asked: Option<i32>,
-    ask_at: Timestamp,
+    in_flight: Option<i32>,
+    retry_at: Timestamp,
     failures: u32,
 }
 
@@ -27,22 +27,22 @@ impl Coordinator {
 
     /// Returns the coordinator's address if a request can be sent now. The coordinator has its own
     /// connection, so that a pending JoinGroup does not block fetches.
-    pub(super) fn ready(&self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<NodeId> {
+    pub(super) fn ready(&self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> Option<NodeId> {
         let address = second_connection(self.node?);
-        base.channels.ready(ctx, address).then_some(address)
+        base.network.ready(ctx, address).then_some(address)
     }
 
-    pub(super) const fn forget(&mut self) {
+    pub(super) const fn mark_unknown(&mut self) {
         self.node = None;
     }
 
     /// Sends FindCoordinator if the coordinator is unknown.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, group: &StrBytes) {
-        if self.node.is_some() || self.asked.is_some() || self.ask_at > ctx.now {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, group: &StrBytes) {
+        if self.node.is_some() || self.in_flight.is_some() || self.retry_at > ctx.now {
             return;
         }
-        let Some(broker) = base.channels.least_loaded(ctx) else { return };
-        self.asked = Some(base.ask(ctx, broker, ApiKey::FindCoordinator, VERSION, |version| {
+        let Some(broker) = base.network.least_loaded(ctx) else { return };
+        self.in_flight = Some(base.send_request(ctx, broker, ApiKey::FindCoordinator, VERSION, |version| {
             let request = FindCoordinatorRequest::default().with_key_type(0);
             Request::FindCoordinator(if version >= 4 {
                 request.with_coordinator_keys(vec![group.clone()])
@@ -54,25 +54,25 @@ impl Coordinator {
 
     /// Handles the FindCoordinator response. Returns `None` for any other response, and
     /// `Some(Err(_))` for a non-retriable error.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        client_response: &ClientResponse,
     ) -> Option<Result<(), ClientError>> {
-        if self.asked != Some(correlation_id) {
+        if self.in_flight != Some(correlation_id) {
             return None;
         }
-        self.asked = None;
-        match outcome(answer) {
+        self.in_flight = None;
+        match outcome(client_response) {
             Ok(node) => {
                 self.node = Some(node);
                 self.failures = 0;
             }
             Err(Some(error)) if !error.is_retriable() => return Some(Err(ClientError::Broker(error))),
             Err(_) => {
-                self.ask_at = ctx.now + base.backoff.wait(ctx.rng, self.failures);
+                self.retry_at = ctx.now + base.backoff.delay(ctx.rng, self.failures);
                 self.failures += 1;
             }
         }
@@ -80,12 +80,12 @@ impl Coordinator {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        (self.node.is_none() && self.asked.is_none()).then_some(self.ask_at)
+        (self.node.is_none() && self.in_flight.is_none()).then_some(self.retry_at)
     }
 }
 
-fn outcome(answer: &Answer) -> Result<NodeId, Option<ErrorCode>> {
-    let Answer::Response(Response::Other(response)) = answer else { return Err(None) };
+fn outcome(client_response: &ClientResponse) -> Result<NodeId, Option<ErrorCode>> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
     let ResponseKind::FindCoordinator(response) = &**response else { return Err(None) };
     let (code, node) = match response.coordinators.first() {
         Some(coordinator) => (coordinator.error_code, coordinator.node_id),

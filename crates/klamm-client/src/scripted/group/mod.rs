@@ -14,14 +14,14 @@ use klamm_wire::messages::GroupId;
 use klamm_wire::{ErrorCode, StrBytes};
 
 pub use self::classic::Assignor;
-pub(super) use self::classic::Classic;
+pub(super) use self::classic::ClassicMember;
 use self::coordinator::Coordinator;
-pub(super) use self::modern::Modern;
-pub(super) use self::offsets::{Commit, Committed, OffsetsAnswer};
-use super::base::Base;
+pub(super) use self::modern::ModernMember;
+pub(super) use self::offsets::{PendingCommit, PendingOffsetFetch, OffsetsProgress};
+use super::base::ClientBase;
 use super::error::ClientError;
 use super::settings::{GroupProtocol, GroupSettings};
-use crate::ctx::{Answer, ClientCtx};
+use crate::ctx::{ClientResponse, ClientCtx};
 
 /// The state of a group member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,7 +63,7 @@ pub struct MemberStatus {
 
 /// The member fields of an OffsetCommit request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Identity {
+pub(super) struct CommitIdentity {
     /// The generation or member epoch, or -1 for a non-member.
     generation: i32,
     member_id: StrBytes,
@@ -72,7 +72,7 @@ pub(super) struct Identity {
 
 /// The partitions that a member gives up before it joins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Prepare {
+pub(super) enum JoinPrepare {
     /// All partitions are lost: the member is out of the group, so others may already own them.
     LoseAll,
     /// Revoke all partitions.
@@ -89,8 +89,8 @@ fn group_id(settings: &GroupSettings) -> GroupId {
 #[derive(Debug, Clone)]
 #[expect(clippy::large_enum_variant, reason = "each client has one, and never moves it")]
 pub(super) enum Member {
-    Classic(Classic),
-    Modern(Modern),
+    Classic(ClassicMember),
+    Modern(ModernMember),
 }
 
 /// Evaluates an expression on the member, regardless of its protocol.
@@ -106,8 +106,8 @@ macro_rules! either {
 impl Member {
     pub(super) fn new(settings: GroupSettings) -> Self {
         match settings.protocol {
-            GroupProtocol::Classic => Self::Classic(Classic::new(settings)),
-            GroupProtocol::Consumer => Self::Modern(Modern::new(settings)),
+            GroupProtocol::Classic => Self::Classic(ClassicMember::new(settings)),
+            GroupProtocol::Consumer => Self::Modern(ModernMember::new(settings)),
         }
     }
 
@@ -136,41 +136,41 @@ impl Member {
     }
 
     /// Replaces the subscription.
-    pub(super) fn subscribe(&mut self, base: &mut Base, topics: Vec<StrBytes>) {
+    pub(super) fn subscribe(&mut self, base: &mut ClientBase, topics: Vec<StrBytes>) {
         for topic in &topics {
-            base.metadata.want(topic);
+            base.metadata.add_topic(topic);
         }
         either!(self, member => member.subscribe(topics));
     }
 
     /// Leaves the group and clears the subscription.
-    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         either!(self, member => member.unsubscribe(ctx, base));
     }
 
     /// Resets the poll timer.
-    pub(super) fn polled(&mut self, now: Timestamp) {
-        either!(self, member => member.polled(now));
+    pub(super) fn reset_poll_timer(&mut self, now: Timestamp) {
+        either!(self, member => member.reset_poll_timer(now));
     }
 
     /// Runs the background work between polls, such as heartbeats.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
-        either!(self, member => member.go_on(ctx, base));
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
+        either!(self, member => member.poll(ctx, base));
     }
 
-    pub(super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         either!(self, member => member.find_coordinator(ctx, base));
     }
 
     /// Handles a response to one of the member's requests. Returns `false` for any other response.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) -> bool {
-        either!(self, member => member.on_answer(ctx, base, correlation_id, answer))
+        either!(self, member => member.on_response(ctx, base, correlation_id, response))
     }
 
     pub(super) fn next_deadlines(&self) -> Box<dyn Iterator<Item = Timestamp> + '_> {
@@ -186,24 +186,24 @@ impl Member {
     }
 
     /// Returns the error that prevents a commit now, if any.
-    fn objects_to_commit(&self) -> Option<ClientError> {
+    fn commit_precondition_error(&self) -> Option<ClientError> {
         match self {
-            Self::Classic(member) => member.objects_to_commit(),
+            Self::Classic(member) => member.commit_precondition_error(),
             // The coordinator decides (`CommitRequestManager`).
             Self::Modern(_) => None,
         }
     }
 
     /// Returns the member fields to commit with.
-    fn identity(&self) -> Identity {
+    fn identity(&self) -> CommitIdentity {
         either!(self, member => member.identity())
     }
 
     /// Handles a non-retriable error for a commit that was sent as `sent`.
-    fn commit_refused(&mut self, error: ErrorCode, sent: &Identity) -> ClientError {
+    fn on_commit_error(&mut self, error: ErrorCode, sent: &CommitIdentity) -> ClientError {
         match self {
-            Self::Classic(member) => member.commit_refused(error, sent),
-            Self::Modern(member) => member.commit_refused(error),
+            Self::Classic(member) => member.on_commit_error(error, sent),
+            Self::Modern(member) => member.on_commit_error(error),
         }
     }
 }

@@ -9,9 +9,9 @@ use klamm_wire::messages::offset_fetch_request::{
 use klamm_wire::messages::{OffsetCommitRequest, OffsetFetchRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-use super::{Identity, Member, group_id};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::{CommitIdentity, Member, group_id};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::op::{CommittedOffset, Offsets};
 
@@ -20,55 +20,55 @@ const FETCH_VERSION: i16 = 9;
 
 /// A pending OffsetCommit.
 #[derive(Debug, Clone)]
-pub(in super::super) struct Commit {
+pub(in super::super) struct PendingCommit {
     pub(in super::super) offsets: SortedMap<TopicPartition, CommittedOffset>,
-    pub(in super::super) gives_up: Timestamp,
+    pub(in super::super) deadline: Timestamp,
     pub(in super::super) retry_at: Timestamp,
-    asked: Option<i32>,
+    in_flight: Option<i32>,
     /// The member fields that the request was sent with.
-    sent: Identity,
+    sent: CommitIdentity,
 }
 
 /// A pending OffsetFetch.
 #[derive(Debug, Clone)]
-pub(in super::super) struct Committed {
+pub(in super::super) struct PendingOffsetFetch {
     pub(in super::super) partitions: Vec<TopicPartition>,
-    pub(in super::super) gives_up: Timestamp,
+    pub(in super::super) deadline: Timestamp,
     pub(in super::super) retry_at: Timestamp,
-    asked: Option<i32>,
+    in_flight: Option<i32>,
 }
 
 /// The result of handling an OffsetCommit or OffsetFetch response.
 #[derive(Debug, Clone, PartialEq)]
-pub(in super::super) enum OffsetsAnswer<T> {
+pub(in super::super) enum OffsetsProgress<T> {
     /// The response belongs to another request.
-    NotMine,
+    Unrelated,
     /// The request will be retried.
     Retry,
     /// The request is complete.
-    Ended(Result<T, ClientError>),
+    Complete(Result<T, ClientError>),
 }
 
-impl Commit {
+impl PendingCommit {
     pub(in super::super) fn new(
         offsets: SortedMap<TopicPartition, CommittedOffset>,
-        gives_up: Timestamp,
+        deadline: Timestamp,
     ) -> Self {
-        Self { offsets, gives_up, retry_at: Timestamp::ZERO, asked: None, sent: Identity::default() }
+        Self { offsets, deadline, retry_at: Timestamp::ZERO, in_flight: None, sent: CommitIdentity::default() }
     }
 
     /// Sends the request when possible. Returns an error if the member's state does not allow a
     /// commit.
-    pub(in super::super) fn go_on(
+    pub(in super::super) fn poll(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         member: &mut Member,
     ) -> Result<(), ClientError> {
-        if self.asked.is_some() || self.retry_at > ctx.now {
+        if self.in_flight.is_some() || self.retry_at > ctx.now {
             return Ok(());
         }
-        if let Some(error) = member.objects_to_commit() {
+        if let Some(error) = member.commit_precondition_error() {
             return Err(error);
         }
         member.find_coordinator(ctx, base);
@@ -93,50 +93,50 @@ impl Commit {
             .with_member_id(self.sent.member_id.clone())
             .with_topics(by_topic.into_iter().map(topic).collect());
         let instance = self.sent.instance.clone();
-        self.asked = Some(base.ask(ctx, to, ApiKey::OffsetCommit, COMMIT_VERSION, |version| {
+        self.in_flight = Some(base.send_request(ctx, to, ApiKey::OffsetCommit, COMMIT_VERSION, |version| {
             let request = if version >= 7 { request.with_group_instance_id(instance) } else { request };
             Request::OffsetCommit(request)
         }));
         Ok(())
     }
 
-    pub(in super::super) fn on_answer(
+    pub(in super::super) fn on_response(
         &mut self,
         ctx: &ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         member: &mut Member,
         correlation_id: i32,
-        answer: &Answer,
-    ) -> OffsetsAnswer<()> {
-        if self.asked != Some(correlation_id) {
-            return OffsetsAnswer::NotMine;
+        client_response: &ClientResponse,
+    ) -> OffsetsProgress<()> {
+        if self.in_flight != Some(correlation_id) {
+            return OffsetsProgress::Unrelated;
         }
-        self.asked = None;
-        let error = match commit_error(answer) {
-            Some(ErrorCode::None) => return OffsetsAnswer::Ended(Ok(())),
+        self.in_flight = None;
+        let error = match commit_error(client_response) {
+            Some(ErrorCode::None) => return OffsetsProgress::Complete(Ok(())),
             None
             | Some(
                 ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable | ErrorCode::RequestTimedOut,
             ) => {
-                member.coordinator().forget();
+                member.coordinator().mark_unknown();
                 None
             }
             Some(ErrorCode::CoordinatorLoadInProgress | ErrorCode::UnknownTopicOrPartition) => None,
-            Some(error) => Some(member.commit_refused(error, &self.sent)),
+            Some(error) => Some(member.on_commit_error(error, &self.sent)),
         };
         match error {
-            Some(error) => OffsetsAnswer::Ended(Err(error)),
+            Some(error) => OffsetsProgress::Complete(Err(error)),
             None => {
                 self.retry_at = ctx.now + base.settings.retry_backoff;
-                OffsetsAnswer::Retry
+                OffsetsProgress::Retry
             }
         }
     }
 }
 
 /// Returns the first error of any partition.
-fn commit_error(answer: &Answer) -> Option<ErrorCode> {
-    let Answer::Response(Response::Other(response)) = answer else { return None };
+fn commit_error(client_response: &ClientResponse) -> Option<ErrorCode> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return None };
     let ResponseKind::OffsetCommit(response) = &**response else { return None };
     let codes =
         response.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
@@ -144,13 +144,13 @@ fn commit_error(answer: &Answer) -> Option<ErrorCode> {
     Some(ErrorCode::from_code(first).unwrap_or(ErrorCode::UnknownServerError))
 }
 
-impl Committed {
-    pub(in super::super) const fn new(partitions: Vec<TopicPartition>, gives_up: Timestamp) -> Self {
-        Self { partitions, gives_up, retry_at: Timestamp::ZERO, asked: None }
+impl PendingOffsetFetch {
+    pub(in super::super) const fn new(partitions: Vec<TopicPartition>, deadline: Timestamp) -> Self {
+        Self { partitions, deadline, retry_at: Timestamp::ZERO, in_flight: None }
     }
 
-    pub(in super::super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, member: &mut Member) {
-        if self.asked.is_some() || self.retry_at > ctx.now {
+    pub(in super::super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, member: &mut Member) {
+        if self.in_flight.is_some() || self.retry_at > ctx.now {
             return;
         }
         member.find_coordinator(ctx, base);
@@ -164,7 +164,7 @@ impl Committed {
             Member::Classic(_) => None,
             Member::Modern(_) => Some(member.identity()).filter(|identity| identity.generation >= 0),
         };
-        self.asked = Some(base.ask(ctx, to, ApiKey::OffsetFetch, FETCH_VERSION, |version| {
+        self.in_flight = Some(base.send_request(ctx, to, ApiKey::OffsetFetch, FETCH_VERSION, |version| {
             let request = OffsetFetchRequest::default();
             let request = if version >= 8 {
                 let topic = |(name, partitions): (&StrBytes, Vec<i32>)| {
@@ -176,7 +176,7 @@ impl Committed {
                     .with_group_id(group)
                     .with_topics(Some(by_topic.into_iter().map(topic).collect()));
                 let group = match identity.filter(|_| version >= 9) {
-                    Some(Identity { generation, member_id, .. }) => {
+                    Some(CommitIdentity { generation, member_id, .. }) => {
                         group.with_member_id(Some(member_id)).with_member_epoch(generation)
                     }
                     None => group,
@@ -194,44 +194,44 @@ impl Committed {
         }));
     }
 
-    pub(in super::super) fn on_answer(
+    pub(in super::super) fn on_response(
         &mut self,
         ctx: &ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         member: &mut Member,
         correlation_id: i32,
-        answer: &Answer,
-    ) -> OffsetsAnswer<Offsets> {
-        if self.asked != Some(correlation_id) {
-            return OffsetsAnswer::NotMine;
+        client_response: &ClientResponse,
+    ) -> OffsetsProgress<Offsets> {
+        if self.in_flight != Some(correlation_id) {
+            return OffsetsProgress::Unrelated;
         }
-        self.asked = None;
-        match fetched(answer) {
-            Ok(offsets) => OffsetsAnswer::Ended(Ok(offsets)),
+        self.in_flight = None;
+        match fetched(client_response) {
+            Ok(offsets) => OffsetsProgress::Complete(Ok(offsets)),
             // A member that is still in the group retries with its new epoch.
             Err(Some(ErrorCode::StaleMemberEpoch)) if member.generation() >= 0 => {
                 self.retry_at = ctx.now + base.settings.retry_backoff;
-                OffsetsAnswer::Retry
+                OffsetsProgress::Retry
             }
             Err(Some(error)) if !error.is_retriable() => {
-                OffsetsAnswer::Ended(Err(ClientError::Broker(error)))
+                OffsetsProgress::Complete(Err(ClientError::Broker(error)))
             }
             Err(error) => {
                 if !matches!(
                     error,
                     Some(ErrorCode::CoordinatorLoadInProgress | ErrorCode::UnstableOffsetCommit)
                 ) {
-                    member.coordinator().forget();
+                    member.coordinator().mark_unknown();
                 }
                 self.retry_at = ctx.now + base.settings.retry_backoff;
-                OffsetsAnswer::Retry
+                OffsetsProgress::Retry
             }
         }
     }
 }
 
-fn fetched(answer: &Answer) -> Result<Offsets, Option<ErrorCode>> {
-    let Answer::Response(Response::Other(response)) = answer else { return Err(None) };
+fn fetched(client_response: &ClientResponse) -> Result<Offsets, Option<ErrorCode>> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return Err(None) };
     let ResponseKind::OffsetFetch(response) = &**response else { return Err(None) };
     let mut offsets = Offsets::new();
     let check = |code: i16| match ErrorCode::from_code(code) {

@@ -11,7 +11,7 @@ use klamm_wire::{Request, Uuid};
 use crate::scripted::op::{NewRecord, OpId};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Identity {
+pub(super) struct ProducerIdAndEpoch {
     pub(super) id: i64,
     pub(super) epoch: i16,
 }
@@ -26,7 +26,7 @@ pub(super) struct Batch {
     pub(super) to: Option<NodeId>,
     /// The time of submission, and the time at which the partition was found in the metadata.
     /// `delivery.timeout.ms` counts from the latter.
-    pub(super) asked_at: Timestamp,
+    pub(super) submitted_at: Timestamp,
     pub(super) created_at: Option<Timestamp>,
     pub(super) attempts: u32,
     pub(super) last_attempt_at: Timestamp,
@@ -35,7 +35,7 @@ pub(super) struct Batch {
     /// Whether the batch was sent and then re-enqueued.
     pub(super) in_retry: bool,
     /// The producer id, epoch and base sequence, once an idempotent producer has sent the batch.
-    pub(super) sequence: Option<(Identity, i32)>,
+    pub(super) sequence: Option<(ProducerIdAndEpoch, i32)>,
     /// Whether the sequence was reassigned after the batch was sent (`sequenceHasBeenReset`).
     pub(super) sequence_was_reset: bool,
     /// The latest leader epoch seen, and the attempt count at that time. Used to skip the backoff
@@ -59,7 +59,7 @@ impl Batch {
     }
 
     /// Records the leader epoch from the metadata (`maybeUpdateLeaderEpoch`).
-    pub(super) const fn saw_leader_epoch(&mut self, epoch: i32) {
+    pub(super) const fn maybe_update_leader_epoch(&mut self, epoch: i32) {
         if epoch > self.leader_epoch {
             self.leader_epoch = epoch;
             self.attempts_at_leader_change = self.attempts;
@@ -86,7 +86,7 @@ impl Batch {
         timeout_ms: i32,
     ) -> Request {
         let mut builder = BatchBuilder::new();
-        if let Some((Identity { id, epoch }, sequence)) = self.sequence {
+        if let Some((ProducerIdAndEpoch { id, epoch }, sequence)) = self.sequence {
             builder = builder.producer(id, epoch, sequence);
         }
         for record in &*self.records {

@@ -8,7 +8,7 @@
 //! batch.
 
 mod batch;
-mod identity;
+mod producer_id;
 mod order;
 mod outcome;
 mod sequences;
@@ -20,22 +20,22 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode};
 
 use self::batch::Batch;
-use self::identity::Identities;
+use self::producer_id::ProducerIdState;
 use self::order::{has_sequenced, must_wait};
 use self::sequences::Sequences;
-use super::base::Base;
+use super::base::ClientBase;
 use super::error::ClientError;
 use super::history::HistoryEvent;
 use super::op::{OpId, OpValue, Produced, SendOp};
 use super::settings::ScriptedProducerSpec;
-use crate::ctx::{Answer, ClientCtx};
+use crate::ctx::{ClientResponse, ClientCtx};
 
 const VERSION: i16 = 13;
 
 #[derive(Debug, Clone)]
 pub(super) struct Producer {
     spec: ScriptedProducerSpec,
-    identities: Identities,
+    producer_id: ProducerIdState,
     queues: SortedMap<TopicPartition, Queue>,
     /// In-flight batches, by correlation id.
     in_flight: SortedMap<i32, InFlight>,
@@ -62,7 +62,7 @@ impl Producer {
     pub(super) fn new(spec: ScriptedProducerSpec) -> Self {
         Self {
             spec,
-            identities: Identities::default(),
+            producer_id: ProducerIdState::default(),
             queues: SortedMap::new(),
             in_flight: SortedMap::new(),
             flushes: Vec::new(),
@@ -70,21 +70,21 @@ impl Producer {
         }
     }
 
-    pub(super) fn send(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, op: OpId, send: SendOp) {
+    pub(super) fn send(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, op: OpId, send: SendOp) {
         let SendOp { partition, records, to } = send;
-        if let Some(contradiction) = self.spec.contradiction() {
-            return ctx.refuse(op, contradiction);
+        if let Some(config_error) = self.spec.contradiction() {
+            return ctx.reject(op, config_error);
         }
         if records.is_empty() {
-            return ctx.refuse(op, "a batch must contain at least one record");
+            return ctx.reject(op, "a batch must contain at least one record");
         }
-        base.metadata.want(&partition.topic);
+        base.metadata.add_topic(&partition.topic);
         let batch = Batch {
             op,
             records: records.into(),
             wall: ctx.wall.millis(),
             to,
-            asked_at: ctx.now,
+            submitted_at: ctx.now,
             created_at: None,
             attempts: 0,
             last_attempt_at: ctx.now,
@@ -99,7 +99,7 @@ impl Producer {
         };
         let (acks, idempotent) = (self.spec.acks, self.spec.idempotent);
         let records = batch.records.clone();
-        ctx.happened(
+        ctx.record_event(
             Some(op),
             HistoryEvent::SendAsked { partition: partition.clone(), acks, idempotent, records },
         );
@@ -111,18 +111,18 @@ impl Producer {
 
     pub(super) fn flush(&mut self, ctx: &mut ClientCtx<'_>, op: OpId) {
         self.flushes.push(op);
-        self.end_flushes(ctx);
+        self.complete_flushes(ctx);
     }
 
     /// Makes as much progress as is possible now (`Sender.runOnce`, repeated until idle).
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if self.fatal.is_none() {
-            self.admit(ctx, base);
+            self.wait_on_metadata(ctx, base);
             loop {
                 self.resolve_sequences();
                 self.bump_epoch();
                 if self.spec.idempotent && !self.queues.is_empty() {
-                    self.identities.go_on(ctx, base);
+                    self.producer_id.poll(ctx, base);
                 }
                 let sent = self.drain(ctx, base);
                 if !self.expire(ctx) && !sent {
@@ -130,26 +130,26 @@ impl Producer {
                 }
             }
         }
-        self.end_flushes(ctx);
+        self.complete_flushes(ctx);
     }
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         let waiting = self.queues.values().flat_map(|queue| &queue.waiting);
         let in_flight = self.in_flight.values().map(|in_flight| &in_flight.batch).filter(|batch| !batch.done);
         let batches = waiting.chain(in_flight);
-        let identity = self.identities.next_deadline().filter(|_| self.spec.idempotent);
-        batches.flat_map(|batch| [self.times_out(batch), batch.not_before]).chain(identity)
+        let identity = self.producer_id.next_deadline().filter(|_| self.spec.idempotent);
+        batches.flat_map(|batch| [self.deadline(batch), batch.not_before]).chain(identity)
     }
 
-    fn times_out(&self, batch: &Batch) -> Timestamp {
+    fn deadline(&self, batch: &Batch) -> Timestamp {
         match batch.created_at {
             Some(created_at) => created_at + self.spec.delivery_timeout,
-            None => batch.asked_at + self.spec.max_block,
+            None => batch.submitted_at + self.spec.max_block,
         }
     }
 
     /// Holds each send until its partition is in the metadata (`KafkaProducer.waitOnMetadata`).
-    fn admit(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    fn wait_on_metadata(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         for (partition, queue) in &mut self.queues {
             let known = base.metadata.leader(partition).is_some();
             let fatal = base.metadata.topic_error(&partition.topic).filter(|error| {
@@ -173,7 +173,7 @@ impl Producer {
     }
 
     fn bump_epoch(&mut self) {
-        for partition in self.identities.bump_if_requested() {
+        for partition in self.producer_id.bump_if_requested() {
             self.start_sequences_at_beginning(&partition);
         }
     }
@@ -181,19 +181,19 @@ impl Producer {
     /// Renumbers a partition's unacknowledged batches from sequence 0 under the current producer id
     /// and epoch (`TxnPartitionEntry.startSequencesAtBeginning`).
     fn start_sequences_at_beginning(&mut self, partition: &TopicPartition) {
-        let identity = self.identities.current;
+        let identity = self.producer_id.current;
         let Some(queue) = self.queues.get_mut(partition) else { return };
-        let under_way = self.in_flight.values_mut().filter(|in_flight| in_flight.partition == *partition);
-        let under_way = under_way.map(|in_flight| &mut in_flight.batch).filter(|batch| !batch.done);
+        let unacked = self.in_flight.values_mut().filter(|in_flight| in_flight.partition == *partition);
+        let unacked = unacked.map(|in_flight| &mut in_flight.batch).filter(|batch| !batch.done);
         let mut batches: Vec<&mut Batch> =
-            under_way.chain(&mut queue.waiting).filter(|batch| batch.sequence.is_some()).collect();
+            unacked.chain(&mut queue.waiting).filter(|batch| batch.sequence.is_some()).collect();
         batches.sort_by_key(|batch| batch.sequence.map(|(_, sequence)| sequence));
         queue.sequences = Sequences { identity, ..Sequences::default() };
         for batch in batches {
             let sequence = queue.sequences.take(batch.len());
             // If the epoch is exhausted there is no producer id yet. The new one is filled in when
             // the batch is sent.
-            let identity = identity.unwrap_or(batch::Identity { id: -1, epoch: -1 });
+            let identity = identity.unwrap_or(batch::ProducerIdAndEpoch { id: -1, epoch: -1 });
             batch.sequence = Some((identity, sequence));
             batch.sequence_was_reset = true;
         }
@@ -209,17 +209,17 @@ impl Producer {
             }
             queue.sequences.unresolved = None;
             if !queue.sequences.is_next(queue.sequences.next) {
-                self.identities.request_bump(partition);
+                self.producer_id.request_bump(partition);
             }
         }
     }
 
     /// Sends all batches that are ready. Returns `true` if any was sent.
-    fn drain(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> bool {
+    fn drain(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> bool {
         let mut sent = false;
         let partitions: Vec<_> = self.queues.keys().cloned().collect();
         for partition in partitions {
-            while let Some(to) = self.next_of(ctx, base, &partition) {
+            while let Some(to) = self.ready_destination(ctx, base, &partition) {
                 self.send_first(ctx, base, &partition, to);
                 sent = true;
             }
@@ -229,18 +229,18 @@ impl Producer {
 
     /// Returns the broker that a partition's first batch can be sent to now, if any
     /// (`RecordAccumulator.drainBatchesForOneNode`).
-    fn next_of(
+    fn ready_destination(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         partition: &TopicPartition,
     ) -> Option<NodeId> {
-        let under_way = self.in_flight.values().filter(|in_flight| in_flight.partition == *partition).count();
+        let unacked = self.in_flight.values().filter(|in_flight| in_flight.partition == *partition).count();
         let queue = self.queues.get_mut(partition)?;
         let first = queue.waiting.front_mut()?;
         first.created_at?;
         let known = base.metadata.leader(partition);
-        first.saw_leader_epoch(known.map_or(-1, |known| known.epoch));
+        first.maybe_update_leader_epoch(known.map_or(-1, |known| known.epoch));
         let leader = first.to.or_else(|| known?.leader);
         let Some(to) = leader else {
             base.metadata.request_update();
@@ -249,23 +249,23 @@ impl Producer {
         if first.not_before > ctx.now && !first.has_new_leader() {
             return None;
         }
-        if self.spec.max_in_flight == 1 && under_way > 0 {
+        if self.spec.max_in_flight == 1 && unacked > 0 {
             return None;
         }
-        if self.spec.idempotent && must_wait(&self.identities, &self.in_flight, partition, queue) {
+        if self.spec.idempotent && must_wait(&self.producer_id, &self.in_flight, partition, queue) {
             return None;
         }
-        if !base.channels.ready(ctx, to) {
+        if !base.network.ready(ctx, to) {
             return None;
         }
         let on_connection = self.in_flight.values().filter(|in_flight| in_flight.to == to).count();
         (on_connection < self.spec.max_in_flight).then_some(to)
     }
 
-    fn send_first(&mut self, ctx: &mut ClientCtx<'_>, base: &Base, partition: &TopicPartition, to: NodeId) {
+    fn send_first(&mut self, ctx: &mut ClientCtx<'_>, base: &ClientBase, partition: &TopicPartition, to: NodeId) {
         let Some(queue) = self.queues.get_mut(partition) else { return };
         let Some(mut batch) = queue.waiting.pop_front() else { return };
-        if let Some(identity) = self.identities.current.filter(|_| self.spec.idempotent) {
+        if let Some(identity) = self.producer_id.current.filter(|_| self.spec.idempotent) {
             match &mut batch.sequence {
                 Some((known, _)) if known.id < 0 => *known = identity,
                 Some(_) => {}
@@ -281,7 +281,7 @@ impl Producer {
         batch.sequence_was_reset = false;
         batch.attempts += 1;
         batch.last_attempt_at = ctx.now;
-        ctx.happened(
+        ctx.record_event(
             Some(batch.op),
             HistoryEvent::Sent {
                 partition: partition.clone(),
@@ -293,18 +293,18 @@ impl Producer {
         );
         let topic_id = base.metadata.topic_id(&partition.topic);
         // Use the topic id once it is in the metadata (KIP-516), as `ProduceRequest.builder` does.
-        let newest = if topic_id.is_nil() { VERSION - 1 } else { VERSION };
-        let version = base.channels.version(to, ApiKey::Produce, newest);
+        let max_version = if topic_id.is_nil() { VERSION - 1 } else { VERSION };
+        let version = base.network.version(to, ApiKey::Produce, max_version);
         let acks = self.spec.acks;
         let timeout_ms = i32::try_from(base.settings.request_timeout.as_millis()).unwrap_or(i32::MAX);
         let request = batch.request(partition, topic_id, version, acks, timeout_ms);
         if acks == 0 {
-            ctx.tell(to, ApiKey::Produce, version, request);
+            ctx.send_without_response(to, ApiKey::Produce, version, request);
             succeed(ctx, partition, &batch, acks, None, -1);
             return;
         }
-        let patience = base.settings.request_timeout;
-        let correlation_id = ctx.ask_within(to, ApiKey::Produce, version, request, patience);
+        let timeout = base.settings.request_timeout;
+        let correlation_id = ctx.send_with_timeout(to, ApiKey::Produce, version, request, timeout);
         self.in_flight.insert(correlation_id, InFlight { partition: partition.clone(), to, batch });
     }
 
@@ -315,20 +315,20 @@ impl Producer {
         let mut expired = Vec::new();
         let now = ctx.now;
         let (delivery, block) = (self.spec.delivery_timeout, self.spec.max_block);
-        let looks = !self.spec.idempotent || self.identities.current.is_some();
-        let is_late = |batch: &Batch| match batch.created_at {
-            Some(created_at) => looks && created_at + delivery <= now,
-            None => batch.asked_at + block <= now,
+        let checks_delivery_timeout = !self.spec.idempotent || self.producer_id.current.is_some();
+        let is_expired = |batch: &Batch| match batch.created_at {
+            Some(created_at) => checks_delivery_timeout && created_at + delivery <= now,
+            None => batch.submitted_at + block <= now,
         };
         for (partition, queue) in &mut self.queues {
             // Only the front can be expired: batches are queued in submission order, or were in
             // flight before.
-            while let Some(batch) = queue.waiting.pop_front_if(|batch| is_late(batch)) {
+            while let Some(batch) = queue.waiting.pop_front_if(|batch| is_expired(batch)) {
                 expired.push((partition.clone(), batch));
             }
         }
         for in_flight in self.in_flight.values_mut().filter(|in_flight| !in_flight.batch.done) {
-            if is_late(&in_flight.batch) {
+            if is_expired(&in_flight.batch) {
                 in_flight.batch.done = true;
                 in_flight.batch.maybe_appended = true;
                 expired.push((in_flight.partition.clone(), in_flight.batch.clone()));
@@ -351,39 +351,39 @@ impl Producer {
         any
     }
 
-    fn end_flushes(&mut self, ctx: &mut ClientCtx<'_>) {
+    fn complete_flushes(&mut self, ctx: &mut ClientCtx<'_>) {
         let pending = self.queues.values().flat_map(|queue| &queue.waiting);
         let in_flight = self.in_flight.values().map(|in_flight| &in_flight.batch).filter(|batch| !batch.done);
         let oldest = pending.chain(in_flight).map(|batch| batch.op).min();
         self.flushes.retain(|flush| {
             let waits = oldest.is_some_and(|oldest| oldest < *flush);
             if !waits {
-                ctx.end(*flush, Ok(OpValue::Done));
+                ctx.complete(*flush, Ok(OpValue::Done));
             }
             waits
         });
     }
 
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) {
-        if let Some(result) = self.identities.on_answer(ctx, base, correlation_id, answer) {
+        if let Some(result) = self.producer_id.on_response(ctx, base, correlation_id, response) {
             if let Err(error) = result {
-                self.give_up(ctx, &error);
+                self.transition_to_fatal_error(ctx, &error);
             }
             return;
         }
         if let Some(in_flight) = self.in_flight.remove(&correlation_id) {
-            self.complete(ctx, base, in_flight, answer);
+            self.complete(ctx, base, in_flight, response);
         }
     }
 
     /// Fails all queued batches. Returns `true` if there were any.
-    pub(super) fn refuse(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
+    pub(super) fn fail_pending(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) -> bool {
         let mut any = false;
         for (partition, queue) in &mut self.queues {
             for batch in queue.waiting.drain(..) {
@@ -395,8 +395,8 @@ impl Producer {
     }
 
     /// Fails all current and future batches (`TransactionManager.transitionToFatalError`).
-    fn give_up(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) {
-        self.refuse(ctx, error);
+    fn transition_to_fatal_error(&mut self, ctx: &mut ClientCtx<'_>, error: &ClientError) {
+        self.fail_pending(ctx, error);
         for InFlight { partition, batch, .. } in self.in_flight.values_mut().filter(|it| !it.batch.done) {
             batch.done = true;
             batch.maybe_appended = true;
@@ -416,17 +416,17 @@ fn succeed(
 ) {
     let timestamp = if log_append_time >= 0 { log_append_time } else { batch.timestamp() };
     let records = batch.records.len();
-    ctx.happened(
+    ctx.record_event(
         Some(batch.op),
         HistoryEvent::Acked { partition: partition.clone(), acks, base_offset, records, timestamp },
     );
     let partition = partition.clone();
     let produced = Produced { partition, base_offset, timestamp, attempts: batch.attempts };
-    ctx.end(batch.op, Ok(OpValue::Produced(produced)));
+    ctx.complete(batch.op, Ok(OpValue::Produced(produced)));
 }
 
 fn fail(ctx: &mut ClientCtx<'_>, partition: &TopicPartition, batch: &Batch, error: ClientError) {
-    ctx.happened(
+    ctx.record_event(
         Some(batch.op),
         HistoryEvent::SendFailed {
             partition: partition.clone(),
@@ -434,5 +434,5 @@ fn fail(ctx: &mut ClientCtx<'_>, partition: &TopicPartition, batch: &Batch, erro
             maybe_appended: batch.maybe_appended,
         },
     );
-    ctx.end(batch.op, Err(error));
+    ctx.complete(batch.op, Err(error));
 }

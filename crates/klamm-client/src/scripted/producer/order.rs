@@ -3,18 +3,18 @@
 use klamm_node::TopicPartition;
 use klamm_sorted::SortedMap;
 
-use super::identity::Identities;
+use super::producer_id::ProducerIdState;
 use super::{InFlight, Queue};
 
 /// Returns `true` if an idempotent producer must not send a partition's first batch yet
 /// (`RecordAccumulator.shouldStopDrainBatchesForPartition`).
 pub(super) fn must_wait(
-    identities: &Identities,
+    producer_id: &ProducerIdState,
     in_flight: &SortedMap<i32, InFlight>,
     partition: &TopicPartition,
     queue: &Queue,
 ) -> bool {
-    let (Some(identity), Some(first)) = (identities.current, queue.waiting.front()) else { return true };
+    let (Some(identity), Some(first)) = (producer_id.current, queue.waiting.front()) else { return true };
     let Some((_, sequence)) = first.sequence else {
         let stale = queue.sequences.identity.is_some_and(|known| known != identity);
         // A batch of a new epoch must not overtake those of the old one, and no batch may follow a
@@ -22,8 +22,8 @@ pub(super) fn must_wait(
         return queue.sequences.unresolved.is_some() || (stale && has_sequenced(in_flight, partition, queue));
     };
     // A retried batch waits until it is the first unacknowledged one.
-    let under_way = in_flight.values().filter(|it| it.partition == *partition && !it.batch.done);
-    let sequences = under_way.map(|it| &it.batch).chain(&queue.waiting).filter_map(|batch| batch.sequence);
+    let unacked = in_flight.values().filter(|it| it.partition == *partition && !it.batch.done);
+    let sequences = unacked.map(|it| &it.batch).chain(&queue.waiting).filter_map(|batch| batch.sequence);
     sequences.map(|(_, sequence)| sequence).min() != Some(sequence)
 }
 

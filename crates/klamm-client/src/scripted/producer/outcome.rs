@@ -7,8 +7,8 @@ use klamm_wire::{ErrorCode, Response};
 
 use super::sequences::Sequences;
 use super::{InFlight, Producer, fail, succeed};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
 /// The result of one send attempt, from a response, a disconnect or a timeout.
@@ -25,7 +25,7 @@ struct Outcome {
 }
 
 impl Outcome {
-    fn of(answer: &Answer) -> Self {
+    fn from_response(response: &ClientResponse) -> Self {
         let none = |error, client_error| Self {
             error,
             client_error,
@@ -34,10 +34,10 @@ impl Outcome {
             log_start_offset: -1,
             leader: None,
         };
-        match answer {
-            Answer::Disconnected => none(ErrorCode::NetworkException, ClientError::Disconnected),
-            Answer::TimedOut => none(ErrorCode::RequestTimedOut, ClientError::RequestTimedOut),
-            Answer::Response(response) => match partition(response) {
+        match response {
+            ClientResponse::Disconnected => none(ErrorCode::NetworkException, ClientError::Disconnected),
+            ClientResponse::TimedOut => none(ErrorCode::RequestTimedOut, ClientError::RequestTimedOut),
+            ClientResponse::Response(response) => match partition(response) {
                 Some(partition) => {
                     let error =
                         ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError);
@@ -62,7 +62,7 @@ impl Outcome {
     /// Returns `true` if the batch may be in the log despite the error. This includes the errors of
     /// a leader that loses leadership while it waits for its followers: it has appended the batch,
     /// and they may have it too.
-    const fn leaves_doubt(&self) -> bool {
+    const fn may_be_appended(&self) -> bool {
         matches!(
             self.error,
             ErrorCode::NetworkException
@@ -88,12 +88,12 @@ impl Producer {
     pub(super) fn complete(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         in_flight: InFlight,
-        answer: &Answer,
+        response: &ClientResponse,
     ) {
         let InFlight { partition, mut batch, .. } = in_flight;
-        let outcome = Outcome::of(answer);
+        let outcome = Outcome::from_response(response);
         let error = outcome.error;
         if matches!(error, ErrorCode::None | ErrorCode::DuplicateSequenceNumber) {
             self.acked(&partition, &batch, outcome.base_offset);
@@ -103,22 +103,22 @@ impl Producer {
             }
             return;
         }
-        batch.maybe_appended |= outcome.leaves_doubt();
+        batch.maybe_appended |= outcome.may_be_appended();
         if is_invalid_metadata(error) {
             if let Some((leader, epoch)) = outcome.leader
                 && matches!(error, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
             {
-                base.metadata.hint(&partition, leader, epoch);
+                base.metadata.apply_leader_hint(&partition, leader, epoch);
             }
             base.metadata.request_update();
         }
-        let late = self.times_out(&batch) <= ctx.now;
+        let expired = self.deadline(&batch) <= ctx.now;
         if batch.done {
             return;
         }
-        if !late && batch.attempts <= self.spec.retries && self.can_retry(&partition, &batch, &outcome) {
+        if !expired && batch.attempts <= self.spec.retries && self.can_retry(&partition, &batch, &outcome) {
             batch.in_retry = true;
-            batch.not_before = ctx.now + base.backoff.wait(ctx.rng, batch.attempts - 1);
+            batch.not_before = ctx.now + base.backoff.delay(ctx.rng, batch.attempts - 1);
             // Batches with a sequence are re-enqueued in sequence order, others at the front
             // (`RecordAccumulator.reenqueue`).
             if let Some(queue) = self.queues.get_mut(&partition) {
@@ -135,7 +135,7 @@ impl Producer {
         }
         fail(ctx, &partition, &batch, outcome.client_error.clone());
         if is_fatal(error) {
-            self.give_up(ctx, &outcome.client_error);
+            self.transition_to_fatal_error(ctx, &outcome.client_error);
         } else if self.spec.idempotent {
             // After the last attempt it is unknown whether the sequence was accepted, so it must
             // not be reused.
@@ -146,7 +146,7 @@ impl Producer {
                     queue.sequences = Sequences::default();
                 }
             } else if error == ErrorCode::OutOfOrderSequenceNumber || !exhausted {
-                self.identities.request_bump(&partition);
+                self.producer_id.request_bump(&partition);
             }
         }
     }
@@ -174,7 +174,7 @@ impl Producer {
                 // The broker lost the producer's state. Bump the epoch, unless this batch's
                 // sequence was already reset.
                 if outcome.log_start_offset != -1 && !batch.sequence_was_reset {
-                    self.identities.request_bump(partition);
+                    self.producer_id.request_bump(partition);
                 }
                 true
             }
@@ -184,7 +184,7 @@ impl Producer {
                 // If the next expected batch is out of order, there is a gap. Only an epoch bump
                 // recovers from it.
                 if (resolved && !earlier_failed) || sequences.is_next_after_unresolved(sequence) {
-                    self.identities.request_bump(partition);
+                    self.producer_id.request_bump(partition);
                 }
                 true
             }

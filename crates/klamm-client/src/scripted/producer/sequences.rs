@@ -1,11 +1,11 @@
 //! An idempotent producer's sequence numbers in one partition (`TxnPartitionEntry`, KIP-360).
 
-use super::batch::{Identity, increment};
+use super::batch::{ProducerIdAndEpoch, increment};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Sequences {
     /// The producer id and epoch that the sequences belong to.
-    pub(super) identity: Option<Identity>,
+    pub(super) identity: Option<ProducerIdAndEpoch>,
     pub(super) next: i32,
     pub(super) last_acked: i32,
     /// The highest acknowledged offset, or -1.

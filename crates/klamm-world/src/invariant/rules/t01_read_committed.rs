@@ -1,6 +1,6 @@
 //! T1, T2 and T12: the records that a `read_committed` consumer receives.
 
-use klamm_client::Aborted;
+use klamm_client::AbortedTxnFilter;
 use klamm_node::NodeId;
 use klamm_wire::FetchPartition;
 use klamm_wire::messages::fetch_response::AbortedTransaction;
@@ -36,7 +36,7 @@ pub(crate) const T12: Invariant = Invariant {
 /// Checks a broker's response to a `read_committed` fetch.
 pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition, report: &mut Report) {
     let told = answer.aborted_transactions.clone().unwrap_or_default();
-    let mut filter = Aborted::new(told.clone());
+    let mut filter = AbortedTxnFilter::new(told.clone());
     let (mut from, mut to) = (None, 0);
     let mut data = Vec::new();
     for batch in BatchIter::new(answer.records.concat().into()).flatten() {
@@ -51,7 +51,7 @@ pub(crate) fn shown(partition: &Partition, node: NodeId, answer: &FetchPartition
             );
             report.violation(T2, &partition.name, what);
         }
-        let hidden = filter.hides(&batch).unwrap_or(false);
+        let hidden = filter.should_skip(&batch).unwrap_or(false);
         if header.is_control() || !header.is_transactional() {
             continue;
         }

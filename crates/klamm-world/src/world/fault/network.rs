@@ -104,7 +104,7 @@ impl World {
     fn tell_closed(&mut self, connection: ConnectionId, out: &mut Vec<Output>) {
         match client::owner(connection) {
             Some(owner) => {
-                let event = Event::ToClient(owner, ClientEvent::Lost(connection));
+                let event = Event::ToClient(owner, ClientEvent::Disconnected(connection));
                 self.schedule.push(self.now(), self.now(), event);
             }
             None => out.push(Output::Close { connection }),

@@ -33,7 +33,7 @@ impl Assignor {
         matches!(self, Self::CooperativeSticky)
     }
 
-    pub(super) fn of(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         [Self::Range, Self::CooperativeSticky].into_iter().find(|assignor| assignor.name() == name)
     }
 
@@ -56,77 +56,77 @@ pub(super) struct Member {
 /// The assigned partitions, by member id.
 pub(super) type Assignment = SortedMap<StrBytes, SortedSet<TopicPartition>>;
 
-fn nothing(members: &[Member]) -> Assignment {
+fn empty_assignment(members: &[Member]) -> Assignment {
     members.iter().map(|member| (member.id.clone(), SortedSet::new())).collect()
 }
 
 fn range(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignment {
-    let mut assignment = nothing(members);
+    let mut assignment = empty_assignment(members);
     for (topic, count) in partitions {
-        let mut wanting: Vec<_> =
+        let mut subscribers: Vec<_> =
             members.iter().filter(|member| member.subscription.topics.contains(topic)).collect();
         // Static members first, by their instance ids (`MemberInfo.compareTo`).
-        wanting.sort_by(|a, b| match (&a.instance, &b.instance) {
+        subscribers.sort_by(|a, b| match (&a.instance, &b.instance) {
             (Some(a), Some(b)) => a.as_str().cmp(b.as_str()),
             (Some(_), None) => std::cmp::Ordering::Less,
             (None, Some(_)) => std::cmp::Ordering::Greater,
             (None, None) => a.id.as_str().cmp(b.id.as_str()),
         });
-        let Ok(many) = i32::try_from(wanting.len()) else { continue };
+        let Ok(member_count) = i32::try_from(subscribers.len()) else { continue };
         let mut next = 0;
-        for (i, member) in (0..).zip(wanting) {
-            let share = count / many + i32::from(i < count % many);
-            let Some(mine) = assignment.get_mut(&member.id) else { continue };
-            mine.extend(
-                (next..next + share).map(|partition| TopicPartition { topic: topic.clone(), partition }),
+        for (i, member) in (0..).zip(subscribers) {
+            let quota = count / member_count + i32::from(i < count % member_count);
+            let Some(assigned) = assignment.get_mut(&member.id) else { continue };
+            assigned.extend(
+                (next..next + quota).map(|partition| TopicPartition { topic: topic.clone(), partition }),
             );
-            next += share;
+            next += quota;
         }
     }
     assignment
 }
 
 fn sticky(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignment {
-    let mut assignment = nothing(members);
+    let mut assignment = empty_assignment(members);
     let owners = owners(members);
-    let wants = |id: &StrBytes, topic: &StrBytes| {
+    let is_subscribed = |id: &StrBytes, topic: &StrBytes| {
         members.iter().any(|member| member.id == *id && member.subscription.topics.contains(topic))
     };
     let all = partitions.iter().flat_map(|(topic, count)| {
         (0..*count).map(move |partition| TopicPartition { topic: topic.clone(), partition })
     });
-    let (mut free, mut total) = (Vec::new(), 0);
+    let (mut unassigned, mut total) = (Vec::new(), 0);
     for partition in all {
-        match owners.get(&partition).filter(|owner| wants(owner, &partition.topic)) {
+        match owners.get(&partition).filter(|owner| is_subscribed(owner, &partition.topic)) {
             Some(owner) => {
                 assignment.entry(owner.clone()).or_default().insert(partition);
                 total += 1;
             }
             None if members.iter().any(|member| member.subscription.topics.contains(&partition.topic)) => {
-                free.push(partition);
+                unassigned.push(partition);
                 total += 1;
             }
             None => {}
         }
     }
     // Members above their quota give up their last partitions.
-    let least = total / members.len().max(1);
+    let min_quota = total / members.len().max(1);
     let mut extra = total % members.len().max(1);
-    for mine in assignment.values_mut() {
-        let share = if mine.len() > least && extra > 0 { least + 1 } else { least };
-        extra -= usize::from(mine.len() > least && share > least);
-        while mine.len() > share {
-            free.extend(mine.pop_last());
+    for assigned in assignment.values_mut() {
+        let quota = if assigned.len() > min_quota && extra > 0 { min_quota + 1 } else { min_quota };
+        extra -= usize::from(assigned.len() > min_quota && quota > min_quota);
+        while assigned.len() > quota {
+            unassigned.extend(assigned.pop_last());
         }
     }
-    free.sort();
-    for partition in free {
-        let poorest = assignment.iter().filter(|(id, _)| wants(id, &partition.topic));
-        let poorest = poorest.min_by_key(|(_, mine)| mine.len()).map(|(id, _)| id.clone());
+    unassigned.sort();
+    for partition in unassigned {
+        let least_loaded = assignment.iter().filter(|(id, _)| is_subscribed(id, &partition.topic));
+        let least_loaded = least_loaded.min_by_key(|(_, assigned)| assigned.len()).map(|(id, _)| id.clone());
         // A partition that another member still owns is assigned only after it is revoked.
-        let taken = owners.get(&partition).filter(|owner| Some(*owner) != poorest.as_ref());
-        if let (Some(poorest), None) = (poorest, taken) {
-            assignment.entry(poorest).or_default().insert(partition);
+        let taken = owners.get(&partition).filter(|owner| Some(*owner) != least_loaded.as_ref());
+        if let (Some(least_loaded), None) = (least_loaded, taken) {
+            assignment.entry(least_loaded).or_default().insert(partition);
         }
     }
     assignment
@@ -160,53 +160,53 @@ mod tests {
         Member { id: id.to_owned().into(), instance: None, subscription }
     }
 
-    fn shares(assignor: Assignor, members: &[Member], partitions: &[(&str, i32)]) -> Vec<String> {
+    fn assignment_lines(assignor: Assignor, members: &[Member], partitions: &[(&str, i32)]) -> Vec<String> {
         let partitions =
             partitions.iter().map(|(topic, count)| ((*topic).to_owned().into(), *count)).collect();
-        let shares = assignor.assign(members, &partitions);
+        let assignment_lines = assignor.assign(members, &partitions);
         let text =
-            |mine: &SortedSet<TopicPartition>| mine.iter().map(ToString::to_string).collect::<Vec<_>>();
-        shares.iter().map(|(id, mine)| format!("{id}: {}", text(mine).join(" "))).collect()
+            |assigned: &SortedSet<TopicPartition>| assigned.iter().map(ToString::to_string).collect::<Vec<_>>();
+        assignment_lines.iter().map(|(id, assigned)| format!("{id}: {}", text(assigned).join(" "))).collect()
     }
 
     #[test]
-    fn ranges_are_consecutive_and_the_first_get_one_more() {
+    fn range_assigns_consecutive_partitions_and_remainder_to_first_members() {
         let members = [member("b", &["t", "u"], &[], -1), member("a", &["t"], &[], -1)];
-        let shared = shares(Assignor::Range, &members, &[("t", 3), ("u", 2)]);
-        assert_eq!(shared, ["a: t-0 t-1", "b: t-2 u-0 u-1"]);
+        let lines = assignment_lines(Assignor::Range, &members, &[("t", 3), ("u", 2)]);
+        assert_eq!(lines, ["a: t-0 t-1", "b: t-2 u-0 u-1"]);
     }
 
     #[test]
-    fn static_members_come_first_by_instance() {
+    fn range_orders_static_members_first_by_instance_id() {
         let mut members = [member("a", &["t"], &[], -1), member("z", &["t"], &[], -1)];
         members[1].instance = Some("1".into());
-        assert_eq!(shares(Assignor::Range, &members, &[("t", 3)]), ["a: t-2", "z: t-0 t-1"]);
+        assert_eq!(assignment_lines(Assignor::Range, &members, &[("t", 3)]), ["a: t-2", "z: t-0 t-1"]);
     }
 
     #[test]
-    fn a_newcomer_gets_nothing_before_the_others_gave_something_up() {
+    fn new_member_gets_partitions_only_after_they_are_revoked() {
         let has_all = member("a", &["t"], &[("t", 0), ("t", 1), ("t", 2), ("t", 3)], 1);
         let members = [has_all, member("b", &["t"], &[], -1)];
-        assert_eq!(shares(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: "]);
+        assert_eq!(assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: "]);
         let members = [member("a", &["t"], &[("t", 0), ("t", 1)], 2), member("b", &["t"], &[], 2)];
-        assert_eq!(shares(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: t-2 t-3"]);
+        assert_eq!(assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 4)]), ["a: t-0 t-1", "b: t-2 t-3"]);
     }
 
     #[test]
-    fn whoever_was_away_does_not_keep_what_others_got_since() {
+    fn owned_partitions_from_older_generation_are_ignored() {
         let members =
             [member("a", &["t"], &[("t", 0), ("t", 1)], 3), member("b", &["t"], &[("t", 0), ("t", 1)], 1)];
-        let shared = shares(Assignor::CooperativeSticky, &members, &[("t", 2)]);
-        assert_eq!(shared, ["a: t-0", "b: "]);
+        let lines = assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 2)]);
+        assert_eq!(lines, ["a: t-0", "b: "]);
     }
 
     #[test]
-    fn an_even_share_stays_as_it_is() {
+    fn balanced_assignment_is_unchanged() {
         let members = [
             member("a", &["t"], &[("t", 3), ("t", 1)], 1),
             member("b", &["t"], &[("t", 0), ("t", 2), ("t", 4)], 1),
         ];
-        let shared = shares(Assignor::CooperativeSticky, &members, &[("t", 5)]);
-        assert_eq!(shared, ["a: t-1 t-3", "b: t-0 t-2 t-4"]);
+        let lines = assignment_lines(Assignor::CooperativeSticky, &members, &[("t", 5)]);
+        assert_eq!(lines, ["a: t-1 t-3", "b: t-0 t-2 t-4"]);
     }
 }

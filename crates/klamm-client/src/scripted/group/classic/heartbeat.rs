@@ -4,9 +4,9 @@ use klamm_node::Timestamp;
 use klamm_wire::messages::{HeartbeatRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
-use super::{Classic, MemberState};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::{ClassicMember, MemberState};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
 
@@ -16,45 +16,45 @@ const VERSION: i16 = 4;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Heartbeat {
     next_at: Timestamp,
-    asked: Option<(i32, i32)>,
+    in_flight: Option<(i32, i32)>,
     failures: u32,
-    session_until: Timestamp,
-    pub(super) poll_until: Timestamp,
+    session_deadline: Timestamp,
+    pub(super) poll_deadline: Timestamp,
 }
 
-impl Classic {
+impl ClassicMember {
     /// Resets all timers after joining a generation.
     pub(super) fn reset_heartbeat(&mut self, now: Timestamp) {
         self.heartbeat = Heartbeat {
             next_at: now + self.settings.heartbeat_interval,
-            asked: None,
+            in_flight: None,
             failures: 0,
-            session_until: now + self.settings.session_timeout,
-            poll_until: now + self.settings.max_poll_interval,
+            session_deadline: now + self.settings.session_timeout,
+            poll_deadline: now + self.settings.max_poll_interval,
         };
     }
 
     /// Resets the poll timer.
-    pub(in super::super) fn polled(&mut self, now: Timestamp) {
-        self.heartbeat.poll_until = now + self.settings.max_poll_interval;
+    pub(in super::super) fn reset_poll_timer(&mut self, now: Timestamp) {
+        self.heartbeat.poll_deadline = now + self.settings.max_poll_interval;
     }
 
     /// Sends a heartbeat when one is due.
-    pub(super) fn go_on_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn maybe_send_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if !matches!(self.state, MemberState::CompletingRebalance | MemberState::Stable) {
             return;
         }
-        if self.heartbeat.session_until <= ctx.now {
+        if self.heartbeat.session_deadline <= ctx.now {
             // The coordinator may have moved.
-            self.coordinator.forget();
-            self.heartbeat.session_until = ctx.now + self.settings.session_timeout;
+            self.coordinator.mark_unknown();
+            self.heartbeat.session_deadline = ctx.now + self.settings.session_timeout;
         }
-        if self.heartbeat.poll_until <= ctx.now {
+        if self.heartbeat.poll_deadline <= ctx.now {
             self.leave(ctx, base, "the time between two polls was longer than max.poll.interval.ms");
             self.rejoin();
             return;
         }
-        if self.heartbeat.asked.is_some() || self.heartbeat.next_at > ctx.now {
+        if self.heartbeat.in_flight.is_some() || self.heartbeat.next_at > ctx.now {
             return;
         }
         let Some(to) = self.coordinator.ready(ctx, base) else { return };
@@ -63,10 +63,10 @@ impl Classic {
             .with_generation_id(self.generation.id)
             .with_member_id(self.generation.member_id.clone());
         let instance = self.settings.instance_id.clone();
-        let call = base.ask(ctx, to, ApiKey::Heartbeat, VERSION, |version| {
+        let call = base.send_request(ctx, to, ApiKey::Heartbeat, VERSION, |version| {
             Request::Heartbeat(if version >= 3 { request.with_group_instance_id(instance) } else { request })
         });
-        self.heartbeat.asked = Some((call, self.generation.id));
+        self.heartbeat.in_flight = Some((call, self.generation.id));
         self.heartbeat.next_at = ctx.now + self.settings.heartbeat_interval;
     }
 
@@ -74,19 +74,19 @@ impl Classic {
     pub(super) fn on_heartbeat(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        client_response: &ClientResponse,
     ) -> bool {
-        let Some((call, generation)) = self.heartbeat.asked.filter(|(call, _)| *call == correlation_id)
+        let Some((call, generation)) = self.heartbeat.in_flight.filter(|(call, _)| *call == correlation_id)
         else {
             return false;
         };
         debug_assert_eq!(call, correlation_id);
-        self.heartbeat.asked = None;
+        self.heartbeat.in_flight = None;
         let unchanged = generation == self.generation.id;
-        let error = error(answer);
-        let beaten = match error {
+        let error = error(client_response);
+        let succeeded = match error {
             Some(ErrorCode::None) => true,
             Some(ErrorCode::RebalanceInProgress) => {
                 if self.state == MemberState::Stable {
@@ -107,7 +107,7 @@ impl Classic {
             }
             Some(ErrorCode::FencedInstanceId) => true,
             Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) | None => {
-                self.coordinator.forget();
+                self.coordinator.mark_unknown();
                 false
             }
             Some(error) => {
@@ -115,25 +115,25 @@ impl Classic {
                 false
             }
         };
-        if beaten {
+        if succeeded {
             self.heartbeat.failures = 0;
-            self.heartbeat.session_until = ctx.now + self.settings.session_timeout;
+            self.heartbeat.session_deadline = ctx.now + self.settings.session_timeout;
         } else {
-            self.heartbeat.next_at = ctx.now + base.backoff.wait(ctx.rng, self.heartbeat.failures);
+            self.heartbeat.next_at = ctx.now + base.backoff.delay(ctx.rng, self.heartbeat.failures);
             self.heartbeat.failures += 1;
         }
         true
     }
 
     pub(super) fn heartbeat_deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        let beats = matches!(self.state, MemberState::CompletingRebalance | MemberState::Stable);
-        let Heartbeat { next_at, session_until, poll_until, .. } = self.heartbeat;
-        [next_at, session_until, poll_until].into_iter().filter(move |_| beats)
+        let sends_heartbeats = matches!(self.state, MemberState::CompletingRebalance | MemberState::Stable);
+        let Heartbeat { next_at, session_deadline, poll_deadline, .. } = self.heartbeat;
+        [next_at, session_deadline, poll_deadline].into_iter().filter(move |_| sends_heartbeats)
     }
 }
 
-fn error(answer: &Answer) -> Option<ErrorCode> {
-    let Answer::Response(Response::Other(response)) = answer else { return None };
+fn error(client_response: &ClientResponse) -> Option<ErrorCode> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return None };
     let ResponseKind::Heartbeat(response) = &**response else { return None };
     ErrorCode::from_code(response.error_code)
 }

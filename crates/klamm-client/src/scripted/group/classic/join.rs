@@ -13,9 +13,9 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::assignor::{self, Assignor};
 use super::protocol::{Subscription, decode_assignment, encode_assignment};
-use super::{Classic, MemberState, PROTOCOL_TYPE};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::{ClassicMember, MemberState, PROTOCOL_TYPE};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
 
@@ -23,17 +23,17 @@ const JOIN_VERSION: i16 = 9;
 const SYNC_VERSION: i16 = 5;
 /// Added to the rebalance timeout to get the JoinGroup request timeout
 /// (`JOIN_GROUP_TIMEOUT_LAPSE`).
-const LAPSE: Duration = Duration::from_secs(5);
+const JOIN_GROUP_TIMEOUT_LAPSE: Duration = Duration::from_secs(5);
 
-impl Classic {
+impl ClassicMember {
     /// Sends JoinGroup if it is needed and possible. `owned` is the member's current assignment.
-    pub(super) fn go_on_join(
+    pub(super) fn maybe_join_group(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         owned: &SortedSet<TopicPartition>,
     ) {
-        if !self.rejoin_needed || self.asked.is_some() || self.rejoin_at > ctx.now {
+        if !self.rejoin_needed || self.in_flight.is_some() || self.rejoin_at > ctx.now {
             return;
         }
         let Some(to) = self.coordinator.ready(ctx, base) else { return };
@@ -56,19 +56,19 @@ impl Classic {
             .with_member_id(self.generation.member_id.clone())
             .with_protocol_type(StrBytes::from_static_str(PROTOCOL_TYPE))
             .with_protocols(self.settings.assignors.iter().map(protocol).collect());
-        let version = base.channels.version(to, ApiKey::JoinGroup, JOIN_VERSION);
+        let version = base.network.version(to, ApiKey::JoinGroup, JOIN_VERSION);
         let instance = self.settings.instance_id.clone();
         let request = if version >= 5 { request.with_group_instance_id(instance) } else { request };
-        let patience = base.settings.request_timeout.max(self.settings.max_poll_interval + LAPSE);
-        let call = ctx.ask_within(to, ApiKey::JoinGroup, version, Request::JoinGroup(request), patience);
+        let timeout = base.settings.request_timeout.max(self.settings.max_poll_interval + JOIN_GROUP_TIMEOUT_LAPSE);
+        let call = ctx.send_with_timeout(to, ApiKey::JoinGroup, version, Request::JoinGroup(request), timeout);
         self.state = MemberState::PreparingRebalance;
-        self.asked = Some(call);
-        self.joined = None;
+        self.in_flight = Some(call);
+        self.pending_assignment = None;
     }
 
-    pub(super) fn on_join(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, answer: &Answer) {
-        let Some(response) = joined(answer) else {
-            self.coordinator.forget();
+    pub(super) fn on_join(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, client_response: &ClientResponse) {
+        let Some(response) = join_group_response(client_response) else {
+            self.coordinator.mark_unknown();
             self.retry_join(ctx, base);
             return;
         };
@@ -77,16 +77,16 @@ impl Classic {
                 self.state = MemberState::CompletingRebalance;
                 self.generation.id = response.generation_id;
                 self.generation.member_id = response.member_id.clone();
-                self.generation.protocol = response.protocol_name.as_deref().and_then(Assignor::of);
+                self.generation.protocol = response.protocol_name.as_deref().and_then(Assignor::from_name);
                 self.reset_heartbeat(ctx.now);
                 let is_leader = response.leader == response.member_id;
-                self.shares = if is_leader && !response.skip_assignment {
-                    self.share(base, response)
+                self.group_assignment = if is_leader && !response.skip_assignment {
+                    self.compute_assignment(base, response)
                 } else {
                     SortedMap::new()
                 };
-                self.leads = is_leader;
-                self.sync(ctx, base);
+                self.is_leader = is_leader;
+                self.send_sync_group(ctx, base);
             }
             ErrorCode::MemberIdRequired => {
                 self.generation.member_id = response.member_id.clone();
@@ -98,7 +98,7 @@ impl Classic {
             }
             ErrorCode::RebalanceInProgress => self.rejoin(),
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
-                self.coordinator.forget();
+                self.coordinator.mark_unknown();
                 self.retry_join(ctx, base);
             }
             ErrorCode::CoordinatorLoadInProgress => self.retry_join(ctx, base),
@@ -107,7 +107,7 @@ impl Classic {
     }
 
     /// Assigns the partitions of all subscribed topics to the members.
-    fn share(&mut self, base: &mut Base, response: &JoinGroupResponse) -> assignor::Assignment {
+    fn compute_assignment(&mut self, base: &mut ClientBase, response: &JoinGroupResponse) -> assignor::Assignment {
         let members: Vec<_> = response
             .members
             .iter()
@@ -120,27 +120,27 @@ impl Classic {
         let topics: SortedSet<_> =
             members.iter().flat_map(|member| member.subscription.topics.iter().cloned()).collect();
         for topic in &topics {
-            base.metadata.want(topic);
+            base.metadata.add_topic(topic);
         }
-        self.counted = topics
+        self.partition_counts = topics
             .into_iter()
             .map(|topic| {
                 let count = base.metadata.partitions(&topic);
                 (topic, count)
             })
             .collect();
-        self.generation.protocol.unwrap_or_default().assign(&members, &self.counted)
+        self.generation.protocol.unwrap_or_default().assign(&members, &self.partition_counts)
     }
 
     /// Sends SyncGroup, with the group's assignment if this member is the leader.
-    pub(super) fn sync(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn send_sync_group(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         let Some(to) = self.coordinator.ready(ctx, base) else {
             // The connection was just lost. The coordinator restarts the rebalance with the members
             // that rejoin.
             self.rejoin();
             return;
         };
-        let share = |(id, partitions): (&StrBytes, &SortedSet<TopicPartition>)| {
+        let to_assignment = |(id, partitions): (&StrBytes, &SortedSet<TopicPartition>)| {
             SyncGroupRequestAssignment::default()
                 .with_member_id(id.clone())
                 .with_assignment(encode_assignment(partitions))
@@ -149,8 +149,8 @@ impl Classic {
             .with_group_id(group_id(&self.settings))
             .with_generation_id(self.generation.id)
             .with_member_id(self.generation.member_id.clone())
-            .with_assignments(self.shares.iter().map(share).collect());
-        let version = base.channels.version(to, ApiKey::SyncGroup, SYNC_VERSION);
+            .with_assignments(self.group_assignment.iter().map(to_assignment).collect());
+        let version = base.network.version(to, ApiKey::SyncGroup, SYNC_VERSION);
         let instance = self.settings.instance_id.clone();
         let request = if version >= 3 { request.with_group_instance_id(instance) } else { request };
         let request = if version >= 5 {
@@ -161,14 +161,14 @@ impl Classic {
         } else {
             request
         };
-        let patience = base.settings.request_timeout;
-        self.asked =
-            Some(ctx.ask_within(to, ApiKey::SyncGroup, version, Request::SyncGroup(request), patience));
+        let timeout = base.settings.request_timeout;
+        self.in_flight =
+            Some(ctx.send_with_timeout(to, ApiKey::SyncGroup, version, Request::SyncGroup(request), timeout));
     }
 
-    pub(super) fn on_sync(&mut self, ctx: &mut ClientCtx<'_>, base: &Base, answer: &Answer) {
-        let (error, assignment) = match answer {
-            Answer::Response(Response::Other(response)) => match &**response {
+    pub(super) fn on_sync(&mut self, ctx: &mut ClientCtx<'_>, base: &ClientBase, client_response: &ClientResponse) {
+        let (error, assignment) = match client_response {
+            ClientResponse::Response(Response::Other(response)) => match &**response {
                 ResponseKind::SyncGroup(response) => {
                     (ErrorCode::from_code(response.error_code), response.assignment.clone())
                 }
@@ -181,7 +181,7 @@ impl Classic {
                 Some(partitions) => {
                     self.state = MemberState::Stable;
                     self.rejoin_needed = false;
-                    self.joined = Some(partitions);
+                    self.pending_assignment = Some(partitions);
                 }
                 None => {
                     self.fail(ClientError::Unsupported("the leader's assignment makes no sense".to_owned()))
@@ -193,7 +193,7 @@ impl Classic {
                 self.rejoin();
             }
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
-                self.coordinator.forget();
+                self.coordinator.mark_unknown();
                 self.retry_join(ctx, base);
             }
             error => self.fail(ClientError::Broker(error)),
@@ -201,13 +201,13 @@ impl Classic {
     }
 
     /// Rejoins after the retry backoff.
-    fn retry_join(&mut self, ctx: &mut ClientCtx<'_>, base: &Base) {
+    fn retry_join(&mut self, ctx: &mut ClientCtx<'_>, base: &ClientBase) {
         self.rejoin();
         self.rejoin_at = ctx.now + base.settings.retry_backoff;
     }
 }
 
-fn joined(answer: &Answer) -> Option<&JoinGroupResponse> {
-    let Answer::Response(Response::Other(response)) = answer else { return None };
+fn join_group_response(client_response: &ClientResponse) -> Option<&JoinGroupResponse> {
+    let ClientResponse::Response(Response::Other(response)) = client_response else { return None };
     if let ResponseKind::JoinGroup(response) = &**response { Some(response) } else { None }
 }

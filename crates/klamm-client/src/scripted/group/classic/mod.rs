@@ -16,9 +16,9 @@ use self::assignor::Assignment;
 pub use self::assignor::Assignor;
 use self::heartbeat::Heartbeat;
 use super::coordinator::Coordinator;
-use super::{Identity, MemberState, MemberStatus, Prepare, group_id};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::{CommitIdentity, MemberState, MemberStatus, JoinPrepare, group_id};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::settings::GroupSettings;
 
@@ -39,7 +39,7 @@ impl Generation {
 }
 
 #[derive(Debug, Clone)]
-pub(in super::super) struct Classic {
+pub(in super::super) struct ClassicMember {
     settings: GroupSettings,
     /// The subscribed topics. Empty for a consumer that only commits.
     topics: Vec<StrBytes>,
@@ -47,24 +47,24 @@ pub(in super::super) struct Classic {
     state: MemberState,
     generation: Generation,
     /// The correlation id of the in-flight JoinGroup or SyncGroup request.
-    asked: Option<i32>,
+    in_flight: Option<i32>,
     rejoin_needed: bool,
     rejoin_at: Timestamp,
     /// Whether partitions must be revoked before the next join.
     needs_prepare: bool,
     heartbeat: Heartbeat,
-    leads: bool,
+    is_leader: bool,
     /// The assignment that this member computed as the leader, and the partition counts that it
     /// used.
-    shares: Assignment,
-    counted: SortedMap<StrBytes, i32>,
+    group_assignment: Assignment,
+    partition_counts: SortedMap<StrBytes, i32>,
     /// The assignment that was received but not yet applied.
-    joined: Option<SortedSet<TopicPartition>>,
+    pending_assignment: Option<SortedSet<TopicPartition>>,
     /// The fatal error that stopped the member.
     failure: Option<ClientError>,
 }
 
-impl Classic {
+impl ClassicMember {
     pub(super) fn new(settings: GroupSettings) -> Self {
         Self {
             settings,
@@ -72,15 +72,15 @@ impl Classic {
             coordinator: Coordinator::default(),
             state: MemberState::Unjoined,
             generation: Generation::none(),
-            asked: None,
+            in_flight: None,
             rejoin_needed: false,
             rejoin_at: Timestamp::ZERO,
             needs_prepare: true,
             heartbeat: Heartbeat::default(),
-            leads: false,
-            shares: Assignment::new(),
-            counted: SortedMap::new(),
-            joined: None,
+            is_leader: false,
+            group_assignment: Assignment::new(),
+            partition_counts: SortedMap::new(),
+            pending_assignment: None,
             failure: None,
         }
     }
@@ -90,7 +90,7 @@ impl Classic {
             state: self.state,
             member_id: self.generation.member_id.clone(),
             generation: self.generation.id,
-            leads: self.leads && self.state == MemberState::Stable,
+            leads: self.is_leader && self.state == MemberState::Stable,
             coordinator: self.coordinator.broker(),
         }
     }
@@ -117,7 +117,7 @@ impl Classic {
     }
 
     /// Leaves the group and clears the subscription.
-    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         self.leave(ctx, base, "the consumer unsubscribed from all topics");
         self.topics.clear();
         self.rejoin_needed = false;
@@ -125,33 +125,33 @@ impl Classic {
     }
 
     /// Runs the background work between polls, such as heartbeats.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if self.failure.is_some() || !self.is_subscribed() {
             return;
         }
         if self.state != MemberState::Unjoined {
             self.find_coordinator(ctx, base);
         }
-        self.go_on_heartbeat(ctx, base);
+        self.maybe_send_heartbeat(ctx, base);
     }
 
-    pub(in super::super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(in super::super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         let group = self.settings.group_id.clone();
-        self.coordinator.go_on(ctx, base, &group);
+        self.coordinator.poll(ctx, base, &group);
     }
 
     /// Returns the partitions to give up if the member is about to join: all if they are lost,
     /// otherwise as the rebalance protocol requires.
-    pub(in super::super) fn must_prepare(&self) -> Option<Prepare> {
-        let due = self.rejoin_needed && self.needs_prepare && self.asked.is_none() && self.failure.is_none();
+    pub(in super::super) fn must_prepare(&self) -> Option<JoinPrepare> {
+        let due = self.rejoin_needed && self.needs_prepare && self.in_flight.is_none() && self.failure.is_none();
         if !due || self.coordinator.broker().is_none() {
             return None;
         }
         if self.generation.id < 0 || self.generation.member_id.is_empty() {
-            return Some(Prepare::LoseAll);
+            return Some(JoinPrepare::LoseAll);
         }
         let cooperative = self.settings.assignors.iter().all(|assignor| assignor.is_cooperative());
-        Some(if cooperative { Prepare::KeepSubscribed } else { Prepare::RevokeAll })
+        Some(if cooperative { JoinPrepare::KeepSubscribed } else { JoinPrepare::RevokeAll })
     }
 
     pub(in super::super) const fn prepared(&mut self) {
@@ -164,20 +164,20 @@ impl Classic {
 
     /// Takes the assignment received since the last poll. The flag is `true` for a cooperative
     /// assignor: partitions outside the assignment must then be revoked, followed by a rejoin.
-    pub(in super::super) fn take_joined(&mut self) -> Option<(SortedSet<TopicPartition>, bool)> {
+    pub(in super::super) fn take_assignment(&mut self) -> Option<(SortedSet<TopicPartition>, bool)> {
         if self.state != MemberState::Stable {
             return None;
         }
-        let joined = self.joined.take()?;
+        let pending_assignment = self.pending_assignment.take()?;
         self.needs_prepare = true;
-        Some((joined, self.generation.protocol.is_some_and(Assignor::is_cooperative)))
+        Some((pending_assignment, self.generation.protocol.is_some_and(Assignor::is_cooperative)))
     }
 
     /// Drives the join. Called only during a poll.
-    pub(in super::super) fn go_on_polled(
+    pub(in super::super) fn ensure_active_group(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         owned: &SortedSet<TopicPartition>,
     ) {
         if self.failure.is_some() {
@@ -186,36 +186,36 @@ impl Classic {
         self.find_coordinator(ctx, base);
         // The leader triggers a rebalance when a topic's partition count changes.
         let grown = |(topic, count): (&StrBytes, &i32)| base.metadata.partitions(topic) != *count;
-        if self.leads && self.state == MemberState::Stable && self.counted.iter().any(grown) {
+        if self.is_leader && self.state == MemberState::Stable && self.partition_counts.iter().any(grown) {
             self.request_rejoin();
         }
-        self.go_on_join(ctx, base, owned);
+        self.maybe_join_group(ctx, base, owned);
     }
 
     /// Handles a response to one of the member's requests. Returns `false` for any other response.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &mut Base,
+        base: &mut ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) -> bool {
-        if let Some(result) = self.coordinator.on_answer(ctx, base, correlation_id, answer) {
+        if let Some(result) = self.coordinator.on_response(ctx, base, correlation_id, response) {
             if let Err(error) = result {
                 self.fail(error);
             }
             return true;
         }
-        if self.asked == Some(correlation_id) {
-            self.asked = None;
+        if self.in_flight == Some(correlation_id) {
+            self.in_flight = None;
             match self.state {
-                MemberState::PreparingRebalance => self.on_join(ctx, base, answer),
-                MemberState::CompletingRebalance => self.on_sync(ctx, base, answer),
+                MemberState::PreparingRebalance => self.on_join(ctx, base, response),
+                MemberState::CompletingRebalance => self.on_sync(ctx, base, response),
                 _ => {}
             }
             return true;
         }
-        self.on_heartbeat(ctx, base, correlation_id, answer)
+        self.on_heartbeat(ctx, base, correlation_id, response)
     }
 
     pub(super) const fn settings(&self) -> &GroupSettings {
@@ -224,7 +224,7 @@ impl Classic {
 
     /// Returns the error that prevents a commit. A subscribed consumer must be in the group; one
     /// with a manual assignment commits as a non-member.
-    pub(super) fn objects_to_commit(&self) -> Option<ClientError> {
+    pub(super) fn commit_precondition_error(&self) -> Option<ClientError> {
         match self.state {
             _ if !self.is_subscribed() => None,
             MemberState::Stable => None,
@@ -233,8 +233,8 @@ impl Classic {
         }
     }
 
-    pub(super) fn identity(&self) -> Identity {
-        Identity {
+    pub(super) fn identity(&self) -> CommitIdentity {
+        CommitIdentity {
             generation: self.generation.id,
             member_id: self.generation.member_id.clone(),
             instance: self.settings.instance_id.clone().filter(|_| self.is_subscribed()),
@@ -242,7 +242,7 @@ impl Classic {
     }
 
     /// Handles a non-retriable commit error (`OffsetCommitResponseHandler`).
-    pub(super) fn commit_refused(&mut self, error: ErrorCode, sent: &Identity) -> ClientError {
+    pub(super) fn on_commit_error(&mut self, error: ErrorCode, sent: &CommitIdentity) -> ClientError {
         let unchanged =
             (sent.generation, &sent.member_id) == (self.generation.id, &self.generation.member_id);
         match error {
@@ -272,16 +272,16 @@ impl Classic {
     /// Marks the member as unjoined and requests a rejoin.
     fn rejoin(&mut self) {
         self.state = MemberState::Unjoined;
-        self.asked = None;
-        self.joined = None;
+        self.in_flight = None;
+        self.pending_assignment = None;
         self.rejoin_needed = true;
     }
 
     /// Resets the generation (`resetStateAndGeneration`).
-    fn reset_generation(&mut self, member_id_too: bool) {
+    fn reset_generation(&mut self, reset_member_id: bool) {
         let member_id = std::mem::take(&mut self.generation.member_id);
         self.generation = Generation::none();
-        if !member_id_too {
+        if !reset_member_id {
             self.generation.member_id = member_id;
         }
         self.state = MemberState::Unjoined;
@@ -290,26 +290,26 @@ impl Classic {
 
     fn fail(&mut self, error: ClientError) {
         self.state = MemberState::Unjoined;
-        self.asked = None;
+        self.in_flight = None;
         self.failure = Some(error);
     }
 
     /// Leaves the group: sends LeaveGroup, unless this is a static member, and resets the
     /// generation (`maybeLeaveGroup`).
-    fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base, why: &'static str) {
-        let tells = self.settings.instance_id.is_none()
+    fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase, reason: &'static str) {
+        let sends_leave_group = self.settings.instance_id.is_none()
             && self.state != MemberState::Unjoined
             && !self.generation.member_id.is_empty();
-        if tells && let Some(to) = self.coordinator.ready(ctx, base) {
+        if sends_leave_group && let Some(to) = self.coordinator.ready(ctx, base) {
             let member_id = self.generation.member_id.clone();
             let request = LeaveGroupRequest::default().with_group_id(group_id(&self.settings));
-            base.ask(ctx, to, ApiKey::LeaveGroup, LEAVE_VERSION, |version| {
+            base.send_request(ctx, to, ApiKey::LeaveGroup, LEAVE_VERSION, |version| {
                 let identity = MemberIdentity::default().with_member_id(member_id.clone());
                 Request::LeaveGroup(match version {
                     ..3 => request.with_member_id(member_id),
                     3 | 4 => request.with_members(vec![identity]),
                     5.. => {
-                        request.with_members(vec![identity.with_reason(Some(StrBytes::from_static_str(why)))])
+                        request.with_members(vec![identity.with_reason(Some(StrBytes::from_static_str(reason)))])
                     }
                 })
             });
@@ -319,9 +319,9 @@ impl Classic {
     }
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        let lives = self.failure.is_none();
-        let rejoin = Some(self.rejoin_at).filter(|_| self.rejoin_needed && lives);
-        let beats = self.heartbeat_deadlines().filter(move |_| lives);
-        self.coordinator.next_deadline().into_iter().chain(rejoin).chain(beats)
+        let is_active = self.failure.is_none();
+        let rejoin = Some(self.rejoin_at).filter(|_| self.rejoin_needed && is_active);
+        let heartbeats = self.heartbeat_deadlines().filter(move |_| is_active);
+        self.coordinator.next_deadline().into_iter().chain(rejoin).chain(heartbeats)
     }
 }

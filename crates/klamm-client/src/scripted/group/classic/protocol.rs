@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read() {
+    fn subscription_and_assignment_round_trip() {
         let topics = vec!["a".into(), "b".into()];
         let subscription = Subscription { topics, owned: partitions(), generation: 7 };
         assert_eq!(Subscription::decode(subscription.encode()), Some(subscription));
@@ -134,14 +134,14 @@ mod tests {
     }
 
     #[test]
-    fn an_old_subscription_has_topics_only() {
+    fn version_0_subscription_has_only_topics() {
         let old = Bytes::from_static(b"\0\0\0\0\0\x01\0\x01a\xff\xff\xff\xff");
         let wanted = Subscription { topics: vec!["a".into()], owned: SortedSet::new(), generation: -1 };
         assert_eq!(Subscription::decode(old), Some(wanted));
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn malformed_data_is_rejected() {
         let whole = Subscription { owned: partitions(), ..Subscription::default() }.encode();
         for len in 0..whole.len() - 6 {
             assert_eq!(Subscription::decode(whole.slice(..len)), None, "{len}");

@@ -10,17 +10,17 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
-use super::{MemberState, Modern, Share};
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::{MemberState, ModernMember, LocalAssignment};
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
 
 const VERSION: i16 = 1;
 /// The member epochs that signal a leave, and a temporary leave of a static member
 /// (`ConsumerGroupHeartbeatRequest`).
-pub(super) const LEAVE: i32 = -1;
-pub(super) const LEAVE_FOR_A_WHILE: i32 = -2;
+pub(super) const LEAVE_GROUP_MEMBER_EPOCH: i32 = -1;
+pub(super) const LEAVE_GROUP_STATIC_MEMBER_EPOCH: i32 = -2;
 
 /// The heartbeat timers, and the fields last sent to the coordinator.
 #[derive(Debug, Clone, Default)]
@@ -31,40 +31,40 @@ pub(super) struct Heartbeat {
     /// The end of the backoff after a failed heartbeat.
     retry_at: Timestamp,
     failures: u32,
-    asked: Option<i32>,
-    sent: Sent,
-    pub(super) poll_until: Timestamp,
+    in_flight: Option<i32>,
+    sent: SentFields,
+    pub(super) poll_deadline: Timestamp,
 }
 
 /// The last sent values. Unchanged fields are omitted from later heartbeats.
 #[derive(Debug, Clone, Default)]
-struct Sent {
+struct SentFields {
     rebalance_timeout_ms: Option<i32>,
     topics: Option<SortedSet<StrBytes>>,
     assignor: Option<StrBytes>,
-    share: Option<Share>,
+    assignment: Option<LocalAssignment>,
 }
 
 impl Heartbeat {
     /// Resets the state for a new membership.
-    pub(super) fn begin_anew(&mut self) {
-        let Self { interval, poll_until, .. } = *self;
-        *self = Self { interval, poll_until, ..Self::default() };
+    pub(super) fn reset(&mut self) {
+        let Self { interval, poll_deadline, .. } = *self;
+        *self = Self { interval, poll_deadline, ..Self::default() };
     }
 }
 
-impl Modern {
+impl ModernMember {
     /// Sends a heartbeat when one is due, or immediately when joining or acknowledging.
-    pub(super) fn go_on_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
-        let Heartbeat { next_at, retry_at, asked, .. } = self.heartbeat;
+    pub(super) fn maybe_send_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
+        let Heartbeat { next_at, retry_at, in_flight, .. } = self.heartbeat;
         let urgent = matches!(self.state, MemberState::Joining | MemberState::Acknowledging);
         // The Java client does not back off for urgent heartbeats. With zero latency, that would
         // loop forever at one instant.
-        if asked.is_some() || retry_at > ctx.now || !urgent && next_at > ctx.now {
+        if in_flight.is_some() || retry_at > ctx.now || !urgent && next_at > ctx.now {
             return;
         }
-        self.heartbeat.asked = self.send_heartbeat(ctx, base);
-        if self.heartbeat.asked.is_none() {
+        self.heartbeat.in_flight = self.send_heartbeat(ctx, base);
+        if self.heartbeat.in_flight.is_none() {
             return;
         }
         self.heartbeat.next_at = ctx.now + self.heartbeat.interval;
@@ -75,9 +75,9 @@ impl Modern {
     }
 
     /// Sends a heartbeat now, if the coordinator is known and connected.
-    pub(super) fn send_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) -> Option<i32> {
+    pub(super) fn send_heartbeat(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) -> Option<i32> {
         let to = self.coordinator.ready(ctx, base)?;
-        if !base.channels.serves(to, ApiKey::ConsumerGroupHeartbeat) {
+        if !base.network.supports(to, ApiKey::ConsumerGroupHeartbeat) {
             self.fail(ClientError::Broker(ErrorCode::UnsupportedVersion));
             return None;
         }
@@ -85,7 +85,7 @@ impl Modern {
             self.member_id = uuid_text(ctx.rng.uuid());
         }
         let request = self.heartbeat_request();
-        Some(base.ask(ctx, to, ApiKey::ConsumerGroupHeartbeat, VERSION, |_| {
+        Some(base.send_request(ctx, to, ApiKey::ConsumerGroupHeartbeat, VERSION, |_| {
             Request::ConsumerGroupHeartbeat(request)
         }))
     }
@@ -119,7 +119,7 @@ impl Modern {
             request.server_assignor.clone_from(&self.settings.remote_assignor);
             sent.assignor.clone_from(&self.settings.remote_assignor);
         }
-        if joins || sent.share.as_ref() != Some(&self.current) {
+        if joins || sent.assignment.as_ref() != Some(&self.current) {
             let mut by_topic: SortedMap<Uuid, Vec<i32>> = SortedMap::new();
             for (topic, partition) in &self.current.partitions {
                 by_topic.entry(*topic).or_default().push(*partition);
@@ -127,7 +127,7 @@ impl Modern {
             let topic =
                 |(id, partitions)| TopicPartitions::default().with_topic_id(id).with_partitions(partitions);
             request.topic_partitions = Some(by_topic.into_iter().map(topic).collect());
-            sent.share = Some(self.current.clone());
+            sent.assignment = Some(self.current.clone());
         }
         request
     }
@@ -136,40 +136,40 @@ impl Modern {
     pub(super) fn on_heartbeat(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        outcome: &ClientResponse,
     ) -> bool {
-        if self.heartbeat.asked != Some(correlation_id) {
+        if self.heartbeat.in_flight != Some(correlation_id) {
             return false;
         }
-        self.heartbeat.asked = None;
-        let response = response(answer);
+        self.heartbeat.in_flight = None;
+        let response = response(outcome);
         let error = response.and_then(|response| ErrorCode::from_code(response.error_code));
         if let (Some(response), Some(ErrorCode::None)) = (response, error) {
-            self.beaten(ctx.now, response);
+            self.on_heartbeat_success(ctx.now, response);
             return true;
         }
         let heartbeat = &mut self.heartbeat;
-        heartbeat.sent = Sent::default();
+        heartbeat.sent = SentFields::default();
         heartbeat.next_at = ctx.now;
-        heartbeat.retry_at = ctx.now + base.backoff.wait(ctx.rng, heartbeat.failures);
+        heartbeat.retry_at = ctx.now + base.backoff.delay(ctx.rng, heartbeat.failures);
         heartbeat.failures += 1;
         match error {
             None | Some(ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable) => {
-                self.coordinator.forget();
+                self.coordinator.mark_unknown();
             }
             Some(ErrorCode::CoordinatorLoadInProgress) => {}
-            Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => self.fenced(),
+            Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId) => self.on_fenced(),
             Some(ErrorCode::TopicAuthorizationFailed) => {
-                self.complaint = Some(ClientError::Broker(ErrorCode::TopicAuthorizationFailed));
+                self.poll_error = Some(ClientError::Broker(ErrorCode::TopicAuthorizationFailed));
             }
             Some(error) => self.fail(ClientError::Broker(error)),
         }
         true
     }
 
-    fn beaten(&mut self, now: Timestamp, response: &ConsumerGroupHeartbeatResponse) {
+    fn on_heartbeat_success(&mut self, now: Timestamp, response: &ConsumerGroupHeartbeatResponse) {
         let heartbeat = &mut self.heartbeat;
         heartbeat.failures = 0;
         heartbeat.retry_at = Timestamp::ZERO;
@@ -193,12 +193,12 @@ impl Modern {
     }
 
     pub(super) fn heartbeat_deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        let Heartbeat { next_at, retry_at, poll_until, .. } = self.heartbeat;
-        [next_at, retry_at, poll_until].into_iter()
+        let Heartbeat { next_at, retry_at, poll_deadline, .. } = self.heartbeat;
+        [next_at, retry_at, poll_deadline].into_iter()
     }
 }
 
-fn response(answer: &Answer) -> Option<&ConsumerGroupHeartbeatResponse> {
-    let Answer::Response(Response::Other(response)) = answer else { return None };
+fn response(outcome: &ClientResponse) -> Option<&ConsumerGroupHeartbeatResponse> {
+    let ClientResponse::Response(Response::Other(response)) = outcome else { return None };
     if let ResponseKind::ConsumerGroupHeartbeat(response) = &**response { Some(response) } else { None }
 }

@@ -12,17 +12,17 @@ use klamm_node::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use self::heartbeat::{Heartbeat, LEAVE, LEAVE_FOR_A_WHILE};
+use self::heartbeat::{Heartbeat, LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH};
 use super::coordinator::Coordinator;
-use super::{Identity, MemberState, MemberStatus};
+use super::{CommitIdentity, MemberState, MemberStatus};
 use crate::address::second_connection;
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::settings::GroupSettings;
 
 #[derive(Debug, Clone)]
-pub(in super::super) struct Modern {
+pub(in super::super) struct ModernMember {
     settings: GroupSettings,
     topics: Vec<StrBytes>,
     pub(super) coordinator: Coordinator,
@@ -32,9 +32,9 @@ pub(in super::super) struct Modern {
     /// The member epoch, or 0 while joining.
     epoch: i32,
     /// The target assignment.
-    target: Share,
+    target: LocalAssignment,
     /// The current assignment.
-    current: Share,
+    current: LocalAssignment,
     /// The topic names of the current assignment, which the metadata cache may no longer have.
     names: SortedMap<Uuid, StrBytes>,
     /// Whether the member was subscribed and will join at the next poll.
@@ -43,20 +43,20 @@ pub(in super::super) struct Modern {
     lost: bool,
     heartbeat: Heartbeat,
     /// A non-fatal error for the next poll.
-    complaint: Option<ClientError>,
+    poll_error: Option<ClientError>,
     /// The fatal error that stopped the member.
     failure: Option<ClientError>,
 }
 
 /// An assignment, with the number of previous assignments in this membership (`LocalAssignment`).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Share {
+struct LocalAssignment {
     /// `None` before the first assignment.
     local_epoch: Option<u64>,
     partitions: SortedSet<(Uuid, i32)>,
 }
 
-impl Share {
+impl LocalAssignment {
     /// Stores the coordinator's assignment if it has changed.
     fn update(&mut self, partitions: SortedSet<(Uuid, i32)>) {
         if self.local_epoch.is_none() || self.partitions != partitions {
@@ -66,7 +66,7 @@ impl Share {
     }
 }
 
-impl Modern {
+impl ModernMember {
     pub(super) fn new(settings: GroupSettings) -> Self {
         Self {
             settings,
@@ -75,13 +75,13 @@ impl Modern {
             state: MemberState::Unjoined,
             member_id: StrBytes::default(),
             epoch: 0,
-            target: Share::default(),
-            current: Share::default(),
+            target: LocalAssignment::default(),
+            current: LocalAssignment::default(),
             names: SortedMap::new(),
             wants_to_join: false,
             lost: false,
             heartbeat: Heartbeat::default(),
-            complaint: None,
+            poll_error: None,
             failure: None,
         }
     }
@@ -116,8 +116,8 @@ impl Modern {
         &self.topics
     }
 
-    pub(super) fn identity(&self) -> Identity {
-        Identity {
+    pub(super) fn identity(&self) -> CommitIdentity {
+        CommitIdentity {
             generation: self.generation(),
             member_id: self.member_id.clone(),
             instance: self.settings.instance_id.clone().filter(|_| self.is_subscribed()),
@@ -125,7 +125,7 @@ impl Modern {
     }
 
     /// Converts a non-retriable commit error (`CommitRequestManager`).
-    pub(super) const fn commit_refused(&self, error: ErrorCode) -> ClientError {
+    pub(super) const fn on_commit_error(&self, error: ErrorCode) -> ClientError {
         match error {
             ErrorCode::UnknownMemberId | ErrorCode::StaleMemberEpoch => {
                 ClientError::CommitFailed { error: Some(error) }
@@ -140,7 +140,7 @@ impl Modern {
         self.wants_to_join = true;
     }
 
-    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn unsubscribe(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         self.leave(ctx, base);
         self.state = MemberState::Unjoined;
         self.topics.clear();
@@ -148,8 +148,8 @@ impl Modern {
         self.failure = None;
     }
 
-    pub(super) fn polled(&mut self, now: Timestamp) {
-        self.heartbeat.poll_until = now + self.settings.max_poll_interval;
+    pub(super) fn reset_poll_timer(&mut self, now: Timestamp) {
+        self.heartbeat.poll_deadline = now + self.settings.max_poll_interval;
         let joins = match self.state {
             MemberState::Unjoined => std::mem::take(&mut self.wants_to_join),
             MemberState::Stale => true,
@@ -160,45 +160,45 @@ impl Modern {
         }
     }
 
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if self.failure.is_some() || !self.is_in_group() {
             return;
         }
         self.find_coordinator(ctx, base);
-        if self.heartbeat.poll_until <= ctx.now {
+        if self.heartbeat.poll_deadline <= ctx.now {
             self.leave(ctx, base);
             self.state = MemberState::Stale;
             self.lost = true;
             return;
         }
-        self.go_on_heartbeat(ctx, base);
+        self.maybe_send_heartbeat(ctx, base);
     }
 
-    pub(super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    pub(super) fn find_coordinator(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         let group = self.settings.group_id.clone();
-        self.coordinator.go_on(ctx, base, &group);
+        self.coordinator.poll(ctx, base, &group);
     }
 
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) -> bool {
-        if let Some(result) = self.coordinator.on_answer(ctx, base, correlation_id, answer) {
+        if let Some(result) = self.coordinator.on_response(ctx, base, correlation_id, response) {
             if let Err(error) = result {
                 self.fail(error);
             }
             return true;
         }
-        self.on_heartbeat(ctx, base, correlation_id, answer)
+        self.on_heartbeat(ctx, base, correlation_id, response)
     }
 
     /// Marks the coordinator as unknown if the lost connection led to it.
-    pub(in super::super) fn on_lost(&mut self, address: NodeId) {
+    pub(in super::super) fn on_disconnect(&mut self, address: NodeId) {
         if self.coordinator.broker().map(second_connection) == Some(address) {
-            self.coordinator.forget();
+            self.coordinator.mark_unknown();
         }
     }
 
@@ -208,32 +208,32 @@ impl Modern {
     }
 
     /// Takes the error that the next poll must return.
-    pub(in super::super) const fn take_complaint(&mut self) -> Option<ClientError> {
-        self.complaint.take()
+    pub(in super::super) const fn take_poll_error(&mut self) -> Option<ClientError> {
+        self.poll_error.take()
     }
 
     /// Returns the new assignment if it has changed (`maybeReconcile`). The next heartbeat
     /// acknowledges it. Topics whose names are not in the metadata yet are deferred.
-    pub(in super::super) fn reconcile(&mut self, base: &mut Base) -> Option<SortedSet<TopicPartition>> {
+    pub(in super::super) fn reconcile(&mut self, base: &mut ClientBase) -> Option<SortedSet<TopicPartition>> {
         if self.state != MemberState::Reconciling || self.current == self.target {
             return None;
         }
-        let mut share = Share { local_epoch: self.target.local_epoch, partitions: SortedSet::new() };
+        let mut assignment = LocalAssignment { local_epoch: self.target.local_epoch, partitions: SortedSet::new() };
         let (mut names, mut partitions) = (SortedMap::new(), SortedSet::new());
         for (id, partition) in &self.target.partitions {
             let Some(name) = base.metadata.topic_name(id).or_else(|| self.names.get(id)).cloned() else {
                 base.metadata.request_update();
                 continue;
             };
-            share.partitions.insert((*id, *partition));
+            assignment.partitions.insert((*id, *partition));
             partitions.insert(TopicPartition { topic: name.clone(), partition: *partition });
             names.insert(*id, name);
         }
-        let is_same = self.current.local_epoch.is_some() && self.current.partitions == share.partitions;
-        if is_same && self.current.local_epoch == share.local_epoch {
+        let is_same = self.current.local_epoch.is_some() && self.current.partitions == assignment.partitions;
+        if is_same && self.current.local_epoch == assignment.local_epoch {
             return None;
         }
-        self.current = share;
+        self.current = assignment;
         self.names = names;
         self.state = MemberState::Acknowledging;
         (!is_same).then_some(partitions)
@@ -246,14 +246,14 @@ impl Modern {
     fn join(&mut self) {
         self.state = MemberState::Joining;
         self.epoch = 0;
-        self.target = Share::default();
+        self.target = LocalAssignment::default();
         self.names.clear();
-        self.heartbeat.begin_anew();
+        self.heartbeat.reset();
     }
 
     /// Handles an unknown member id or a fenced epoch: the member loses its partitions and rejoins.
-    fn fenced(&mut self) {
-        self.current = Share::default();
+    fn on_fenced(&mut self) {
+        self.current = LocalAssignment::default();
         self.lost = true;
         self.join();
     }
@@ -261,28 +261,28 @@ impl Modern {
     fn fail(&mut self, error: ClientError) {
         self.state = MemberState::Unjoined;
         self.epoch = 0;
-        self.current = Share::default();
+        self.current = LocalAssignment::default();
         self.lost = true;
         self.failure = Some(error);
     }
 
     /// Leaves the group, and notifies the coordinator if it is reachable now. A static member
     /// signals that it will rejoin.
-    fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
+    fn leave(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
         if self.is_in_group() {
-            self.epoch = if self.settings.instance_id.is_some() { LEAVE_FOR_A_WHILE } else { LEAVE };
-            self.current = Share::default();
+            self.epoch = if self.settings.instance_id.is_some() { LEAVE_GROUP_STATIC_MEMBER_EPOCH } else { LEAVE_GROUP_MEMBER_EPOCH };
+            self.current = LocalAssignment::default();
             self.send_heartbeat(ctx, base);
         }
         self.epoch = 0;
-        self.target = Share::default();
-        self.current = Share::default();
+        self.target = LocalAssignment::default();
+        self.current = LocalAssignment::default();
         self.names.clear();
-        self.heartbeat.begin_anew();
+        self.heartbeat.reset();
     }
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        let beats = self.is_in_group() && self.failure.is_none();
-        self.coordinator.next_deadline().into_iter().chain(self.heartbeat_deadlines().filter(move |_| beats))
+        let sends_heartbeats = self.is_in_group() && self.failure.is_none();
+        self.coordinator.next_deadline().into_iter().chain(self.heartbeat_deadlines().filter(move |_| sends_heartbeats))
     }
 }

@@ -6,18 +6,18 @@ use klamm_sorted::SortedSet;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
-use super::batch::Identity;
-use crate::ctx::{Answer, ClientCtx};
-use crate::scripted::base::Base;
+use super::batch::ProducerIdAndEpoch;
+use crate::ctx::{ClientResponse, ClientCtx};
+use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 
 const VERSION: i16 = 5;
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Identities {
-    pub(super) current: Option<Identity>,
-    asked: Option<i32>,
-    ask_at: Timestamp,
+pub(super) struct ProducerIdState {
+    pub(super) current: Option<ProducerIdAndEpoch>,
+    in_flight: Option<i32>,
+    retry_at: Timestamp,
     failures: u32,
     /// Whether the epoch must be bumped before the next send. The unacknowledged batches of the
     /// partitions in `rewrite` are then renumbered from 0.
@@ -25,7 +25,7 @@ pub(super) struct Identities {
     rewrite: SortedSet<TopicPartition>,
 }
 
-impl Identities {
+impl ProducerIdState {
     /// Requests an epoch bump because of a sequence gap in a partition
     /// (`requestIdempotentEpochBumpForPartition`).
     pub(super) fn request_bump(&mut self, partition: &TopicPartition) {
@@ -39,7 +39,7 @@ impl Identities {
             return SortedSet::new();
         }
         self.current = match self.current {
-            Some(Identity { id, epoch }) if epoch < i16::MAX => Some(Identity { id, epoch: epoch + 1 }),
+            Some(ProducerIdAndEpoch { id, epoch }) if epoch < i16::MAX => Some(ProducerIdAndEpoch { id, epoch: epoch + 1 }),
             // The epoch is exhausted: request a new producer id.
             _ => None,
         };
@@ -47,11 +47,11 @@ impl Identities {
     }
 
     /// Sends InitProducerId if there is no producer id.
-    pub(super) fn go_on(&mut self, ctx: &mut ClientCtx<'_>, base: &mut Base) {
-        if self.current.is_some() || self.asked.is_some() || self.ask_at > ctx.now {
+    pub(super) fn poll(&mut self, ctx: &mut ClientCtx<'_>, base: &mut ClientBase) {
+        if self.current.is_some() || self.in_flight.is_some() || self.retry_at > ctx.now {
             return;
         }
-        let Some(broker) = base.channels.least_loaded(ctx) else { return };
+        let Some(broker) = base.network.least_loaded(ctx) else { return };
         let request = |_| {
             let request = InitProducerIdRequest::default()
                 .with_transactional_id(None)
@@ -60,27 +60,27 @@ impl Identities {
                 .with_producer_epoch(-1);
             Request::InitProducerId(request)
         };
-        self.asked = Some(base.ask(ctx, broker, ApiKey::InitProducerId, VERSION, request));
+        self.in_flight = Some(base.send_request(ctx, broker, ApiKey::InitProducerId, VERSION, request));
     }
 
     /// Handles the InitProducerId response. Returns `None` for any other response, and
     /// `Some(Err(_))` for a fatal error.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
-        base: &Base,
+        base: &ClientBase,
         correlation_id: i32,
-        answer: &Answer,
+        response: &ClientResponse,
     ) -> Option<Result<(), ClientError>> {
-        if self.asked != Some(correlation_id) {
+        if self.in_flight != Some(correlation_id) {
             return None;
         }
-        self.asked = None;
-        let error = match answer {
-            Answer::Response(Response::Other(response)) => match &**response {
+        self.in_flight = None;
+        let error = match response {
+            ClientResponse::Response(Response::Other(response)) => match &**response {
                 ResponseKind::InitProducerId(response) if response.error_code == 0 => {
                     let (id, epoch) = (response.producer_id.0, response.producer_epoch);
-                    self.current = Some(Identity { id, epoch });
+                    self.current = Some(ProducerIdAndEpoch { id, epoch });
                     self.failures = 0;
                     return Some(Ok(()));
                 }
@@ -93,12 +93,12 @@ impl Identities {
         if !error.is_retriable() {
             return Some(Err(ClientError::Broker(error)));
         }
-        self.ask_at = ctx.now + base.backoff.wait(ctx.rng, self.failures);
+        self.retry_at = ctx.now + base.backoff.delay(ctx.rng, self.failures);
         self.failures += 1;
         Some(Ok(()))
     }
 
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        (self.current.is_none() && self.asked.is_none()).then_some(self.ask_at)
+        (self.current.is_none() && self.in_flight.is_none()).then_some(self.retry_at)
     }
 }

@@ -10,25 +10,25 @@ use klamm_wire::messages::{ApiVersionsRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::backoff::Backoff;
-use crate::ctx::{Answer, ClientCtx};
+use crate::ctx::{ClientResponse, ClientCtx};
 use crate::login::{Credentials, Login, Progress, renew_after};
 
 /// `socket.connection.setup.timeout.ms`.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`.
-const RECONNECT: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+const RECONNECT_BACKOFF: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 /// The ApiVersions version to use before the broker's versions are known. Every broker since Kafka
 /// 2.4 supports it (KIP-511), which matters because these clients also run against Apache Kafka.
-const HANDSHAKE_VERSION: i16 = 3;
+const API_VERSIONS_VERSION: i16 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     /// Disconnected, and backing off until the given time.
-    Closed(Timestamp),
+    Disconnected(Timestamp),
     /// Waiting for the ApiVersions response with this correlation id.
-    Opening(i32),
+    CheckingApiVersions(i32),
     /// Waiting for the SASL response with this correlation id.
-    LoggingIn(i32),
+    Authenticating(i32),
     Ready,
 }
 
@@ -41,44 +41,44 @@ struct Channel {
     /// The broker's highest supported version of each API.
     versions: SortedMap<i16, i16>,
     /// The SASL exchange in progress.
-    login: Option<Login>,
+    authenticator: Option<Login>,
     /// The time from which the client re-authenticates before sending another request.
-    renew_at: Timestamp,
+    reauthenticate_at: Timestamp,
 }
 
 impl Channel {
     /// Starts SASL authentication.
-    fn log_in(
+    fn start_authentication(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         broker: NodeId,
         credentials: &Credentials,
         timeout: Duration,
     ) {
-        let (login, (key, version, request)) = Login::begin(credentials.clone(), ctx.rng);
-        self.login = Some(login);
-        self.state = State::LoggingIn(ctx.ask_within(broker, key, version, request, timeout));
+        let (authenticator, (key, version, request)) = Login::begin(credentials.clone(), ctx.rng);
+        self.authenticator = Some(authenticator);
+        self.state = State::Authenticating(ctx.send_with_timeout(broker, key, version, request, timeout));
     }
 
     /// Handles a SASL response. Returns the error if authentication failed.
-    fn go_on(
+    fn on_sasl_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         broker: NodeId,
         response: &Response,
         timeout: Duration,
     ) -> Option<ErrorCode> {
-        match self.login.as_mut()?.take(response) {
+        match self.authenticator.as_mut()?.take(response) {
             Progress::Ask((key, version, request)) => {
-                self.state = State::LoggingIn(ctx.ask_within(broker, key, version, request, timeout));
+                self.state = State::Authenticating(ctx.send_with_timeout(broker, key, version, request, timeout));
             }
             Progress::Done(lifetime) => {
-                let renews = self.login.take().is_some_and(|login| login.renews());
-                let renew_at = lifetime
+                let renews = self.authenticator.take().is_some_and(|authenticator| authenticator.renews());
+                let reauthenticate_at = lifetime
                     .filter(|_| renews)
                     .map(|lifetime| ctx.now + renew_after(lifetime, ctx.rng.below(1_000)));
                 (self.state, self.failures) = (State::Ready, 0);
-                self.renew_at = renew_at.unwrap_or(Timestamp::MAX);
+                self.reauthenticate_at = reauthenticate_at.unwrap_or(Timestamp::MAX);
             }
             // The broker closes the connection, which `on_disconnect` handles.
             Progress::Refused(error) => return Some(error),
@@ -89,28 +89,28 @@ impl Channel {
 
 /// A client's connections, by broker.
 #[derive(Debug, Clone)]
-pub(super) struct Channels {
+pub(super) struct NetworkClient {
     by_broker: SortedMap<NodeId, Channel>,
     timeout: Duration,
     credentials: Option<Credentials>,
     /// The last authentication error, until it is reported to an operation.
-    refusal: Option<ErrorCode>,
+    authentication_error: Option<ErrorCode>,
 }
 
-impl Channels {
+impl NetworkClient {
     /// Creates a client with the given `request.timeout.ms`, which also applies to ApiVersions.
     pub(super) const fn new(timeout: Duration, credentials: Option<Credentials>) -> Self {
-        Self { by_broker: SortedMap::new(), timeout, credentials, refusal: None }
+        Self { by_broker: SortedMap::new(), timeout, credentials, authentication_error: None }
     }
 
     /// Returns the last authentication error, unless an authentication has succeeded since.
-    pub(super) const fn refusal(&self) -> Option<ErrorCode> {
-        self.refusal
+    pub(super) const fn authentication_error(&self) -> Option<ErrorCode> {
+        self.authentication_error
     }
 
     /// Clears the authentication error after it was reported.
-    pub(super) const fn forget_refusal(&mut self) {
-        self.refusal = None;
+    pub(super) const fn clear_authentication_error(&mut self) {
+        self.authentication_error = None;
     }
 
     /// Returns `true` if a request can be sent to the broker now. Starts connecting if there is no
@@ -118,10 +118,10 @@ impl Channels {
     pub(super) fn ready(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) -> bool {
         let state = self.by_broker.get(&broker).map(|channel| channel.state);
         match state {
-            Some(State::Ready) => !self.renew(ctx, broker),
-            Some(State::Closed(until)) if until > ctx.now => false,
-            Some(State::Opening(_) | State::LoggingIn(_)) => false,
-            Some(State::Closed(_)) | None => {
+            Some(State::Ready) => !self.maybe_reauthenticate(ctx, broker),
+            Some(State::Disconnected(until)) if until > ctx.now => false,
+            Some(State::CheckingApiVersions(_) | State::Authenticating(_)) => false,
+            Some(State::Disconnected(_)) | None => {
                 self.open(ctx, broker);
                 false
             }
@@ -132,85 +132,85 @@ impl Channels {
         let request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("klamm"))
             .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")));
-        let handshake = ctx.ask_first(
+        let handshake = ctx.send_first(
             broker,
             ApiKey::ApiVersions,
-            HANDSHAKE_VERSION,
+            API_VERSIONS_VERSION,
             Request::ApiVersions(request),
             (SETUP_TIMEOUT, self.timeout),
         );
         let channel = self.by_broker.entry(broker).or_insert_with(|| Channel {
-            state: State::Opening(handshake),
+            state: State::CheckingApiVersions(handshake),
             opened_at: ctx.now,
             failures: 0,
             versions: SortedMap::new(),
-            login: None,
-            renew_at: Timestamp::MAX,
+            authenticator: None,
+            reauthenticate_at: Timestamp::MAX,
         });
-        (channel.state, channel.opened_at) = (State::Opening(handshake), ctx.now);
+        (channel.state, channel.opened_at) = (State::CheckingApiVersions(handshake), ctx.now);
     }
 
     /// Starts re-authentication if the session is about to expire, and returns `true` if so
     /// (`KafkaChannel.maybeBeginClientReauthentication`).
-    fn renew(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) -> bool {
-        let is_due = |channel: &&mut Channel| channel.renew_at <= ctx.now;
+    fn maybe_reauthenticate(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) -> bool {
+        let is_due = |channel: &&mut Channel| channel.reauthenticate_at <= ctx.now;
         let Some(channel) = self.by_broker.get_mut(&broker).filter(is_due) else { return false };
         if let Some(credentials) = &self.credentials {
-            channel.log_in(ctx, broker, credentials, self.timeout);
+            channel.start_authentication(ctx, broker, credentials, self.timeout);
         }
         true
     }
 
     /// Handles an ApiVersions or SASL response. Returns `false` for any other response.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         ctx: &mut ClientCtx<'_>,
         correlation_id: i32,
-        answer: &Answer,
+        client_response: &ClientResponse,
     ) -> bool {
-        let logging_in =
-            |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::LoggingIn(correlation_id);
-        if let Some((broker, channel)) = self.by_broker.iter_mut().find(logging_in) {
-            if let Answer::Response(response) = answer {
-                match channel.go_on(ctx, *broker, response, self.timeout) {
-                    Some(error) => self.refusal = Some(error),
-                    None if channel.state == State::Ready => self.refusal = None,
+        let is_authenticating =
+            |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::Authenticating(correlation_id);
+        if let Some((broker, channel)) = self.by_broker.iter_mut().find(is_authenticating) {
+            if let ClientResponse::Response(response) = client_response {
+                match channel.on_sasl_response(ctx, *broker, response, self.timeout) {
+                    Some(error) => self.authentication_error = Some(error),
+                    None if channel.state == State::Ready => self.authentication_error = None,
                     None => {}
                 }
             }
             return true;
         }
         let opening =
-            |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::Opening(correlation_id);
+            |(_, channel): &(&NodeId, &mut Channel)| channel.state == State::CheckingApiVersions(correlation_id);
         let Some((broker, channel)) = self.by_broker.iter_mut().find(opening) else { return false };
         // A failed ApiVersions request means a lost connection, which `on_disconnect` handles.
-        let Answer::Response(Response::Other(response)) = answer else { return true };
+        let ClientResponse::Response(Response::Other(response)) = client_response else { return true };
         let ResponseKind::ApiVersions(response) = &**response else { return true };
         channel.versions = response.api_keys.iter().map(|api| (api.api_key, api.max_version)).collect();
         match &self.credentials {
-            Some(credentials) => channel.log_in(ctx, *broker, credentials, self.timeout),
+            Some(credentials) => channel.start_authentication(ctx, *broker, credentials, self.timeout),
             None => (channel.state, channel.failures) = (State::Ready, 0),
         }
         true
     }
 
     /// Handles a connection that was lost or timed out.
-    pub(super) fn on_lost(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
+    pub(super) fn on_disconnect(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         if let Some(channel) = self.by_broker.get_mut(&broker) {
-            let wait = Backoff::new(RECONNECT.0, RECONNECT.1).wait(ctx.rng, channel.failures);
+            let wait = Backoff::new(RECONNECT_BACKOFF.0, RECONNECT_BACKOFF.1).delay(ctx.rng, channel.failures);
             channel.failures += 1;
-            channel.state = State::Closed(ctx.now + wait);
+            channel.state = State::Disconnected(ctx.now + wait);
         }
     }
 
     /// Returns the highest version of an API that both sides support.
-    pub(super) fn version(&self, broker: NodeId, key: ApiKey, newest: i16) -> i16 {
-        let theirs = self.by_broker.get(&broker).and_then(|channel| channel.versions.get(&(key as i16)));
-        theirs.map_or(newest, |theirs| newest.min(*theirs))
+    pub(super) fn version(&self, broker: NodeId, key: ApiKey, max_version: i16) -> i16 {
+        let broker_max = self.by_broker.get(&broker).and_then(|channel| channel.versions.get(&(key as i16)));
+        broker_max.map_or(max_version, |broker_max| max_version.min(*broker_max))
     }
 
     /// Returns `true` if the broker advertised the API.
-    pub(super) fn serves(&self, broker: NodeId, key: ApiKey) -> bool {
+    pub(super) fn supports(&self, broker: NodeId, key: ApiKey) -> bool {
         self.by_broker.get(&broker).is_some_and(|channel| channel.versions.contains_key(&(key as i16)))
     }
 
@@ -229,13 +229,13 @@ impl Channels {
             let broker = *broker;
             return self.ready(ctx, broker).then_some(broker);
         }
-        let is_opening = |state| matches!(state, State::Opening(_) | State::LoggingIn(_));
+        let is_opening = |state| matches!(state, State::CheckingApiVersions(_) | State::Authenticating(_));
         if order.iter().any(|broker| state(broker).is_some_and(is_opening)) {
             return None;
         }
         let free = order
             .iter()
-            .filter(|broker| !matches!(state(broker), Some(State::Closed(until)) if until > ctx.now));
+            .filter(|broker| !matches!(state(broker), Some(State::Disconnected(until)) if until > ctx.now));
         // Pick the least recently tried broker, so that an unresponsive one is not retried first.
         let free = free.min_by_key(|broker| self.by_broker.get(broker).map(|channel| channel.opened_at));
         if let Some(broker) = free.copied() {
@@ -246,8 +246,8 @@ impl Channels {
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         self.by_broker.values().filter_map(|channel| match channel.state {
-            State::Closed(until) => Some(until),
-            State::Opening(_) | State::LoggingIn(_) | State::Ready => None,
+            State::Disconnected(until) => Some(until),
+            State::CheckingApiVersions(_) | State::Authenticating(_) | State::Ready => None,
         })
     }
 }

@@ -25,40 +25,40 @@ pub struct WatcherSpec {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct Watcher {
+pub(crate) struct OffsetPoller {
     spec: WatcherSpec,
     leaders: Leaders,
-    look_at: Timestamp,
+    next_poll_at: Timestamp,
     /// The destination broker of each in-flight request, by correlation id.
-    asking: SortedMap<i32, NodeId>,
+    in_flight: SortedMap<i32, NodeId>,
 }
 
-impl Watcher {
+impl OffsetPoller {
     pub(crate) fn new(spec: WatcherSpec) -> Self {
         let leaders = Leaders::new(spec.topic.clone());
-        Self { spec, leaders, look_at: Timestamp::ZERO, asking: SortedMap::new() }
+        Self { spec, leaders, next_poll_at: Timestamp::ZERO, in_flight: SortedMap::new() }
     }
 
     pub(crate) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
-        self.leaders.next_deadline().into_iter().chain([self.look_at])
+        self.leaders.next_deadline().into_iter().chain([self.next_poll_at])
     }
 
-    pub(crate) fn go_on(&mut self, ctx: &mut ClientCtx<'_>) {
-        self.leaders.go_on(ctx);
-        if self.look_at > ctx.now {
+    pub(crate) fn poll(&mut self, ctx: &mut ClientCtx<'_>) {
+        self.leaders.poll(ctx);
+        if self.next_poll_at > ctx.now {
             return;
         }
-        self.look_at = ctx.now + self.spec.interval;
+        self.next_poll_at = ctx.now + self.spec.interval;
         for broker in ctx.brokers {
             // An unresponsive broker gets no further request until its connection times out.
-            if self.asking.values().all(|asked| asked != broker) {
-                self.look(ctx, *broker);
+            if self.in_flight.values().all(|destination| destination != broker) {
+                self.send_list_offsets(ctx, *broker);
             }
         }
     }
 
     /// Sends ListOffsets for all partitions that a broker leads.
-    fn look(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
+    fn send_list_offsets(&mut self, ctx: &mut ClientCtx<'_>, broker: NodeId) {
         let led = (0..self.leaders.partitions()).filter(|index| self.leaders.of(*index) == Some(broker));
         let partitions: Vec<_> = led
             .map(|index| {
@@ -75,29 +75,29 @@ impl Watcher {
             .with_name(TopicName(self.spec.topic.clone()))
             .with_partitions(partitions);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let correlation_id = ctx.ask(broker, ApiKey::ListOffsets, VERSION, Request::ListOffsets(request));
-        self.asking.insert(correlation_id, broker);
+        let correlation_id = ctx.send_request(broker, ApiKey::ListOffsets, VERSION, Request::ListOffsets(request));
+        self.in_flight.insert(correlation_id, broker);
     }
 
-    pub(crate) fn on_answer(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, answer: Option<Response>) {
-        if self.leaders.on_answer(ctx, correlation_id, answer.as_ref()) {
+    pub(crate) fn on_response(&mut self, ctx: &ClientCtx<'_>, correlation_id: i32, response: Option<Response>) {
+        if self.leaders.on_response(ctx, correlation_id, response.as_ref()) {
             return;
         }
-        if self.asking.remove(&correlation_id).is_none() {
+        if self.in_flight.remove(&correlation_id).is_none() {
             return;
         }
-        let told = match &answer {
+        let succeeded = match &response {
             Some(Response::Other(kind)) => match &**kind {
-                ResponseKind::ListOffsets(answer) => {
-                    answer.topics.iter().flat_map(|topic| &topic.partitions).all(|p| p.error_code == 0)
+                ResponseKind::ListOffsets(response) => {
+                    response.topics.iter().flat_map(|topic| &topic.partitions).all(|p| p.error_code == 0)
                 }
                 _ => false,
             },
             _ => false,
         };
-        if !told {
+        if !succeeded {
             self.leaders.refresh(ctx.now);
-            self.look_at = self.look_at.min(ctx.now + RETRY_BACKOFF);
+            self.next_poll_at = self.next_poll_at.min(ctx.now + RETRY_BACKOFF);
         }
     }
 }

@@ -8,15 +8,15 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::address::ClientId;
 use crate::client::{Client, ClientEvent, ClientSpec};
-use crate::ctx::{Actions, Sent};
+use crate::ctx::{Actions, OutgoingRequest};
 use crate::scripted::{ClientOp, History, MemberStatus, OpId, OpRecord};
 
 /// The number of history entries that a client retains.
-const HISTORY: usize = 1 << 16;
+const HISTORY_CAPACITY: usize = 1 << 16;
 
 /// A scripted client that runs outside a world.
 #[derive(Debug)]
-pub struct OutsideClient {
+pub struct StandaloneClient {
     client: Client,
     brokers: Vec<NodeId>,
     history: History,
@@ -24,11 +24,11 @@ pub struct OutsideClient {
 
 /// An input to a standalone client.
 #[derive(Debug, Clone)]
-pub enum Heard {
+pub enum ClientInput {
     /// Time has passed.
     Time,
     /// A response has arrived.
-    Answer {
+    Response {
         /// The connection that the response arrived on.
         connection: ConnectionId,
         /// The request's correlation id.
@@ -37,12 +37,12 @@ pub enum Heard {
         response: Response,
     },
     /// A connection was lost or could not be established.
-    Lost(ConnectionId),
+    Disconnected(ConnectionId),
 }
 
 /// An output of a standalone client.
 #[derive(Debug, Clone)]
-pub enum Does {
+pub enum ClientOutput {
     /// Send a request.
     Send {
         /// The connection to use. The caller opens it when its id first appears.
@@ -62,11 +62,11 @@ pub enum Does {
     Close(ConnectionId),
 }
 
-impl OutsideClient {
+impl StandaloneClient {
     /// Creates a client. `brokers` are its `bootstrap.servers`, and `seed` seeds its random number
     /// generator.
     pub fn new(id: ClientId, seed: u64, spec: ClientSpec, brokers: Vec<NodeId>) -> Self {
-        Self { client: Client::new(id, seed, spec), brokers, history: History::new(HISTORY) }
+        Self { client: Client::new(id, seed, spec), brokers, history: History::new(HISTORY_CAPACITY) }
     }
 
     /// Returns the `client.id`.
@@ -75,8 +75,8 @@ impl OutsideClient {
     }
 
     /// Returns `true` if the client authenticates, and therefore needs a SASL listener.
-    pub fn logs_in(&self) -> bool {
-        self.client.logs_in()
+    pub fn uses_sasl(&self) -> bool {
+        self.client.uses_sasl()
     }
 
     /// Returns the time of the next timer event, or [`Timestamp::MAX`] if there is none.
@@ -84,31 +84,31 @@ impl OutsideClient {
         self.client.deadline()
     }
 
-    /// Submits an operation. [`OutsideClient::op`] returns its status.
-    pub fn ask(&mut self, now: Timestamp, wall: WallTime, op: ClientOp) -> (OpId, Vec<Does>) {
-        let id = self.client.begin_op(now, HISTORY);
+    /// Submits an operation. [`StandaloneClient::op`] returns its status.
+    pub fn submit(&mut self, now: Timestamp, wall: WallTime, op: ClientOp) -> (OpId, Vec<ClientOutput>) {
+        let id = self.client.begin_op(now, HISTORY_CAPACITY);
         (id, self.step(now, wall, ClientEvent::Op(id, Box::new(op))))
     }
 
     /// Handles an input and returns the resulting outputs.
-    pub fn hear(&mut self, now: Timestamp, wall: WallTime, heard: Heard) -> Vec<Does> {
-        let event = match heard {
-            Heard::Time => ClientEvent::Time,
-            Heard::Answer { connection, correlation_id, response } => {
-                ClientEvent::Answer { connection, correlation_id, response }
+    pub fn handle(&mut self, now: Timestamp, wall: WallTime, input: ClientInput) -> Vec<ClientOutput> {
+        let event = match input {
+            ClientInput::Time => ClientEvent::Time,
+            ClientInput::Response { connection, correlation_id, response } => {
+                ClientEvent::Response { connection, correlation_id, response }
             }
-            Heard::Lost(connection) => ClientEvent::Lost(connection),
+            ClientInput::Disconnected(connection) => ClientEvent::Disconnected(connection),
         };
         self.step(now, wall, event)
     }
 
-    fn step(&mut self, now: Timestamp, wall: WallTime, event: ClientEvent) -> Vec<Does> {
+    fn step(&mut self, now: Timestamp, wall: WallTime, event: ClientEvent) -> Vec<ClientOutput> {
         let mut actions = Actions::default();
         // The caller either establishes the connection or reports it as lost.
         self.client.step((now, wall), &self.brokers, event, |_| true, &mut actions);
-        let Actions { sent, closed, happened } = actions;
-        happened.into_iter().for_each(|entry| self.history.record(entry));
-        let send = |sent: Sent| Does::Send {
+        let Actions { sent, closed, history } = actions;
+        history.into_iter().for_each(|entry| self.history.record(entry));
+        let send = |sent: OutgoingRequest| ClientOutput::Send {
             connection: sent.connection,
             broker: sent.broker,
             correlation_id: sent.correlation_id,
@@ -116,7 +116,7 @@ impl OutsideClient {
             api_version: sent.api_version,
             request: Box::new(sent.request),
         };
-        sent.into_iter().map(send).chain(closed.into_iter().map(Does::Close)).collect()
+        sent.into_iter().map(send).chain(closed.into_iter().map(ClientOutput::Close)).collect()
     }
 
     /// Stops the client and fails its pending operations. Returns the connections to close.

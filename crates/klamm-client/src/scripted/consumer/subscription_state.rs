@@ -20,9 +20,9 @@ pub(super) struct Position {
 
 /// The fetch state of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum State {
+pub(super) enum FetchState {
     /// There is no position yet.
-    Unset,
+    Initializing,
     /// Waiting for the earliest or latest offset (a ListOffsets timestamp).
     AwaitReset(i64),
     /// Waiting for a new leader to confirm that the position is still in its log (KIP-320).
@@ -32,59 +32,59 @@ pub(super) enum State {
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct Assigned {
-    pub(super) state: State,
+pub(super) struct TopicPartitionState {
+    pub(super) state: FetchState,
     pub(super) position: Option<Position>,
     /// The buffered records, and the position after them.
     pub(super) fetched: VecDeque<ConsumedRecord>,
-    pub(super) behind_fetched: Option<Position>,
+    pub(super) position_after_fetched: Option<Position>,
     /// The broker that `fetched` came from, and the end offset visible in that response.
     pub(super) fetched_from: (NodeId, i64),
     /// No request is sent for this partition before this time.
     pub(super) retry_at: Timestamp,
     /// Whether a request for this partition is in flight.
-    pub(super) asked: bool,
+    pub(super) in_flight: bool,
     /// The preferred read replica and its expiry time (KIP-392).
     pub(super) preferred: Option<(NodeId, Timestamp)>,
 }
 
-impl Assigned {
+impl TopicPartitionState {
     pub(super) const fn new() -> Self {
         Self {
-            state: State::Unset,
+            state: FetchState::Initializing,
             position: None,
             fetched: VecDeque::new(),
-            behind_fetched: None,
+            position_after_fetched: None,
             fetched_from: (NodeId(-1), -1),
             retry_at: Timestamp::ZERO,
-            asked: false,
+            in_flight: false,
             preferred: None,
         }
     }
 
     /// Sets the position and discards the buffered records.
-    pub(super) fn seek(&mut self, position: Position, state: State) {
+    pub(super) fn seek(&mut self, position: Position, state: FetchState) {
         self.position = Some(position);
         self.state = state;
         self.fetched.clear();
-        self.behind_fetched = None;
-        self.asked = false;
+        self.position_after_fetched = None;
+        self.in_flight = false;
         self.retry_at = Timestamp::ZERO;
     }
 
     /// Requests a reset to the earliest or latest offset.
     pub(super) fn reset(&mut self, timestamp: i64) {
-        self.state = State::AwaitReset(timestamp);
+        self.state = FetchState::AwaitReset(timestamp);
         self.fetched.clear();
-        self.behind_fetched = None;
-        self.asked = false;
+        self.position_after_fetched = None;
+        self.in_flight = false;
         self.retry_at = Timestamp::ZERO;
     }
 
     /// Requires validation of the position if the leader in the metadata differs from the one that
     /// it was validated against (`maybeValidatePosition`).
-    pub(super) fn saw_leader(&mut self, leader: KnownLeader) {
-        if !matches!(self.state, State::Fetching | State::AwaitValidation) || leader.leader.is_none() {
+    pub(super) fn maybe_validate_position(&mut self, leader: KnownLeader) {
+        if !matches!(self.state, FetchState::Fetching | FetchState::AwaitValidation) || leader.leader.is_none() {
             return;
         }
         let Some(position) = &mut self.position else { return };
@@ -93,12 +93,12 @@ impl Assigned {
         }
         position.leader = Some(leader);
         self.preferred = None;
-        self.asked = false;
+        self.in_flight = false;
         self.retry_at = Timestamp::ZERO;
         self.state = if position.epoch.is_some() && leader.epoch >= 0 {
-            State::AwaitValidation
+            FetchState::AwaitValidation
         } else {
-            State::Fetching
+            FetchState::Fetching
         };
     }
 }

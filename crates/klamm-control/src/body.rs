@@ -16,67 +16,67 @@ use hyper::header::{CONTENT_TYPE, HeaderValue};
 use serde_json::Value;
 use tokio::sync::mpsc;
 
-use crate::route::{Coming, Reply};
+use crate::route::{LiveLines, Reply};
 
 /// An HTTP response.
-pub(crate) type Answer = Response<BoxBody<Bytes, Infallible>>;
+pub(crate) type HttpResponse = Response<BoxBody<Bytes, Infallible>>;
 
 /// The number of chunks to buffer for a slow client.
 const BACKLOG: usize = 64;
 /// The size of a file chunk, in bytes.
-const PIECE: usize = 64 << 10;
+const CHUNK_SIZE: usize = 64 << 10;
 
 /// Builds a JSON response.
-pub(crate) fn json(value: &Value) -> Answer {
-    answer("application/json", Full::new(format!("{value}\n").into()).boxed())
+pub(crate) fn json(value: &Value) -> HttpResponse {
+    with_content_type("application/json", Full::new(format!("{value}\n").into()).boxed())
 }
 
 /// Converts a handler's reply to an HTTP response. Must be called within a tokio runtime.
-pub(crate) fn reply(reply: Reply) -> Answer {
+pub(crate) fn reply(reply: Reply) -> HttpResponse {
     match reply {
         Reply::Json(value) => json(&value),
-        Reply::Text(kind, text) => answer(kind, Full::new(text.into()).boxed()),
-        Reply::Bytes(bytes) => answer("application/octet-stream", Full::new(bytes.into()).boxed()),
+        Reply::Text(content_type, text) => with_content_type(content_type, Full::new(text.into()).boxed()),
+        Reply::Bytes(bytes) => with_content_type("application/octet-stream", Full::new(bytes.into()).boxed()),
         Reply::File(file, len) => {
-            let (sender, pieces) = mpsc::channel(BACKLOG);
-            tokio::task::spawn_blocking(move || send(&file, len, &sender));
-            answer("application/octet-stream", Pieces { pieces, left: Some(len) }.boxed())
+            let (sender, chunks) = mpsc::channel(BACKLOG);
+            tokio::task::spawn_blocking(move || stream_file(&file, len, &sender));
+            with_content_type("application/octet-stream", ChunkedBody { chunks, remaining: Some(len) }.boxed())
         }
-        Reply::Lines { kept, coming } => {
-            let (sender, pieces) = mpsc::channel(BACKLOG);
-            tokio::spawn(tell(kept, coming, sender));
-            answer("application/x-ndjson", Pieces { pieces, left: None }.boxed())
+        Reply::Lines { initial, live } => {
+            let (sender, chunks) = mpsc::channel(BACKLOG);
+            tokio::spawn(stream_lines(initial, live, sender));
+            with_content_type("application/x-ndjson", ChunkedBody { chunks, remaining: None }.boxed())
         }
     }
 }
 
-fn answer(kind: &'static str, body: BoxBody<Bytes, Infallible>) -> Answer {
+fn with_content_type(content_type: &'static str, body: BoxBody<Bytes, Infallible>) -> HttpResponse {
     let mut response = Response::new(body);
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     response
 }
 
 /// Streams the first `len` bytes of a file. A client disconnect or a read error ends the stream
 /// early, which the client can detect from the content length.
-fn send(file: &Arc<File>, len: u64, to: &mpsc::Sender<Bytes>) {
-    let mut at = 0;
-    while at < len {
-        let size = usize::try_from(len - at).unwrap_or(PIECE).min(PIECE);
-        let mut piece = vec![0; size];
-        if file.read_exact_at(&mut piece, at).is_err() || to.blocking_send(piece.into()).is_err() {
+fn stream_file(file: &Arc<File>, len: u64, to: &mpsc::Sender<Bytes>) {
+    let mut offset = 0;
+    while offset < len {
+        let size = usize::try_from(len - offset).unwrap_or(CHUNK_SIZE).min(CHUNK_SIZE);
+        let mut chunk = vec![0; size];
+        if file.read_exact_at(&mut chunk, offset).is_err() || to.blocking_send(chunk.into()).is_err() {
             return;
         }
-        at += size as u64;
+        offset += size as u64;
     }
 }
 
 /// Streams lines until the client disconnects or the event stream ends.
-async fn tell(kept: String, coming: Option<Coming>, to: mpsc::Sender<Bytes>) {
-    if !kept.is_empty() && to.send(kept.into()).await.is_err() {
+async fn stream_lines(initial: String, live: Option<LiveLines>, to: mpsc::Sender<Bytes>) {
+    if !initial.is_empty() && to.send(initial.into()).await.is_err() {
         return;
     }
-    let Some(Coming { mut events, mut line, every }) = coming else { return };
-    let mut ticks = every.map(tokio::time::interval);
+    let Some(LiveLines { mut events, mut line, tick_interval }) = live else { return };
+    let mut ticks = tick_interval.map(tokio::time::interval);
     loop {
         let tick = async {
             match &mut ticks {
@@ -103,13 +103,13 @@ async fn tell(kept: String, coming: Option<Coming>, to: mpsc::Sender<Bytes>) {
 }
 
 /// A body that is streamed from a channel.
-struct Pieces {
-    pieces: mpsc::Receiver<Bytes>,
+struct ChunkedBody {
+    chunks: mpsc::Receiver<Bytes>,
     /// The number of bytes still to be sent, if known.
-    left: Option<u64>,
+    remaining: Option<u64>,
 }
 
-impl Body for Pieces {
+impl Body for ChunkedBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -117,14 +117,14 @@ impl Body for Pieces {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let piece = std::task::ready!(self.pieces.poll_recv(context));
-        if let (Some(piece), Some(left)) = (&piece, &mut self.left) {
-            *left = left.saturating_sub(piece.len() as u64);
+        let chunk = std::task::ready!(self.chunks.poll_recv(context));
+        if let (Some(chunk), Some(remaining)) = (&chunk, &mut self.remaining) {
+            *remaining = remaining.saturating_sub(chunk.len() as u64);
         }
-        Poll::Ready(piece.map(|piece| Ok(Frame::data(piece))))
+        Poll::Ready(chunk.map(|chunk| Ok(Frame::data(chunk))))
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.left.map_or_else(SizeHint::default, SizeHint::with_exact)
+        self.remaining.map_or_else(SizeHint::default, SizeHint::with_exact)
     }
 }

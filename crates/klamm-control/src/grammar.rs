@@ -11,7 +11,7 @@ pub(crate) const STEP: &str = "Step";
 pub(crate) const TIME: &str = r"^[0-9]+(\.[0-9]{1,9})?(ns|us|ms|s|m|h|d)$";
 /// The scopes in which a keyword can appear, each with the name and description of the schema that
 /// accepts any line in it.
-const PLACES: [(Place, &str, &str); 4] = [
+const SCOPES: [(Place, &str, &str); 4] = [
     (Place::Step, STEP, "A step of the scenario language."),
     (Place::Expect, "Expectation", "A condition that is checked in an `expect` step."),
     (Place::Topic, "PartitionLine", "The replica placement of one partition of a new topic."),
@@ -22,7 +22,7 @@ const PLACES: [(Place, &str, &str); 4] = [
 const OTHER_RESULTS: [&str; 3] = ["PENDING", "DISCONNECTED", "DIVERGING_EPOCH"];
 
 /// Returns a `$ref` to the named schema.
-pub(crate) fn refer(name: &str) -> Value {
+pub(crate) fn schema_ref(name: &str) -> Value {
     json!({ "$ref": format!("#/components/schemas/{name}") })
 }
 
@@ -30,21 +30,21 @@ pub(crate) fn refer(name: &str) -> Value {
 /// value type.
 pub(crate) fn schemas() -> Map<String, Value> {
     let mut schemas = Map::new();
-    for (place, ending, description) in PLACES {
-        let stands = |word: &&Word| {
-            word.is_live() && (word.place == place || (place, word.place) == (Place::Step, Place::Head))
+    for (scope, suffix, description) in SCOPES {
+        let is_in_scope = |keyword: &&Word| {
+            keyword.is_live() && (keyword.place == scope || (scope, keyword.place) == (Place::Step, Place::Head))
         };
         let mut any = Vec::new();
-        for word in words().filter(stands) {
-            let name = format!("{}{ending}", pascal(word.name));
-            any.push(refer(&name));
-            schemas.insert(name, line(word));
-            let kinds = word.args.iter().map(|arg| arg.kind).chain(word.props.iter().map(|prop| prop.kind));
+        for keyword in words().filter(is_in_scope) {
+            let name = format!("{}{suffix}", pascal(keyword.name));
+            any.push(schema_ref(&name));
+            schemas.insert(name, line_schema(keyword));
+            let kinds = keyword.args.iter().map(|arg| arg.kind).chain(keyword.props.iter().map(|prop| prop.kind));
             for kind in kinds.chain([Kind::Any]) {
                 schemas.entry(kind_name(kind)).or_insert_with(|| value(kind));
             }
         }
-        schemas.insert(ending.to_owned(), json!({ "description": description, "anyOf": any }));
+        schemas.insert(suffix.to_owned(), json!({ "description": description, "anyOf": any }));
     }
     schemas
 }
@@ -60,45 +60,45 @@ fn kind_name(kind: Kind) -> String {
 }
 
 /// Returns the schema of a line that starts with this keyword.
-fn line(word: &Word) -> Value {
-    let open = |count| matches!(count, Count::Some | Count::Any);
-    let fixed = word.args.iter().take_while(|arg| !open(arg.count));
+fn line_schema(keyword: &Word) -> Value {
+    let is_variadic = |count| matches!(count, Count::Some | Count::Any);
+    let fixed = keyword.args.iter().take_while(|arg| !is_variadic(arg.count));
     let fixed: Vec<_> =
-        fixed.map(|arg| json!({ "title": arg.name, "allOf": [refer(&kind_name(arg.kind))] })).collect();
+        fixed.map(|arg| json!({ "title": arg.name, "allOf": [schema_ref(&kind_name(arg.kind))] })).collect();
     // The remaining arguments are variadic.
-    let rest: Vec<_> = word.args[fixed.len()..].iter().map(|arg| refer(&kind_name(arg.kind))).collect();
-    let least = word.args.iter().filter(|arg| matches!(arg.count, Count::One | Count::Some)).count();
+    let rest: Vec<_> = keyword.args[fixed.len()..].iter().map(|arg| schema_ref(&kind_name(arg.kind))).collect();
+    let min_items = keyword.args.iter().filter(|arg| matches!(arg.count, Count::One | Count::Some)).count();
     let mut args =
-        json!({ "type": "array", "minItems": least, "description": "The positional arguments, in order." });
+        json!({ "type": "array", "minItems": min_items, "description": "The positional arguments, in order." });
     if !fixed.is_empty() {
         args["prefixItems"] = fixed.into();
     }
     args["items"] = if rest.is_empty() { false.into() } else { json!({ "anyOf": rest }) };
     let prop = |prop: &klamm_scenario::syntax::grammar::Prop| {
-        let schema = json!({ "description": prop.doc, "allOf": [refer(&kind_name(prop.kind))] });
+        let schema = json!({ "description": prop.doc, "allOf": [schema_ref(&kind_name(prop.kind))] });
         (prop.name.to_owned(), schema)
     };
     let mut props = json!({
         "type": "object",
         "description": "The named properties.",
-        "properties": word.props.iter().map(prop).collect::<Map<_, _>>(),
+        "properties": keyword.props.iter().map(prop).collect::<Map<_, _>>(),
         "additionalProperties": false,
     });
-    if word.configs {
+    if keyword.configs {
         // Kafka config names, such as `retention.ms`.
-        props["patternProperties"] = json!({ r"\.": refer(&kind_name(Kind::Any)) });
+        props["patternProperties"] = json!({ r"\.": schema_ref(&kind_name(Kind::Any)) });
     }
-    let mut fields = json!({ "word": { "const": word.name }, "args": args, "props": props });
-    let block = word.block.and_then(|place| PLACES.iter().find(|(known, ..)| *known == place));
+    let mut fields = json!({ "word": { "const": keyword.name }, "args": args, "props": props });
+    let block = keyword.block.and_then(|scope| SCOPES.iter().find(|(known, ..)| *known == scope));
     if let Some((_, any, _)) = block {
-        fields["block"] = json!({ "type": "array", "items": refer(any), "description": "The nested lines." });
+        fields["block"] = json!({ "type": "array", "items": schema_ref(any), "description": "The nested lines." });
     }
     json!({
         "type": "object",
-        "title": word.name,
-        "description": format!("{}\n\nExample:\n\n    {}", word.doc, word.example.replace('\n', "\n    ")),
+        "title": keyword.name,
+        "description": format!("{}\n\nExample:\n\n    {}", keyword.doc, keyword.example.replace('\n', "\n    ")),
         "properties": fields,
-        "required": if least > 0 { vec!["word", "args"] } else { vec!["word"] },
+        "required": if min_items > 0 { vec!["word", "args"] } else { vec!["word"] },
         "additionalProperties": false,
     })
 }

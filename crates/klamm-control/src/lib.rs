@@ -5,23 +5,23 @@
 //! handler. Both request dispatch and the OpenAPI description use that table. The schemas of steps
 //! are generated from the scenario language's grammar table.
 
-mod answer;
-mod ask;
+mod dispatch;
+mod request;
 mod body;
-mod client_families;
-mod control;
-mod exposition;
+mod client_metrics;
+mod server;
+mod prometheus_format;
 mod grammar;
-mod guard;
+mod origin_check;
 mod openapi;
-mod page;
+mod web_ui;
 mod path;
-mod refusal;
+mod error;
 mod route;
 mod routes;
-mod served;
-mod stage;
-mod turns;
+mod hosted;
+mod instance;
+mod step_queue;
 
-pub use control::Control;
+pub use server::ControlServer;
 pub use openapi::openapi;

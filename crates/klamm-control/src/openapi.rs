@@ -5,12 +5,12 @@ use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
 
 use crate::grammar;
-use crate::refusal::Refusal;
-use crate::route::{Answer, Route};
+use crate::error::ApiError;
+use crate::route::{ResponseFormat, Route};
 use crate::routes::routes;
 
 /// The name, type and description of each path parameter.
-const NAMES: [(&str, &str, &str); 6] = [
+const PATH_PARAMS: [(&str, &str, &str); 6] = [
     ("node", "integer", "The node id, as listed by `GET /v1/nodes`."),
     ("topic", "string", "The topic name."),
     ("partition", "integer", "The partition index, starting at 0."),
@@ -30,10 +30,10 @@ pub fn openapi() -> Value {
         settings.definitions_path = "/components/schemas".into();
     });
     let mut generator = settings.into_generator();
-    let refusal = generator.subschema_for::<Refusal>();
+    let error_schema = generator.subschema_for::<ApiError>();
     let mut paths = Map::new();
     for route in routes() {
-        let operation = operation(&route, &refusal.clone().to_value(), &mut generator);
+        let operation = operation(&route, &error_schema.clone().to_value(), &mut generator);
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
         path[route.method.to_lowercase()] = operation;
     }
@@ -51,11 +51,11 @@ pub fn openapi() -> Value {
     })
 }
 
-fn operation(route: &Route, refusal: &Value, generator: &mut SchemaGenerator) -> Value {
+fn operation(route: &Route, error_schema: &Value, generator: &mut SchemaGenerator) -> Value {
     let mut parameters: Vec<Value> = Vec::new();
     for name in route.path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}')) {
         let (_, kind, doc) =
-            NAMES.iter().find(|(known, ..)| *known == name).copied().unwrap_or((name, "string", ""));
+            PATH_PARAMS.iter().find(|(known, ..)| *known == name).copied().unwrap_or((name, "string", ""));
         let schema = match kind {
             "integer" => json!({ "type": kind, "minimum": 0, "maximum": i32::MAX }),
             _ => json!({ "type": kind, "minLength": 1 }),
@@ -68,12 +68,12 @@ fn operation(route: &Route, refusal: &Value, generator: &mut SchemaGenerator) ->
         parameters.extend(query_parameters(query(generator).to_value(), generator));
     }
     let schema = |kind: &str, schema: Value| json!({ kind: { "schema": schema } });
-    let content = match route.answer {
-        Answer::Json(shape) => schema("application/json", shape(generator).to_value()),
-        Answer::Lines(shape) => schema("application/x-ndjson", shape(generator).to_value()),
-        Answer::Text => schema("text/plain", json!({ "type": "string" })),
-        Answer::Page => schema("text/html", json!({ "type": "string" })),
-        Answer::File => schema("application/octet-stream", json!({ "type": "string", "format": "binary" })),
+    let content = match route.format {
+        ResponseFormat::Json(schema_fn) => schema("application/json", schema_fn(generator).to_value()),
+        ResponseFormat::Lines(schema_fn) => schema("application/x-ndjson", schema_fn(generator).to_value()),
+        ResponseFormat::Text => schema("text/plain", json!({ "type": "string" })),
+        ResponseFormat::Html => schema("text/html", json!({ "type": "string" })),
+        ResponseFormat::File => schema("application/octet-stream", json!({ "type": "string", "format": "binary" })),
     };
     let mut operation = json!({
         "operationId": route.name,
@@ -81,12 +81,12 @@ fn operation(route: &Route, refusal: &Value, generator: &mut SchemaGenerator) ->
         "parameters": parameters,
         "responses": {
             "200": { "description": "Success.", "content": content },
-            "default": { "description": "Error.", "content": schema("application/json", refusal.clone()) },
+            "default": { "description": "Error.", "content": schema("application/json", error_schema.clone()) },
         },
     });
     if let Some(body) = route.body {
         let mut content = schema("application/json", body(generator).to_value());
-        if route.plain.is_some() {
+        if route.text_field.is_some() {
             content["text/plain"] = json!({ "schema": { "type": "string" } });
         }
         operation["requestBody"] = json!({ "required": true, "content": content });

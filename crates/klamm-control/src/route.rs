@@ -11,17 +11,17 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::ask::Ask;
-use crate::refusal::Refusal;
-use crate::served::Served;
+use crate::request::ApiRequest;
+use crate::error::ApiError;
+use crate::hosted::HostedCluster;
 
 /// The result of a handler.
 pub(crate) enum Reply {
     Json(Value),
     /// Newline-delimited JSON: the initial lines, followed by live lines as events occur.
     Lines {
-        kept: String,
-        coming: Option<Coming>,
+        initial: String,
+        live: Option<LiveLines>,
     },
     /// Text with its content type.
     Text(&'static str, String),
@@ -33,18 +33,18 @@ pub(crate) enum Reply {
 
 /// Returns the next line to stream, if any. It is called with each event, and with `None` on each
 /// tick.
-type Tell = Box<dyn FnMut(Option<Arc<TraceEvent>>) -> Option<String> + Send>;
+type RenderLine = Box<dyn FnMut(Option<Arc<TraceEvent>>) -> Option<String> + Send>;
 
 /// A stream of events and the function that renders them as lines.
-pub(crate) struct Coming {
+pub(crate) struct LiveLines {
     pub(crate) events: TraceStream,
-    pub(crate) line: Tell,
+    pub(crate) line: RenderLine,
     /// The interval of ticks, at which a line can be sent without an event.
-    pub(crate) every: Option<Duration>,
+    pub(crate) tick_interval: Option<Duration>,
 }
 
-type Run = Box<dyn Fn(&Served, &Ask) -> Result<Reply, Refusal> + Send + Sync>;
-type Shape = fn(&mut SchemaGenerator) -> Schema;
+type Handler = Box<dyn Fn(&HostedCluster, &ApiRequest) -> Result<Reply, ApiError> + Send + Sync>;
+type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 /// An endpoint of the API.
 pub(crate) struct Route {
@@ -54,24 +54,24 @@ pub(crate) struct Route {
     /// The OpenAPI `operationId`.
     pub(crate) name: &'static str,
     pub(crate) doc: &'static str,
-    pub(crate) query: Option<Shape>,
-    pub(crate) body: Option<Shape>,
+    pub(crate) query: Option<SchemaFn>,
+    pub(crate) body: Option<SchemaFn>,
     /// The field that a plain-text body is assigned to.
-    pub(crate) plain: Option<&'static str>,
-    pub(crate) answer: Answer,
-    pub(crate) run: Run,
+    pub(crate) text_field: Option<&'static str>,
+    pub(crate) format: ResponseFormat,
+    pub(crate) run: Handler,
 }
 
 /// The format of a successful response.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Answer {
-    Json(Shape),
+pub(crate) enum ResponseFormat {
+    Json(SchemaFn),
     /// Newline-delimited JSON.
-    Lines(Shape),
+    Lines(SchemaFn),
     /// The Prometheus text format.
     Text,
     /// An HTML document.
-    Page,
+    Html,
     File,
 }
 
@@ -80,13 +80,13 @@ pub(crate) fn get<A: Serialize + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
     doc: &'static str,
-    run: impl Fn(&Served, &Ask) -> Result<A, Refusal> + Send + Sync + 'static,
+    run: impl Fn(&HostedCluster, &ApiRequest) -> Result<A, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    let run = move |served: &Served, ask: &Ask| {
+    let run = move |hosted: &HostedCluster, request: &ApiRequest| {
         // Reject all query and body fields, so that a typo does not go unnoticed.
-        ask.query::<Nothing>()?;
-        ask.body::<Nothing>(None)?;
-        json(run(served, ask)?)
+        request.query::<NoFields>()?;
+        request.body::<NoFields>(None)?;
+        json(run(hosted, request)?)
     };
     Route {
         method,
@@ -95,22 +95,22 @@ pub(crate) fn get<A: Serialize + JsonSchema>(
         doc,
         query: None,
         body: None,
-        plain: None,
-        answer: Answer::Json(|generator| generator.subschema_for::<A>()),
+        text_field: None,
+        format: ResponseFormat::Json(|generator| generator.subschema_for::<A>()),
         run: Box::new(run),
     }
 }
 
 /// Creates a route that takes a body and returns JSON.
 pub(crate) fn post<B: DeserializeOwned + JsonSchema, A: Serialize + JsonSchema>(
-    at: (&'static str, &'static str),
+    endpoint: (&'static str, &'static str),
     name: &'static str,
     doc: &'static str,
-    plain: Option<&'static str>,
-    run: impl Fn(&Served, &Ask, B) -> Result<A, Refusal> + Send + Sync + 'static,
+    text_field: Option<&'static str>,
+    run: impl Fn(&HostedCluster, &ApiRequest, B) -> Result<A, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    let answer = Answer::Json(|generator| generator.subschema_for::<A>());
-    body(at, name, doc, plain, answer, move |served, ask, body| json(run(served, ask, body)?))
+    let format = ResponseFormat::Json(|generator| generator.subschema_for::<A>());
+    body(endpoint, name, doc, text_field, format, move |hosted, request, body| json(run(hosted, request, body)?))
 }
 
 /// Creates a route that takes a body and whose handler builds the reply.
@@ -118,13 +118,13 @@ pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
     doc: &'static str,
-    plain: Option<&'static str>,
-    answer: Answer,
-    run: impl Fn(&Served, &Ask, B) -> Result<Reply, Refusal> + Send + Sync + 'static,
+    text_field: Option<&'static str>,
+    format: ResponseFormat,
+    run: impl Fn(&HostedCluster, &ApiRequest, B) -> Result<Reply, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    let run = move |served: &Served, ask: &Ask| {
-        ask.query::<Nothing>()?;
-        run(served, ask, ask.body(plain)?)
+    let run = move |hosted: &HostedCluster, request: &ApiRequest| {
+        request.query::<NoFields>()?;
+        run(hosted, request, request.body(text_field)?)
     };
     Route {
         method,
@@ -133,8 +133,8 @@ pub(crate) fn body<B: DeserializeOwned + JsonSchema>(
         doc,
         query: None,
         body: Some(|generator| generator.subschema_for::<B>()),
-        plain,
-        answer,
+        text_field,
+        format,
         run: Box::new(run),
     }
 }
@@ -144,12 +144,12 @@ pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
     (method, path): (&'static str, &'static str),
     name: &'static str,
     doc: &'static str,
-    answer: Answer,
-    run: impl Fn(&Served, &Ask, Q) -> Result<Reply, Refusal> + Send + Sync + 'static,
+    format: ResponseFormat,
+    run: impl Fn(&HostedCluster, &ApiRequest, Q) -> Result<Reply, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    let run = move |served: &Served, ask: &Ask| {
-        ask.body::<Nothing>(None)?;
-        run(served, ask, ask.query()?)
+    let run = move |hosted: &HostedCluster, request: &ApiRequest| {
+        request.body::<NoFields>(None)?;
+        run(hosted, request, request.query()?)
     };
     Route {
         method,
@@ -158,8 +158,8 @@ pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
         doc,
         query: Some(|generator| generator.subschema_for::<Q>()),
         body: None,
-        plain: None,
-        answer,
+        text_field: None,
+        format,
         run: Box::new(run),
     }
 }
@@ -167,9 +167,9 @@ pub(crate) fn query<Q: DeserializeOwned + JsonSchema>(
 /// A query or body with no fields.
 #[derive(Debug, serde::Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Nothing {}
+pub(crate) struct NoFields {}
 
 /// Serializes a value as a JSON reply.
-pub(crate) fn json(value: impl Serialize) -> Result<Reply, Refusal> {
-    serde_json::to_value(value).map(Reply::Json).map_err(|error| Refusal::invalid(error.to_string()))
+pub(crate) fn json(value: impl Serialize) -> Result<Reply, ApiError> {
+    serde_json::to_value(value).map(Reply::Json).map_err(|error| ApiError::invalid(error.to_string()))
 }

@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 
 use klamm::blocking::Cluster;
-use klamm_control::Control;
+use klamm_control::ControlServer;
 use klamm_tests::{PATIENCE, wait_until};
 use serde_json::{Value, json};
 
@@ -15,14 +15,14 @@ use super::client::begin;
 struct Stage {
     _cluster: Cluster,
     proxy: Arc<klamm_proxy::Proxy>,
-    control: Control,
+    control: ControlServer,
 }
 
 impl Stage {
     fn begin() -> Self {
         let (cluster, proxy) = begin();
         let proxy = Arc::new(proxy);
-        let control = Control::open_before(TcpListener::bind("127.0.0.1:0").unwrap(), proxy.clone()).unwrap();
+        let control = ControlServer::open_for_proxy(TcpListener::bind("127.0.0.1:0").unwrap(), proxy.clone()).unwrap();
         Self { _cluster: cluster, proxy, control }
     }
 

@@ -9,16 +9,16 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::grammar;
-use crate::refusal::Refusal;
+use crate::error::ApiError;
 use crate::route::{Route, get, post};
 
 /// The length of a year, in seconds.
 const YEAR: u64 = 365 * 24 * 3600;
 /// The maximum cluster time. Time is counted in 64-bit nanoseconds, and deadlines must fit beyond
 /// the current time.
-const MOST: Duration = Duration::from_secs(500 * YEAR);
+const MAX_ELAPSED: Duration = Duration::from_secs(500 * YEAR);
 /// The maximum clock scale. No machine can simulate a cluster faster than this.
-const MOST_SCALE: f64 = 1e6;
+const MAX_SCALE: f64 = 1e6;
 
 fn clock(server: &Server) -> Clock {
     let (elapsed, paused, scale) = (server.elapsed(), server.is_clock_paused(), server.clock_scale());
@@ -39,27 +39,27 @@ struct Advance {
 #[serde(deny_unknown_fields)]
 struct Scale {
     /// The speed as a multiple of real time.
-    #[schemars(extend("exclusiveMinimum" = 0, "maximum" = MOST_SCALE))]
+    #[schemars(extend("exclusiveMinimum" = 0, "maximum" = MAX_SCALE))]
     scale: f64,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        get(("GET", "/v1/clock"), "clock", "Returns the state of the cluster's clock.", |served, _| {
-            Ok(clock(&served.server()))
+        get(("GET", "/v1/clock"), "clock", "Returns the state of the cluster's clock.", |hosted, _| {
+            Ok(clock(&hosted.server()))
         }),
         get(
             ("POST", "/v1/clock/pause"),
             "pauseClock",
             "Pauses the cluster's clock. Requests are still served.",
-            |served, _| {
-                served.alive()?.pause_clock();
-                Ok(clock(&served.server()))
+            |hosted, _| {
+                hosted.running_server()?.pause_clock();
+                Ok(clock(&hosted.server()))
             },
         ),
-        get(("POST", "/v1/clock/resume"), "resumeClock", "Resumes the cluster's clock.", |served, _| {
-            served.alive()?.resume_clock();
-            Ok(clock(&served.server()))
+        get(("POST", "/v1/clock/resume"), "resumeClock", "Resumes the cluster's clock.", |hosted, _| {
+            hosted.running_server()?.resume_clock();
+            Ok(clock(&hosted.server()))
         }),
         post(
             ("POST", "/v1/clock/advance"),
@@ -67,22 +67,22 @@ pub(super) fn routes() -> Vec<Route> {
             "Advances the cluster's clock immediately. Every timer in that period fires at its \
              scheduled time.",
             None,
-            |served, ask, advance: Advance| {
+            |hosted, request, advance: Advance| {
                 let by = syntax::time(advance.by.trim()).ok_or_else(|| {
-                    Refusal::invalid(format!(
+                    ApiError::invalid(format!(
                         "invalid duration {:?}; expected a number with a unit, such as 10s or 250ms",
                         advance.by
                     ))
                 })?;
-                let server = served.alive()?;
-                if server.elapsed().saturating_add(by) > MOST {
-                    let years = MOST.as_secs() / YEAR;
-                    return Err(Refusal::invalid(format!(
+                let server = hosted.running_server()?;
+                if server.elapsed().saturating_add(by) > MAX_ELAPSED {
+                    let years = MAX_ELAPSED.as_secs() / YEAR;
+                    return Err(ApiError::invalid(format!(
                         "the clock cannot be advanced beyond {years} years"
                     )));
                 }
-                server.advance_clock_while(by, || !ask.is_given_up());
-                Ok(clock(&served.server()))
+                server.advance_clock_while(by, || !request.is_cancelled());
+                Ok(clock(&hosted.server()))
             },
         ),
         post(
@@ -90,14 +90,14 @@ pub(super) fn routes() -> Vec<Route> {
             "scaleClock",
             "Runs the cluster's clock faster or slower than real time.",
             None,
-            |served, _, Scale { scale }: Scale| {
-                if !(scale > 0.0 && scale <= MOST_SCALE) {
+            |hosted, _, Scale { scale }: Scale| {
+                if !(scale > 0.0 && scale <= MAX_SCALE) {
                     let message =
-                        format!("scale must be greater than 0 and at most {MOST_SCALE}, got {scale}");
-                    return Err(Refusal::invalid(message));
+                        format!("scale must be greater than 0 and at most {MAX_SCALE}, got {scale}");
+                    return Err(ApiError::invalid(message));
                 }
-                served.alive()?.scale_clock(scale);
-                Ok(clock(&served.server()))
+                hosted.running_server()?.scale_clock(scale);
+                Ok(clock(&hosted.server()))
             },
         ),
     ]

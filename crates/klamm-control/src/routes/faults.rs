@@ -5,11 +5,11 @@ use klamm_world::{Command, FaultId, FaultStatus, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::steps::{Script, message, wrong};
-use crate::ask::Ask;
-use crate::refusal::Refusal;
+use super::steps::{Script, message, invalid_steps_error};
+use crate::request::ApiRequest;
+use crate::error::ApiError;
 use crate::route::{Route, get, post};
-use crate::served::Served;
+use crate::hosted::HostedCluster;
 
 /// A step that injects a fault.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -48,10 +48,10 @@ fn faults(server: &Server) -> Vec<Fault> {
     server.look(World::faults).into_iter().map(Fault::from).collect()
 }
 
-fn fault(served: &Served, ask: &Ask) -> Result<Fault, Refusal> {
-    let id = ask.number(0, "the fault id")?;
-    let found = faults(&served.server()).into_iter().find(|fault| i64::from(fault.id) == i64::from(id));
-    found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
+fn fault(hosted: &HostedCluster, request: &ApiRequest) -> Result<Fault, ApiError> {
+    let id = request.int_path_param(0, "the fault id")?;
+    let found = faults(&hosted.server()).into_iter().find(|fault| i64::from(fault.id) == i64::from(id));
+    found.ok_or_else(|| ApiError::not_found("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -60,7 +60,7 @@ pub(super) fn routes() -> Vec<Route> {
             ("GET", "/v1/faults"),
             "faults",
             "Lists all injected faults, including those that have ended.",
-            |served, _| Ok(faults(&served.server())),
+            |hosted, _| Ok(faults(&hosted.server())),
         ),
         post(
             ("POST", "/v1/faults"),
@@ -68,25 +68,25 @@ pub(super) fn routes() -> Vec<Route> {
             "Injects a fault, given as a step such as `fault`, `cut` or `disk`. Returns the resulting \
              faults.",
             Some("step"),
-            |served, ask, NewFault { step }: NewFault| {
+            |hosted, request, NewFault { step }: NewFault| {
                 let text = step.text();
-                let played = served.steps(ask, |session| session.inject("step", &text))?;
-                let (rows, ids) = played.map_err(|mistakes| wrong(&mistakes))?;
-                if let Some(message) = message(&rows) {
-                    return Err(Refusal::impossible("IMPOSSIBLE", message));
+                let result = hosted.run_steps(request, |session| session.inject("step", &text))?;
+                let (entries, ids) = result.map_err(|errors| invalid_steps_error(&errors))?;
+                if let Some(message) = message(&entries) {
+                    return Err(ApiError::conflict("IMPOSSIBLE", message));
                 }
                 let status =
                     |world: &World| ids.iter().filter_map(|id| world.fault(*id)).map(Fault::from).collect();
-                Ok::<Vec<Fault>, _>(served.server().look(status))
+                Ok::<Vec<Fault>, _>(hosted.server().look(status))
             },
         ),
         get(
             ("DELETE", "/v1/faults"),
             "healFaults",
             "Heals all faults and releases everything that they hold.",
-            |served, _| {
-                served.alive()?.command(Command::HealAll);
-                Ok(faults(&served.server()))
+            |hosted, _| {
+                hosted.running_server()?.command(Command::HealAll);
+                Ok(faults(&hosted.server()))
             },
         ),
         get(
@@ -99,14 +99,14 @@ pub(super) fn routes() -> Vec<Route> {
             ("DELETE", "/v1/faults/{fault}"),
             "healFault",
             "Heals a fault and releases everything that it holds.",
-            |served, ask| {
-                let found = fault(served, ask)?;
-                let server = served.alive()?;
+            |hosted, request| {
+                let found = fault(hosted, request)?;
+                let server = hosted.running_server()?;
                 if found.armed {
                     // The only possible error means that the fault has ended in the meantime.
                     let _ = server.heal(FaultId(found.id));
                 }
-                fault(served, ask)
+                fault(hosted, request)
             },
         ),
     ]

@@ -7,11 +7,11 @@ use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::ask::Ask;
-use crate::exposition::{Exposition, KIND};
-use crate::refusal::Refusal;
-use crate::route::{Answer, Nothing, Reply, Route, get, query};
-use crate::served::Served;
+use crate::request::ApiRequest;
+use crate::prometheus_format::{Exposition, PROMETHEUS_CONTENT_TYPE};
+use crate::error::ApiError;
+use crate::route::{ResponseFormat, NoFields, Reply, Route, get, query};
+use crate::hosted::HostedCluster;
 
 /// A scrape target in the format of Prometheus HTTP service discovery.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -50,49 +50,49 @@ impl Target {
     }
 }
 
-fn targets(served: &Served, ask: &Ask) -> Vec<Target> {
-    let nodes = served.server().look(World::nodes);
+fn targets(hosted: &HostedCluster, request: &ApiRequest) -> Vec<Target> {
+    let nodes = hosted.server().look(World::nodes);
     let node = |node: NodeId| {
-        Target::new(&ask.host, format!("/metrics/{node}"), "klamm-kafka", format!("klamm-kafka-{node}"))
+        Target::new(&request.host, format!("/metrics/{node}"), "klamm-kafka", format!("klamm-kafka-{node}"))
     };
     let exporter = ("klamm-kafka-exporter", "klamm-kafka-exporter-0".to_owned());
-    let exporter = Target::new(&ask.host, "/metrics/exporter".to_owned(), exporter.0, exporter.1);
+    let exporter = Target::new(&request.host, "/metrics/exporter".to_owned(), exporter.0, exporter.1);
     nodes.into_iter().map(|status| node(status.node)).chain([exporter]).collect()
 }
 
-fn all(served: &Served) -> Exposition {
+fn all_metrics(hosted: &HostedCluster) -> Exposition {
     // Client metrics can be large, so render them after releasing the cluster's lock.
-    let (nodes, exporter) = served.server().look(|world| {
-        let of_node = |node| (node, world.metrics(node), world.client_metrics(node));
-        let nodes: Vec<_> = world.nodes().iter().map(|status| of_node(status.node)).collect();
+    let (nodes, exporter) = hosted.server().look(|world| {
+        let node_metrics = |node| (node, world.metrics(node), world.client_metrics(node));
+        let nodes: Vec<_> = world.nodes().iter().map(|status| node_metrics(status.node)).collect();
         (nodes, world.exporter_metrics())
     });
     let mut exposition = Exposition::default();
-    for (node, series, of_clients) in nodes {
+    for (node, series, client_series) in nodes {
         exposition.add(&series.unwrap_or_default(), Some(node));
-        exposition.add_clients(of_clients.unwrap_or_default(), Some(node));
+        exposition.add_clients(client_series.unwrap_or_default(), Some(node));
     }
     exposition.add(&exporter, None);
     exposition
 }
 
-fn of_node(served: &Served, ask: &Ask) -> Result<Exposition, Refusal> {
-    let id = NodeId(ask.number(0, "the node id")?);
-    let look = |world: &World| (world.metrics(id), world.client_metrics(id), world.nodes());
-    let (series, of_clients, nodes) = served.server().look(look);
+fn node_metrics(hosted: &HostedCluster, request: &ApiRequest) -> Result<Exposition, ApiError> {
+    let id = NodeId(request.int_path_param(0, "the node id")?);
+    let read = |world: &World| (world.metrics(id), world.client_metrics(id), world.nodes());
+    let (series, client_series, nodes) = hosted.server().look(read);
     let Some(status) = nodes.iter().find(|status| status.node == id) else {
         let ids: Vec<_> = nodes.iter().map(|status| status.node.to_string()).collect();
         let message = format!("node {id} does not exist; the nodes are {}", ids.join(", "));
-        return Err(Refusal::unknown("BROKER_ID_NOT_REGISTERED", message));
+        return Err(ApiError::not_found("BROKER_ID_NOT_REGISTERED", message));
     };
     let series = series.ok_or_else(|| {
         let role = if status.role == NodeRole::Broker { "broker" } else { "controller" };
         let message = format!("{role} {id} is {} and cannot be scraped", status.state);
-        Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "NODE_DOWN", message)
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "NODE_DOWN", message)
     })?;
     let mut exposition = Exposition::default();
     exposition.add(&series, None);
-    exposition.add_clients(of_clients.unwrap_or_default(), None);
+    exposition.add_clients(client_series.unwrap_or_default(), None);
     Ok(exposition)
 }
 
@@ -101,28 +101,28 @@ fn scrape(
     path: &'static str,
     name: &'static str,
     doc: &'static str,
-    run: impl Fn(&Served, &Ask) -> Result<Exposition, Refusal> + Send + Sync + 'static,
+    run: impl Fn(&HostedCluster, &ApiRequest) -> Result<Exposition, ApiError> + Send + Sync + 'static,
 ) -> Route {
-    query::<Nothing>(("GET", path), name, doc, Answer::Text, move |served, ask, _| {
+    query::<NoFields>(("GET", path), name, doc, ResponseFormat::Text, move |hosted, request, _| {
         // Fail the scrape if the cluster is no longer running, so that alerts fire.
-        served.alive()?;
-        let text = run(served, ask)?.text().map_err(Refusal::invalid)?;
-        Ok(Reply::Text(KIND, text))
+        hosted.running_server()?;
+        let text = run(hosted, request)?.text().map_err(ApiError::invalid)?;
+        Ok(Reply::Text(PROMETHEUS_CONTENT_TYPE, text))
     })
 }
 
 /// The filter for a metric.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Whose {
+struct MetricQuery {
     /// Returns only this node's value.
     node: Option<i32>,
 }
 
-fn refused(error: &MetricError) -> Refusal {
+fn to_api_error(error: &MetricError) -> ApiError {
     match error {
-        MetricError::Unknown { .. } => Refusal::unknown("METRIC_NOT_FOUND", error.to_string()),
-        _ => Refusal::invalid(error.to_string()),
+        MetricError::Unknown { .. } => ApiError::not_found("METRIC_NOT_FOUND", error.to_string()),
+        _ => ApiError::invalid(error.to_string()),
     }
 }
 
@@ -133,21 +133,21 @@ pub(super) fn routes() -> Vec<Route> {
             "metrics",
             "Returns the metrics of all running nodes in Prometheus format, with a `node_id` label, \
              and the `kafka_exporter` metrics.",
-            |served, _| Ok(all(served)),
+            |hosted, _| Ok(all_metrics(hosted)),
         ),
         get(
             ("GET", "/metrics/targets"),
             "metricTargets",
             "Lists a scrape target for each node, for Prometheus's `http_sd_configs`.",
-            |served, ask| Ok(targets(served, ask)),
+            |hosted, request| Ok(targets(hosted, request)),
         ),
         scrape(
             "/metrics/exporter",
             "exporterMetrics",
             "Returns topic, partition and group metrics in the format of `kafka_exporter`.",
-            |served, _| {
+            |hosted, _| {
                 let mut exposition = Exposition::default();
-                exposition.add(&served.server().look(World::exporter_metrics), None);
+                exposition.add(&hosted.server().look(World::exporter_metrics), None);
                 Ok(exposition)
             },
         ),
@@ -156,24 +156,24 @@ pub(super) fn routes() -> Vec<Route> {
             "nodeMetrics",
             "Returns one node's metrics in Prometheus format. Responds with status 503 if the node is \
              not running.",
-            of_node,
+            node_metrics,
         ),
         get(
             ("GET", "/v1/metrics"),
             "allMetrics",
             "Lists all metrics that currently have a value, by their Kafka names.",
-            |served, _| Ok(served.server().look(klamm_shapes::metrics)),
+            |hosted, _| Ok(hosted.server().look(klamm_shapes::metrics)),
         ),
         query(
             ("GET", "/v1/metrics/{metric}"),
             "metric",
             "Returns a metric by its Kafka name, such as `UnderReplicatedPartitions` or \
              `MessagesInPerSec,topic=orders`.",
-            Answer::Json(|generator| generator.subschema_for::<Measured>()),
-            |served, ask, whose: Whose| {
+            ResponseFormat::Json(|generator| generator.subschema_for::<Measured>()),
+            |hosted, request, filter: MetricQuery| {
                 let measured =
-                    served.server().look(|world| world.metric(ask.name(0), whose.node.map(NodeId)));
-                let measured = measured.map_err(|error| refused(&error))?;
+                    hosted.server().look(|world| world.metric(request.path_param(0), filter.node.map(NodeId)));
+                let measured = measured.map_err(|error| to_api_error(&error))?;
                 crate::route::json(Measured::from(measured))
             },
         ),

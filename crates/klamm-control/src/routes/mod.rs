@@ -10,12 +10,12 @@ mod proxied;
 mod recording;
 mod records;
 mod report;
-mod row;
-mod rows;
+mod timeline_entry;
+mod timeline;
 mod steps;
 mod topics;
 mod trace;
-mod why;
+mod explain;
 
 pub(crate) use self::proxied::Proxied;
 use crate::route::Route;
@@ -33,8 +33,8 @@ pub(crate) fn routes() -> Vec<Route> {
         steps::routes(),
         faults::routes(),
         trace::routes(),
-        rows::routes(),
-        why::routes(),
+        timeline::routes(),
+        explain::routes(),
         recording::routes(),
         report::routes(),
     ];

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::route::{Answer, Nothing, Reply, Route, get, query};
+use crate::route::{ResponseFormat, NoFields, Reply, Route, get, query};
 
 /// The status of a recording.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -21,8 +21,8 @@ pub(super) fn routes() -> Vec<Route> {
             "beginRecording",
             "Resets the cluster, as `POST /v1/reset` does, and starts recording it. The reset is \
              required because a recording must cover a cluster's run from its start.",
-            |served, _| {
-                served.record()?;
+            |hosted, _| {
+                hosted.record()?;
                 Ok(Recording { recording: true, bytes: None })
             },
         ),
@@ -30,15 +30,15 @@ pub(super) fn routes() -> Vec<Route> {
             ("POST", "/v1/recording/end"),
             "endRecording",
             "Ends the recording. The cluster keeps running.",
-            |served, _| Ok(Recording { recording: false, bytes: Some(served.end_recording()?) }),
+            |hosted, _| Ok(Recording { recording: false, bytes: Some(hosted.end_recording()?) }),
         ),
         query(
             ("GET", "/v1/recording"),
             "recording",
             "Downloads the last completed recording, as a file for `klamm replay` and `klamm trace`.",
-            Answer::File,
-            |served, _, Nothing {}: Nothing| {
-                let (file, len) = served.recording()?;
+            ResponseFormat::File,
+            |hosted, _, NoFields {}: NoFields| {
+                let (file, len) = hosted.recording()?;
                 Ok(Reply::File(file, len))
             },
         ),

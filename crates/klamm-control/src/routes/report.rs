@@ -5,9 +5,9 @@ use klamm_server::NotKept;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::refusal::Refusal;
-use crate::route::{Answer, Nothing, Reply, Route, body, query};
-use crate::served::Served;
+use crate::error::ApiError;
+use crate::route::{ResponseFormat, NoFields, Reply, Route, body, query};
+use crate::hosted::HostedCluster;
 
 /// The details to show in a report.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -20,16 +20,16 @@ struct NewReport {
 }
 
 /// Returns the in-memory recording of the cluster's run so far.
-fn recording(served: &Served) -> Result<Vec<u8>, Refusal> {
-    served.server().recording().map_err(|why| match why {
-        NotKept::Off => Refusal::impossible(
+fn recording(hosted: &HostedCluster) -> Result<Vec<u8>, ApiError> {
+    hosted.server().recording().map_err(|reason| match reason {
+        NotKept::Off => ApiError::conflict(
             "REPORT_OFF",
-            format!("{why}; enable it with klamm serve --http PORT --report"),
+            format!("{reason}; enable it with klamm serve --http PORT --report"),
         ),
-        NotKept::OldData => Refusal::impossible("REPORT_OFF", why.to_string()),
-        NotKept::TooLarge => Refusal::impossible(
+        NotKept::OldData => ApiError::conflict("REPORT_OFF", reason.to_string()),
+        NotKept::TooLarge => ApiError::conflict(
             "REPORT_TOO_LARGE",
-            format!("{why}; use klamm serve --record FILE to record a run of any length"),
+            format!("{reason}; use klamm serve --record FILE to record a run of any length"),
         ),
     })
 }
@@ -42,12 +42,12 @@ pub(super) fn routes() -> Vec<Route> {
             "Returns a self-contained HTML report of the cluster's history, which also works offline. \
              Requires `klamm serve --report`.",
             None,
-            Answer::Page,
-            |served, _, NewReport { name, said }| {
-                let recording = recording(served)?;
-                let start = Start::Recorded { name: &name, recording: &recording, said: said.as_deref() };
+            ResponseFormat::Html,
+            |hosted, _, NewReport { name, said: failure_message }| {
+                let recording = recording(hosted)?;
+                let start = Start::Recorded { name: &name, recording: &recording, said: failure_message.as_deref() };
                 let page = klamm_page::page(&start)
-                    .map_err(|missing| Refusal::impossible("PAGE_MISSING", missing.to_string()))?;
+                    .map_err(|missing| ApiError::conflict("PAGE_MISSING", missing.to_string()))?;
                 Ok(Reply::Text("text/html; charset=utf-8", page))
             },
         ),
@@ -56,8 +56,8 @@ pub(super) fn routes() -> Vec<Route> {
             "reportRecording",
             "Downloads the recording that the report is based on, as a file for `klamm view`, `klamm \
              replay` and `klamm trace`.",
-            Answer::File,
-            |served, _, Nothing {}: Nothing| Ok(Reply::Bytes(recording(served)?)),
+            ResponseFormat::File,
+            |hosted, _, NoFields {}: NoFields| Ok(Reply::Bytes(recording(hosted)?)),
         ),
     ]
 }

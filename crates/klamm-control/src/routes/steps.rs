@@ -11,9 +11,9 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
-use super::row::Row;
+use super::timeline_entry::TimelineEntry;
 use crate::grammar;
-use crate::refusal::Refusal;
+use crate::error::ApiError;
 use crate::route::{Route, get, post};
 
 /// The steps to run.
@@ -80,7 +80,7 @@ impl JsonSchema for Step {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        grammar::refer(grammar::STEP).try_into().unwrap_or_default()
+        grammar::schema_ref(grammar::STEP).try_into().unwrap_or_default()
     }
 }
 
@@ -108,7 +108,7 @@ enum Scalar {
 impl<'de> Deserialize<'de> for Scalar {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(deserializer)?;
-        let known = match &value {
+        let scalar = match &value {
             Value::Bool(flag) => Some(Self::Flag(*flag)),
             Value::String(text) => Some(Self::Text(text.clone())),
             Value::Number(number) => {
@@ -117,7 +117,7 @@ impl<'de> Deserialize<'de> for Scalar {
             _ => None,
         };
         let message = || format!("a step value must be a string, a number or a boolean, got {value}");
-        known.ok_or_else(|| Error::custom(message()))
+        scalar.ok_or_else(|| Error::custom(message()))
     }
 }
 
@@ -145,13 +145,13 @@ impl Script {
     pub(super) fn text(self) -> String {
         match self {
             Self::Text(text) => text,
-            Self::Lines(lines) => written(lines),
-            Self::Line(line) => written(vec![line]),
+            Self::Lines(lines) => to_scenario_text(lines),
+            Self::Line(line) => to_scenario_text(vec![line]),
         }
     }
 }
 
-fn written(lines: Vec<Step>) -> String {
+fn to_scenario_text(lines: Vec<Step>) -> String {
     Scenario { lines: syntax::typed(lines.into_iter().map(Line::from).collect()) }.to_kdl()
 }
 
@@ -170,35 +170,35 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    pub(super) fn of(rows: &[report::Row]) -> Self {
+    pub(super) fn from_entries(entries: &[report::Row]) -> Self {
         Self {
-            held: rows.iter().all(|row| row.failures.is_empty()),
-            message: message(rows),
-            steps: json::rows(rows),
+            held: entries.iter().all(|entry| entry.failures.is_empty()),
+            message: message(entries),
+            steps: json::rows(entries),
         }
     }
 }
 
 /// Returns the human-readable failure message if the last step failed.
-pub(super) fn message(rows: &[report::Row]) -> Option<String> {
-    let last = rows.last().filter(|row| !row.failures.is_empty())?;
+pub(super) fn message(entries: &[report::Row]) -> Option<String> {
+    let last = entries.last().filter(|entry| !entry.failures.is_empty())?;
     Some(text::rows(std::slice::from_ref(last)).trim_end().to_owned())
 }
 
-pub(super) fn wrong(mistakes: &Mistakes) -> Refusal {
-    let mut refusal = Refusal::new(
+pub(super) fn invalid_steps_error(errors: &Mistakes) -> ApiError {
+    let mut error = ApiError::new(
         StatusCode::UNPROCESSABLE_ENTITY,
         "INVALID_STEPS",
-        mistakes.render(false).trim().to_owned(),
+        errors.render(false).trim().to_owned(),
     );
-    refusal.mistakes = Some(json::mistakes([mistakes])["mistakes"].take());
-    refusal
+    error.mistakes = Some(json::mistakes([errors])["mistakes"].take());
+    error
 }
 
 /// A failed check.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Unmet")]
-pub(super) struct Unmet {
+pub(super) struct FailedCheck {
     /// The subject of the check.
     what: String,
     expected: String,
@@ -208,26 +208,26 @@ pub(super) struct Unmet {
 /// The result of ending the step session.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Ended")]
-pub(super) struct Ended {
+pub(super) struct SessionResult {
     /// Whether all faults that were required to fire did so.
     held: bool,
     /// The faults that never fired.
-    failures: Vec<Unmet>,
+    failures: Vec<FailedCheck>,
     /// A human-readable description of the failures.
     message: Option<String>,
 }
 
-impl From<Vec<Failure>> for Ended {
+impl From<Vec<Failure>> for SessionResult {
     fn from(failures: Vec<Failure>) -> Self {
         let line = |failure: &Failure| {
             format!("{}\n    expected  {}\n    actual    {}", failure.what, failure.expected, failure.actual)
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
-        let unmet = |Failure { what, expected, actual, .. }| Unmet { what, expected, actual };
+        let to_failed_check = |Failure { what: subject, expected, actual, .. }| FailedCheck { what: subject, expected, actual };
         Self {
             held: failures.is_empty(),
             message: (!failures.is_empty()).then(|| lines.join("\n")),
-            failures: failures.into_iter().map(unmet).collect(),
+            failures: failures.into_iter().map(to_failed_check).collect(),
         }
     }
 }
@@ -239,11 +239,11 @@ pub(super) fn routes() -> Vec<Route> {
             "steps",
             "Runs steps of the scenario language in order, and stops at the first failure.",
             Some("steps"),
-            |served, ask, Steps { steps }: Steps| {
+            |hosted, request, Steps { steps }: Steps| {
                 let text = steps.text();
-                let played = served.steps(ask, |session| session.play("steps", &text))?;
-                let rows = played.map_err(|mistakes| wrong(&mistakes))?;
-                Ok(Outcome::of(&rows))
+                let result = hosted.run_steps(request, |session| session.play("steps", &text))?;
+                let entries = result.map_err(|errors| invalid_steps_error(&errors))?;
+                Ok(Outcome::from_entries(&entries))
             },
         ),
         get(
@@ -251,7 +251,7 @@ pub(super) fn routes() -> Vec<Route> {
             "endSteps",
             "Ends the step session: heals the faults and closes the clients that steps created, and \
              frees their names. Reports the faults that never fired.",
-            |served, ask| served.steps(ask, Session::end).map(Ended::from),
+            |hosted, request| hosted.run_steps(request, Session::end).map(SessionResult::from),
         ),
     ]
 }

@@ -11,18 +11,18 @@ use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::ask::Ask;
-use crate::refusal::Refusal;
+use crate::request::ApiRequest;
+use crate::error::ApiError;
 use crate::route::{Route, get, post};
-use crate::served::Served;
+use crate::hosted::HostedCluster;
 
 /// The timeout for creating or deleting a topic, in real time.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the partition count of the topic named in the path, or an error if it does not exist.
-pub(super) fn known(served: &Served, ask: &Ask) -> Result<i32, Refusal> {
-    let (name, topics) = (ask.name(0), served.server().look(World::topics));
-    if let Some((_, count)) = topics.iter().find(|(known, _)| ***known == *name) {
+pub(super) fn partition_count(hosted: &HostedCluster, request: &ApiRequest) -> Result<i32, ApiError> {
+    let (name, topics) = (request.path_param(0), hosted.server().look(World::topics));
+    if let Some((_, count)) = topics.iter().find(|(partition_count, _)| ***partition_count == *name) {
         return Ok(*count);
     }
     let names: Vec<_> = topics.keys().map(|name| &**name).collect();
@@ -31,22 +31,22 @@ pub(super) fn known(served: &Served, ask: &Ask) -> Result<i32, Refusal> {
         None if names.is_empty() => "; the cluster has no topics".to_owned(),
         None => String::new(),
     };
-    Err(Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist{hint}")))
+    Err(ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist{hint}")))
 }
 
-fn topic(served: &Served, ask: &Ask) -> Result<Topic, Refusal> {
-    let count = known(served, ask)?;
-    Ok(served.server().look(|world| Topic::new(world, ask.name(0), count)))
+fn topic(hosted: &HostedCluster, request: &ApiRequest) -> Result<Topic, ApiError> {
+    let count = partition_count(hosted, request)?;
+    Ok(hosted.server().look(|world| Topic::new(world, request.path_param(0), count)))
 }
 
 /// Returns the partition named in the path.
-pub(super) fn partition(served: &Served, ask: &Ask) -> Result<Partition, Refusal> {
-    let (count, name) = (known(served, ask)?, ask.name(0));
-    let at = ask.number(1, "the partition index")?;
-    let status = served.server().look(|world| world.partition(name, at));
-    status.map(|status| Partition::new(name, at, &status)).ok_or_else(|| {
-        let message = format!("topic {name:?} has no partition {at}; its partitions are 0 to {}", count - 1);
-        Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", message)
+pub(super) fn partition(hosted: &HostedCluster, request: &ApiRequest) -> Result<Partition, ApiError> {
+    let (count, name) = (partition_count(hosted, request)?, request.path_param(0));
+    let index = request.int_path_param(1, "the partition index")?;
+    let status = hosted.server().look(|world| world.partition(name, index));
+    status.map(|status| Partition::new(name, index, &status)).ok_or_else(|| {
+        let message = format!("topic {name:?} has no partition {index}; its partitions are 0 to {}", count - 1);
+        ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
     })
 }
 
@@ -69,12 +69,12 @@ pub(super) struct NewTopic {
 }
 
 /// Converts a topic error to an API error, extracting Kafka's error name from the message.
-fn refused(error: &StartError) -> Refusal {
+fn to_api_error(error: &StartError) -> ApiError {
     let message = error.to_string();
     let words = message.split(|c: char| !c.is_ascii_uppercase() && c != '_');
     let name =
         words.filter_map(ErrorCode::from_name).next_back().unwrap_or(ErrorCode::RequestTimedOut).name();
-    Refusal::impossible(name, &*message)
+    ApiError::conflict(name, &*message)
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -83,23 +83,23 @@ pub(super) fn routes() -> Vec<Route> {
             ("GET", "/v1/topics"),
             "topics",
             "Lists all topics, including Kafka's internal topics.",
-            |served, _| Ok(served.server().look(topics)),
+            |hosted, _| Ok(hosted.server().look(topics)),
         ),
         post(
             ("POST", "/v1/topics"),
             "createTopic",
             "Creates a topic. Responds once every partition has a leader.",
             None,
-            |served, _, new: NewTopic| {
+            |hosted, _, new: NewTopic| {
                 let spec = TopicSpec {
                     name: new.name.clone(),
                     partitions: new.partitions.unwrap_or(-1),
                     replication: new.replication_factor.unwrap_or(-1),
                     config: new.configs,
                 };
-                block_on(served.alive()?.create_topic(&spec, PATIENCE)).map_err(|error| refused(&error))?;
-                let ask = Ask { names: vec![new.name], ..Ask::default() };
-                topic(served, &ask)
+                block_on(hosted.running_server()?.create_topic(&spec, TIMEOUT)).map_err(|error| to_api_error(&error))?;
+                let request = ApiRequest { path_params: vec![new.name], ..ApiRequest::default() };
+                topic(hosted, &request)
             },
         ),
         get(("GET", "/v1/topics/{topic}"), "topic", "Returns a topic with its partitions.", topic),
@@ -107,11 +107,11 @@ pub(super) fn routes() -> Vec<Route> {
             ("DELETE", "/v1/topics/{topic}"),
             "deleteTopic",
             "Deletes a topic and returns its state before the deletion.",
-            |served, ask| {
-                let was = topic(served, ask)?;
-                block_on(served.alive()?.delete_topic(ask.name(0), PATIENCE))
-                    .map_err(|error| refused(&error))?;
-                Ok(was)
+            |hosted, request| {
+                let deleted = topic(hosted, request)?;
+                block_on(hosted.running_server()?.delete_topic(request.path_param(0), TIMEOUT))
+                    .map_err(|error| to_api_error(&error))?;
+                Ok(deleted)
             },
         ),
         get(

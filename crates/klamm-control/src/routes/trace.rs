@@ -7,12 +7,12 @@ use klamm_shapes::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::route::{Answer, Coming, Reply, Route, query};
+use crate::route::{ResponseFormat, LiveLines, Reply, Route, query};
 
 /// The filters for trace events.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Which {
+struct TraceQuery {
     /// Returns only events of this kind, such as `LeaderElected`.
     kind: Option<String>,
     /// Returns only events from this node.
@@ -28,8 +28,8 @@ struct Which {
     follow: bool,
 }
 
-impl Which {
-    fn has(&self, event: &TraceEvent) -> bool {
+impl TraceQuery {
+    fn matches(&self, event: &TraceEvent) -> bool {
         self.kind.as_ref().is_none_or(|kind| kind == event.kind.name())
             && self.node.is_none_or(|node| event.node.is_some_and(|of| of.0 == node))
             && self.topic.as_ref().is_none_or(|topic| event.kind.topic() == Some(topic))
@@ -51,23 +51,23 @@ pub(super) fn routes() -> Vec<Route> {
         "Returns the retained trace events, one per line. With `follow`, also streams new events \
          until the client disconnects or the cluster stops. A client that reads too slowly misses \
          events.",
-        Answer::Lines(|generator| generator.subschema_for::<Event>()),
-        |served, _, which: Which| {
-            let server = served.server();
+        ResponseFormat::Lines(|generator| generator.subschema_for::<Event>()),
+        |hosted, _, filter: TraceQuery| {
+            let server = hosted.server();
             // Subscribe before reading the retained events, so that none is lost in between.
             // Duplicates are filtered by id.
-            let events = which.follow.then(|| server.trace());
-            let (kept, last) = server.look(|world| {
+            let events = filter.follow.then(|| server.trace());
+            let (initial, last) = server.look(|world| {
                 let last = world.trace().events().next_back().map_or(0, |event| event.id.0);
-                let kept = world.trace().events().filter(|event| which.has(event)).cloned();
-                (kept.collect::<Vec<_>>(), last)
+                let initial = world.trace().events().filter(|event| filter.matches(event)).cloned();
+                (initial.collect::<Vec<_>>(), last)
             });
-            let kept = kept.iter().map(line).collect();
+            let initial = initial.iter().map(line).collect();
             let line = move |event: Option<Arc<TraceEvent>>| {
-                event.filter(|event| event.id.0 > last && which.has(event)).map(|event| line(&event))
+                event.filter(|event| event.id.0 > last && filter.matches(event)).map(|event| line(&event))
             };
-            let coming = events.map(|events| Coming { events, line: Box::new(line), every: None });
-            Ok(Reply::Lines { kept, coming })
+            let live = events.map(|events| LiveLines { events, line: Box::new(line), tick_interval: None });
+            Ok(Reply::Lines { initial, live })
         },
     )]
 }

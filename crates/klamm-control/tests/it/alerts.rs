@@ -7,125 +7,125 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use klamm_control::Control;
+use klamm_control::ControlServer;
 use klamm_server::{ServerSettings, TopicSpec};
 use klamm_tests::process::{self, Running};
 use klamm_tests::{PATIENCE, toolchain, wait_until, workspace};
 use serde_json::Value;
 
-use crate::life::{ask, get, open_with};
+use crate::lifecycle::{request_json, get, open_with};
 
 /// The scrape interval, in cluster time.
 const INTERVAL: &str = "15s";
 /// The number of scrapes before the fault.
-const BEFORE: usize = 8;
+const SCRAPES_BEFORE: usize = 8;
 /// The number of scrapes after the fault, which cover eight minutes.
-const AFTER: usize = 32;
+const SCRAPES_AFTER: usize = 32;
 
 /// A test case: a fault and the alerts that it must trigger.
-struct Trouble {
+struct AlertCase {
     name: &'static str,
     /// The cluster's server properties.
     config: &'static [(&'static str, &'static str)],
     /// The setup steps.
-    begin: &'static str,
+    setup: &'static str,
     /// The steps that inject the fault.
     fault: &'static str,
     /// The steps to run before each scrape after the fault.
-    meanwhile: &'static str,
+    each_scrape: &'static str,
     /// The alerts that must be firing at the end.
     alerts: &'static [&'static str],
 }
 
 const TOPIC: &str = "create-topic t { partition 0 replicas=\"1,2,3\"; }\nproducer p\nproduce p first";
 
-const TROUBLES: [Trouble; 8] = [
-    Trouble {
+const CASES: [AlertCase; 8] = [
+    AlertCase {
         name: "a group that keeps up",
         config: &[],
-        begin: "create-topic t { partition 0 replicas=\"1,2,3\"; }\nproducer p\nconsumer c group=g reset=earliest\nassign c t-0",
+        setup: "create-topic t { partition 0 replicas=\"1,2,3\"; }\nproducer p\nconsumer c group=g reset=earliest\nassign c t-0",
         fault: "produce p first",
-        meanwhile: "produce p count=5\npoll c at-least=1\ncommit c",
+        each_scrape: "produce p count=5\npoll c at-least=1\ncommit c",
         alerts: &[],
     },
-    Trouble {
+    AlertCase {
         name: "a follower that is cut off",
         config: &[],
-        begin: TOPIC,
+        setup: TOPIC,
         fault: "cut 3 1\nproduce p more acks=1",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaUnderReplicated"],
     },
-    Trouble {
+    AlertCase {
         name: "a leader that is cut off from all followers",
         config: &[("min.insync.replicas", "2")],
-        begin: TOPIC,
+        setup: TOPIC,
         fault: "cut 1 2 3\nproduce p more acks=1",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaUnderMinIsr"],
     },
-    Trouble {
+    AlertCase {
         name: "the only replica crashes",
         config: &[],
-        begin: "create-topic t { partition 0 replicas=\"2\"; }",
+        setup: "create-topic t { partition 0 replicas=\"2\"; }",
         fault: "crash 2",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaOfflinePartitions"],
     },
-    Trouble {
+    AlertCase {
         name: "the controller crashes",
         config: &[],
-        begin: TOPIC,
+        setup: TOPIC,
         fault: "crash 100",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaNoController"],
     },
-    Trouble {
+    AlertCase {
         name: "a stalled group",
         config: &[],
-        begin: TOPIC,
+        setup: TOPIC,
         fault: "consumer c group=g\nassign c t-0\ncommit c t-0 offset=0",
-        meanwhile: "produce p count=5",
+        each_scrape: "produce p count=5",
         alerts: &["KafkaLagGrows"],
     },
-    Trouble {
+    AlertCase {
         name: "a full disk",
         config: &[("log.dirs", "/a,/b")],
-        begin: "create-topic t {\n partition 0 replicas=\"1,2,3\"\n partition 1 replicas=\"1,2,3\"\n}\nproducer p",
+        setup: "create-topic t {\n partition 0 replicas=\"1,2,3\"\n partition 1 replicas=\"1,2,3\"\n}\nproducer p",
         fault: "disk 3 full=#true path=b\nproduce p x to=t-0 acks=1\nproduce p y to=t-1 acks=1",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaLogDirectoryFailed", "KafkaUnderReplicated"],
     },
-    Trouble {
+    AlertCase {
         name: "an unclean election",
         config: &[("unclean.leader.election.enable", "true")],
-        begin: "create-topic t { partition 0 replicas=\"1,2\"; }\nproducer p\nproduce p first",
+        setup: "create-topic t { partition 0 replicas=\"1,2\"; }\nproducer p\nproduce p first",
         fault: "crash 2\nadvance 20s\nproduce p lost\ncrash 1\nadvance 20s\nstart 2\nadvance 20s\nstart 1",
-        meanwhile: "",
+        each_scrape: "",
         alerts: &["KafkaUncleanElection"],
     },
 ];
 
 struct Api {
-    control: Control,
-    at: SocketAddr,
+    control: ControlServer,
+    address: SocketAddr,
 }
 
 impl Api {
     fn start(config: &[(&str, &str)], topics: Vec<TopicSpec>) -> Self {
         let config = config.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         let (control, _) = open_with(ServerSettings { config, topics, ..ServerSettings::default() });
-        Self { at: control.address(), control }
+        Self { address: control.address(), control }
     }
 
     /// Runs steps and asserts that they pass.
-    fn held(&self, steps: &str) {
-        let (status, said) = ask(self.at, "POST /v1/steps", steps);
-        assert!(status == 200 && said["held"] == true, "{steps}: {said:#}");
+    fn run_steps(&self, steps: &str) {
+        let (status, response) = request_json(self.address, "POST /v1/steps", steps);
+        assert!(status == 200 && response["held"] == true, "{steps}: {response:#}");
     }
 
     fn targets(&self) -> Vec<Value> {
-        let (_, targets) = ask(self.at, "GET /metrics/targets", "");
+        let (_, targets) = request_json(self.address, "GET /metrics/targets", "");
         targets.as_array().unwrap().clone()
     }
 }
@@ -139,11 +139,11 @@ fn rules() -> PathBuf {
 struct Samples(BTreeMap<String, Vec<Option<String>>>);
 
 impl Samples {
-    fn take(&mut self, api: &Api, rules: &str, at: usize) {
+    fn scrape(&mut self, api: &Api, rules: &str, at: usize) {
         for target in api.targets() {
             let labels = &target["labels"];
             let path = labels["__metrics_path__"].as_str().unwrap();
-            let (head, text) = get(api.at, path);
+            let (head, text) = get(api.address, path);
             if head.contains(" 503 ") {
                 continue;
             }
@@ -183,26 +183,26 @@ impl Samples {
 }
 
 /// Runs a test case against a cluster and returns it as a promtool unit test.
-fn tell(trouble: &Trouble, rules: &str) -> String {
-    let api = Api::start(trouble.config, Vec::new());
-    ask(api.at, "POST /v1/clock/pause", "");
-    api.held(trouble.begin);
+fn run_case(case: &AlertCase, rules: &str) -> String {
+    let api = Api::start(case.config, Vec::new());
+    request_json(api.address, "POST /v1/clock/pause", "");
+    api.run_steps(case.setup);
     let mut samples = Samples::default();
-    for at in 0..BEFORE + AFTER {
-        if at == BEFORE {
-            api.held(trouble.fault);
+    for at in 0..SCRAPES_BEFORE + SCRAPES_AFTER {
+        if at == SCRAPES_BEFORE {
+            api.run_steps(case.fault);
         }
-        if at >= BEFORE && !trouble.meanwhile.is_empty() {
-            api.held(trouble.meanwhile);
+        if at >= SCRAPES_BEFORE && !case.each_scrape.is_empty() {
+            api.run_steps(case.each_scrape);
         }
-        api.held(&format!("advance {INTERVAL}"));
-        samples.take(&api, rules, at);
+        api.run_steps(&format!("advance {INTERVAL}"));
+        samples.scrape(&api, rules, at);
     }
     api.control.stop();
-    let mut test = format!("  - name: {}\n    interval: {INTERVAL}\n    input_series:\n", trouble.name);
-    samples.write(&mut test, BEFORE + AFTER);
+    let mut test = format!("  - name: {}\n    interval: {INTERVAL}\n    input_series:\n", case.name);
+    samples.write(&mut test, SCRAPES_BEFORE + SCRAPES_AFTER);
     test.push_str("    promql_expr_test:\n");
-    for (scrapes, alerts) in [(BEFORE, &[][..]), (BEFORE + AFTER, trouble.alerts)] {
+    for (scrapes, alerts) in [(SCRAPES_BEFORE, &[][..]), (SCRAPES_BEFORE + SCRAPES_AFTER, case.alerts)] {
         let _ = writeln!(
             test,
             "      - expr: group by (alertname) (ALERTS{{alertstate=\"firing\"}})\n        eval_time: {}s\n        exp_samples:",
@@ -216,28 +216,28 @@ fn tell(trouble: &Trouble, rules: &str) -> String {
 }
 
 #[test]
-fn each_alert_fires_for_its_fault_and_for_no_other() {
+fn each_alert_fires_only_for_its_fault() {
     if toolchain::skip("alerts", &["promtool"]) {
         return;
     }
     let text = std::fs::read_to_string(rules()).unwrap();
     let tests: Vec<String> = std::thread::scope(|scope| {
-        let running: Vec<_> = TROUBLES.iter().map(|trouble| scope.spawn(|| tell(trouble, &text))).collect();
+        let running: Vec<_> = CASES.iter().map(|case| scope.spawn(|| run_case(case, &text))).collect();
         running.into_iter().map(|test| test.join().unwrap()).collect()
     });
     let named: BTreeSet<&str> =
         text.lines().filter_map(|line| line.split_once("- alert: ")).map(|(_, name)| name).collect();
-    let fired: BTreeSet<&str> = TROUBLES.iter().flat_map(|trouble| trouble.alerts).copied().collect();
+    let fired: BTreeSet<&str> = CASES.iter().flat_map(|case| case.alerts).copied().collect();
     assert_eq!(named, fired, "every alert rule has a test case");
 
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("tests.yml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("tests.yml");
     let head = format!("rule_files: [{:?}]\nevaluation_interval: {INTERVAL}\ntests:\n", rules());
     std::fs::write(&file, head + &tests.concat()).unwrap();
     let mut promtool = Command::new("promtool");
     promtool.args(["test", "rules"]).arg(&file);
-    let judged = process::run("promtool", promtool, &workspace::cache().join("logs"), PATIENCE);
-    judged.unwrap_or_else(|error| panic!("{error:#}"));
+    let result = process::run("promtool", promtool, &workspace::cache().join("logs"), PATIENCE);
+    result.unwrap_or_else(|error| panic!("{error:#}"));
 }
 
 /// A Prometheus process that scrapes a cluster every second.
@@ -247,61 +247,61 @@ struct Prometheus {
 }
 
 impl Prometheus {
-    fn start(api: &Api, folder: &Path) -> Self {
+    fn start(api: &Api, dir: &Path) -> Self {
         let config = format!(
             "global: {{ scrape_interval: 1s, evaluation_interval: 1s }}\nrule_files: [{:?}]\n\
              scrape_configs:\n  - job_name: klamm\n    http_sd_configs:\n      - url: http://{}/metrics/targets\n",
             rules(),
-            api.at
+            api.address
         );
-        let file = folder.join("prometheus.yml");
+        let file = dir.join("prometheus.yml");
         std::fs::write(&file, config).unwrap();
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let mut command = Command::new("prometheus");
         command
             .arg(format!("--config.file={}", file.display()))
-            .arg(format!("--storage.tsdb.path={}", folder.join("data").display()))
+            .arg(format!("--storage.tsdb.path={}", dir.join("data").display()))
             .arg(format!("--web.listen-address={address}"));
         let process = Running::start("prometheus", command, &workspace::cache().join("logs")).unwrap();
         Self { _process: process, address }
     }
 
     /// Evaluates a PromQL expression and returns the value of `label` for each resulting series.
-    fn ask(&self, expression: &str, label: &str) -> Option<BTreeSet<String>> {
+    fn query(&self, expression: &str, label: &str) -> Option<BTreeSet<String>> {
         let escaped: String = expression.bytes().map(|byte| format!("%{byte:02X}")).collect();
         // Prometheus may not be listening yet.
         TcpStream::connect(self.address).ok()?;
         let (_, body) = get(self.address, &format!("/api/v1/query?query={escaped}"));
-        let said: Value = serde_json::from_str(&body).ok()?;
-        let found = said["data"]["result"].as_array()?;
+        let response: Value = serde_json::from_str(&body).ok()?;
+        let found = response["data"]["result"].as_array()?;
         Some(found.iter().map(|series| series["metric"][label].as_str().unwrap_or("").to_owned()).collect())
     }
 }
 
 #[test]
-fn prometheus_finds_every_node_and_an_alert_fires() {
+fn prometheus_discovers_all_nodes_and_fires_alert() {
     if toolchain::skip("prometheus", &["prometheus"]) {
         return;
     }
     let api = Api::start(&[("log.dirs", "/a,/b")], vec![TopicSpec::new("t", 2, 3)]);
-    let folder = tempfile::tempdir().unwrap();
-    let prometheus = Prometheus::start(&api, folder.path());
-    let sees = |expression: &str, label: &str, wanted: &[&str]| {
-        let wanted: BTreeSet<String> = wanted.iter().map(|name| (*name).to_owned()).collect();
+    let dir = tempfile::tempdir().unwrap();
+    let prometheus = Prometheus::start(&api, dir.path());
+    let assert_labels = |expression: &str, label: &str, expected: &[&str]| {
+        let expected: BTreeSet<String> = expected.iter().map(|name| (*name).to_owned()).collect();
         let mut last = None;
         let found = wait_until(Duration::from_secs(60), || {
-            last = prometheus.ask(expression, label);
-            (last.as_ref() == Some(&wanted)).then_some(())
+            last = prometheus.query(expression, label);
+            (last.as_ref() == Some(&expected)).then_some(())
         });
-        assert!(found.is_some(), "{expression} returned {last:?}, expected {wanted:?}");
+        assert!(found.is_some(), "{expression} returned {last:?}, expected {expected:?}");
     };
     let nodes =
         ["klamm-kafka-1", "klamm-kafka-2", "klamm-kafka-3", "klamm-kafka-100", "klamm-kafka-exporter-0"];
-    sees("up == 1", "kubernetes_pod_name", &nodes);
+    assert_labels("up == 1", "kubernetes_pod_name", &nodes);
     let firing = "ALERTS{alertstate=\"firing\"}";
-    sees(firing, "alertname", &[]);
-    api.held("disk 3 full=#true path=b\nproducer p\nproduce p x to=t-0 acks=1\nproduce p y to=t-1 acks=1");
-    sees(firing, "alertname", &["KafkaLogDirectoryFailed"]);
-    api.held("crash 2");
-    sees("up == 0", "kubernetes_pod_name", &["klamm-kafka-2"]);
+    assert_labels(firing, "alertname", &[]);
+    api.run_steps("disk 3 full=#true path=b\nproducer p\nproduce p x to=t-0 acks=1\nproduce p y to=t-1 acks=1");
+    assert_labels(firing, "alertname", &["KafkaLogDirectoryFailed"]);
+    api.run_steps("crash 2");
+    assert_labels("up == 0", "kubernetes_pod_name", &["klamm-kafka-2"]);
 }

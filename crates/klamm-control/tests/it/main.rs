@@ -3,11 +3,11 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod alerts;
-mod description;
-mod life;
-mod logins;
+mod openapi;
+mod lifecycle;
+mod sasl;
 mod metrics;
-mod page;
-mod rows;
-mod why;
+mod reference;
+mod timeline;
+mod explain;
 mod words;

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use klamm_world::{METRICS, Shape};
 use serde_json::Value;
 
-use crate::life::{ask, get, open};
+use crate::lifecycle::{request_json, get, open};
 
-const BEGIN: &str =
+const MARKER: &str =
     "<!-- series: written from the table of metrics; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
 
-fn page() -> (PathBuf, String) {
+fn read_reference() -> (PathBuf, String) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/metrics.md");
     let text = std::fs::read_to_string(&path).unwrap();
     (path, text)
@@ -29,33 +29,33 @@ fn series(text: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
 }
 
 #[test]
-fn strimzis_dashboards_and_alerts_find_their_series() {
+fn strimzi_dashboards_and_alerts_find_their_series() {
     let (control, _server) = open();
     let at = control.address();
-    let (status, targets) = ask(at, "GET /metrics/targets", "");
+    let (status, targets) = request_json(at, "GET /metrics/targets", "");
     assert_eq!(status, 200, "{targets}");
     let steps = "producer p\nproduce p a\nconsumer c group=g\nassign c t-0\ncommit c t-0 offset=0";
-    let (_, said) = ask(at, "POST /v1/steps", steps);
-    assert_eq!(said["held"], true, "{said}");
+    let (_, response) = request_json(at, "POST /v1/steps", steps);
+    assert_eq!(response["held"], true, "{response}");
     let mut known: BTreeMap<String, Vec<BTreeSet<String>>> = BTreeMap::new();
     for target in targets.as_array().unwrap() {
         assert_eq!(target["targets"][0], at.to_string());
         let labels = target["labels"].as_object().unwrap();
         let (head, text) = get(at, labels["__metrics_path__"].as_str().unwrap());
         assert!(head.contains("200 OK") && head.contains("text/plain; version=0.0.4"), "{head}");
-        let of_target = labels.keys().filter(|name| !name.starts_with("__"));
-        let of_target: BTreeSet<String> = of_target.cloned().collect();
-        known.entry("up".to_owned()).or_default().push(of_target.clone());
+        let target_labels = labels.keys().filter(|name| !name.starts_with("__"));
+        let target_labels: BTreeSet<String> = target_labels.cloned().collect();
+        known.entry("up".to_owned()).or_default().push(target_labels.clone());
         for (name, labels) in series(&text) {
-            let mut all = of_target.clone();
+            let mut all = target_labels.clone();
             all.extend(labels.into_iter().map(str::to_owned));
             known.entry(name.to_owned()).or_default().push(all);
         }
     }
     // Read the first column of the reference's table of unsupported series, such as `jvm_*`.
-    let (_, page) = page();
-    let (_, impossible) = page.split_once("| series | why not |").unwrap();
-    let impossible: Vec<&str> = impossible
+    let (_, page) = read_reference();
+    let (_, unsupported) = page.split_once("| series | why not |").unwrap();
+    let unsupported: Vec<&str> = unsupported
         .lines()
         .skip(2)
         .take_while(|line| line.starts_with('|'))
@@ -69,7 +69,7 @@ fn strimzis_dashboards_and_alerts_find_their_series() {
         let mut words = line.split(' ').skip(1);
         let name = words.next().unwrap();
         let labels: Vec<_> = words.collect();
-        if impossible.iter().any(|prefix| name.starts_with(prefix)) {
+        if unsupported.iter().any(|prefix| name.starts_with(prefix)) {
             assert!(
                 !known.contains_key(name),
                 "{name} is exported, but the reference lists it as unsupported"
@@ -89,37 +89,37 @@ fn strimzis_dashboards_and_alerts_find_their_series() {
 }
 
 #[test]
-fn a_node_that_is_down_is_no_target_that_answers() {
+fn scrape_of_stopped_node_returns_503() {
     let (control, _server) = open();
     let at = control.address();
-    assert_eq!(ask(at, "POST /v1/nodes/2/crash", "").0, 200);
-    let (status, said) = ask(at, "GET /metrics/2", "");
-    assert_eq!((status, &said["error"]), (503, &"NODE_DOWN".into()), "{said}");
-    let (status, said) = ask(at, "GET /metrics/9", "");
+    assert_eq!(request_json(at, "POST /v1/nodes/2/crash", "").0, 200);
+    let (status, response) = request_json(at, "GET /metrics/2", "");
+    assert_eq!((status, &response["error"]), (503, &"NODE_DOWN".into()), "{response}");
+    let (status, response) = request_json(at, "GET /metrics/9", "");
     assert_eq!(
-        (status, said["message"].as_str()),
+        (status, response["message"].as_str()),
         (404, Some("node 9 does not exist; the nodes are 1, 2, 3, 100"))
     );
     let (_, all) = get(at, "/metrics");
     assert!(all.contains("kafka_server_replicamanager_leadercount{node_id=\"1\"}"), "{all}");
     assert!(!all.contains("node_id=\"2\""));
 
-    let (status, said) = ask(at, "GET /v1/metrics/ActiveBrokerCount", "");
+    let (status, response) = request_json(at, "GET /v1/metrics/ActiveBrokerCount", "");
     assert_eq!(
-        (status, &said["value"]),
+        (status, &response["value"]),
         (200, &3.0.into()),
-        "the crashed broker's session has not expired yet: {said}"
+        "the crashed broker's session has not expired yet: {response}"
     );
-    ask(at, "POST /v1/clock/advance", r#"{"by": "12s"}"#);
-    let (_, said) = ask(at, "GET /v1/metrics/UnderReplicatedPartitions", "");
-    assert_eq!(said["value"], 1.0, "{said}");
-    let (status, said) = ask(at, "GET /v1/metrics/UnderReplicated%20Partitions", "");
-    assert_eq!((status, &said["error"]), (404, &Value::from("METRIC_NOT_FOUND")), "{said}");
+    request_json(at, "POST /v1/clock/advance", r#"{"by": "12s"}"#);
+    let (_, response) = request_json(at, "GET /v1/metrics/UnderReplicatedPartitions", "");
+    assert_eq!(response["value"], 1.0, "{response}");
+    let (status, response) = request_json(at, "GET /v1/metrics/UnderReplicated%20Partitions", "");
+    assert_eq!((status, &response["error"]), (404, &Value::from("METRIC_NOT_FOUND")), "{response}");
     control.stop();
 }
 
 #[test]
-fn the_page_has_every_series() {
+fn metrics_reference_lists_every_series() {
     let mut table = String::new();
     let mut last = "";
     for metric in METRICS {
@@ -137,10 +137,10 @@ fn the_page_has_every_series() {
         };
         let _ = writeln!(table, "| `{}` | `{}{labels}` | {} |", metric.name, metric.exposed(), metric.doc);
     }
-    let (path, text) = page();
+    let (path, text) = read_reference();
     let (head, _) =
-        text.split_once(BEGIN).expect("the reference contains the marker for the generated series");
-    let expected = format!("{head}{BEGIN}{table}");
+        text.split_once(MARKER).expect("the reference contains the marker for the generated series");
+    let expected = format!("{head}{MARKER}{table}");
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(&path, &expected).unwrap();
         return;

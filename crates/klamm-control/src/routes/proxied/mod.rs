@@ -1,8 +1,8 @@
 //! The API for an external cluster behind `klamm proxy`. It serves the endpoints that a client or a
 //! proxy can implement. Endpoints that need klamm's own brokers return `NEEDS_KLAMM`.
 
-mod before;
-mod looks;
+mod backend;
+mod views;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -20,19 +20,19 @@ use klamm_world::{FaultId, FaultStatus};
 use parking_lot::Mutex;
 use serde_json::Value;
 
-use self::before::Before;
-use crate::ask::Ask;
-use crate::refusal::Refusal;
+use self::backend::ProxyBackend;
+use crate::request::ApiRequest;
+use crate::error::ApiError;
 use crate::route::{Reply, Route, json};
 use crate::routes::faults::{Fault, NewFault};
-use crate::routes::steps::{Ended, Outcome, Steps, message, wrong};
+use crate::routes::steps::{SessionResult, Outcome, Steps, message, invalid_steps_error};
 use crate::routes::topics::NewTopic;
-use crate::turns::Turns;
+use crate::step_queue::StepQueue;
 
 /// The timeout for creating or deleting a topic.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const TIMEOUT_MS: i32 = 30_000;
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const CREATE_TOPICS: (ApiKey, i16) = (ApiKey::CreateTopics, 5);
 const DELETE_TOPICS: (ApiKey, i16) = (ApiKey::DeleteTopics, 5);
 
@@ -41,49 +41,49 @@ pub(crate) struct Proxied {
     proxy: Arc<Proxy>,
     /// A client that inspects the cluster directly, bypassing the proxy and its faults.
     cluster: Mutex<Remote>,
-    turns: Turns<Before>,
+    step_queue: StepQueue<ProxyBackend>,
 }
 
-type Run = fn(&Proxied, &Ask) -> Result<Reply, Refusal>;
+type Handler = fn(&Proxied, &ApiRequest) -> Result<Reply, ApiError>;
 
 /// The handlers of the supported endpoints, by `operationId`.
-const ROWS: &[(&str, Run)] = &[
-    ("cluster", |of, _| json(looks::cluster(&of.proxy, &of.seen(Some(Vec::new()))?))),
-    ("nodes", |of, _| json(of.nodes()?)),
-    ("node", |of, ask| json(of.node(ask)?)),
-    ("topics", |of, _| {
-        let seen = of.seen(None)?;
-        json(looks::topics(&of.cluster.lock(), &seen))
+const HANDLERS: &[(&str, Handler)] = &[
+    ("cluster", |proxied, _| json(views::cluster(&proxied.proxy, &proxied.metadata(Some(Vec::new()))?))),
+    ("nodes", |proxied, _| json(proxied.nodes()?)),
+    ("node", |proxied, api_request| json(proxied.node(api_request)?)),
+    ("topics", |proxied, _| {
+        let metadata = proxied.metadata(None)?;
+        json(views::topics(&proxied.cluster.lock(), &metadata))
     }),
-    ("topic", |of, ask| json(of.topic(ask.name(0))?)),
-    ("partition", |of, ask| json(of.partition(ask)?)),
-    ("createTopic", |of, ask| json(of.create(ask.body(None)?)?)),
-    ("deleteTopic", |of, ask| json(of.delete(ask.name(0))?)),
-    ("steps", |of, ask| {
-        let Steps { steps } = ask.body(Some("steps"))?;
-        let played = of.take(ask, |session| session.play("steps", &steps.text()))?;
-        json(Outcome::of(&played.map_err(|mistakes| wrong(&mistakes))?))
+    ("topic", |proxied, api_request| json(proxied.topic(api_request.path_param(0))?)),
+    ("partition", |proxied, api_request| json(proxied.partition(api_request)?)),
+    ("createTopic", |proxied, api_request| json(proxied.create(api_request.body(None)?)?)),
+    ("deleteTopic", |proxied, api_request| json(proxied.delete(api_request.path_param(0))?)),
+    ("steps", |proxied, api_request| {
+        let Steps { steps } = api_request.body(Some("steps"))?;
+        let result = proxied.run_steps(api_request, |session| session.play("steps", &steps.text()))?;
+        json(Outcome::from_entries(&result.map_err(|errors| invalid_steps_error(&errors))?))
     }),
-    ("endSteps", |of, ask| json(Ended::from(of.take(ask, Session::end)?))),
-    ("faults", |of, _| json(of.faults())),
-    ("fault", |of, ask| json(Fault::from(of.fault(ask)?))),
-    ("injectFault", |of, ask| {
-        let NewFault { step } = ask.body(Some("step"))?;
-        let played = of.take(ask, |session| session.inject("step", &step.text()))?;
-        let (rows, ids) = played.map_err(|mistakes| wrong(&mistakes))?;
-        if let Some(message) = message(&rows) {
-            return Err(Refusal::impossible("IMPOSSIBLE", message));
+    ("endSteps", |proxied, api_request| json(SessionResult::from(proxied.run_steps(api_request, Session::end)?))),
+    ("faults", |proxied, _| json(proxied.faults())),
+    ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
+    ("injectFault", |proxied, api_request| {
+        let NewFault { step } = api_request.body(Some("step"))?;
+        let result = proxied.run_steps(api_request, |session| session.inject("step", &step.text()))?;
+        let (entries, ids) = result.map_err(|errors| invalid_steps_error(&errors))?;
+        if let Some(message) = message(&entries) {
+            return Err(ApiError::conflict("IMPOSSIBLE", message));
         }
-        json(ids.iter().filter_map(|id| of.proxy.fault(*id)).map(Fault::from).collect::<Vec<_>>())
+        json(ids.iter().filter_map(|id| proxied.proxy.fault(*id)).map(Fault::from).collect::<Vec<_>>())
     }),
-    ("healFaults", |of, _| {
-        of.proxy.heal_all();
-        json(of.faults())
+    ("healFaults", |proxied, _| {
+        proxied.proxy.heal_all();
+        json(proxied.faults())
     }),
-    ("healFault", |of, ask| {
+    ("healFault", |proxied, api_request| {
         // The only possible error means that the fault has already ended.
-        let _ = of.proxy.heal(of.fault(ask)?.id);
-        json(Fault::from(of.fault(ask)?))
+        let _ = proxied.proxy.heal(proxied.fault(api_request)?.id);
+        json(Fault::from(proxied.fault(api_request)?))
     }),
 ];
 
@@ -95,80 +95,80 @@ impl Proxied {
     /// Returns an error if the cluster does not respond.
     pub(crate) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
         let cluster = Mutex::new(Remote::open(proxy.upstream(), proxy.access())?);
-        let turns = Turns::new(Before::new(proxy.clone())?, || false);
-        Ok(Self { proxy, cluster, turns })
+        let step_queue = StepQueue::new(ProxyBackend::new(proxy.clone())?, || false);
+        Ok(Self { proxy, cluster, step_queue })
     }
 
     /// Handles a request, or returns an error that lists what is supported behind a proxy.
-    pub(crate) fn run(&self, route: &Route, ask: &Ask) -> Result<Reply, Refusal> {
-        if let Some((_, run)) = ROWS.iter().find(|(name, _)| *name == route.name) {
-            return run(self, ask);
+    pub(crate) fn run(&self, route: &Route, api_request: &ApiRequest) -> Result<Reply, ApiError> {
+        if let Some((_, run)) = HANDLERS.iter().find(|(name, _)| *name == route.name) {
+            return run(self, api_request);
         }
-        let can = "you can inspect and change topics and partitions, run steps that need only a client or a \
+        let supported = "you can inspect and change topics and partitions, run steps that need only a client or a \
              proxy, and inject faults between clients and brokers";
         let message = format!(
             "{} {} requires klamm's own brokers, but this is an external cluster; through the proxy, \
-             {can}",
+             {supported}",
             route.method, route.path
         );
-        Err(Refusal::impossible("NEEDS_KLAMM", message))
+        Err(ApiError::conflict("NEEDS_KLAMM", message))
     }
 
     /// Runs steps in the shared session, one request at a time.
-    fn take<T>(&self, ask: &Ask, take: impl FnOnce(&mut Session<Before>) -> T) -> Result<T, Refusal> {
-        let taken = self.turns.take(ask, take);
-        taken.ok_or_else(|| Refusal::invalid("the steps were cancelled because the client disconnected"))
+    fn run_steps<T>(&self, api_request: &ApiRequest, take: impl FnOnce(&mut Session<ProxyBackend>) -> T) -> Result<T, ApiError> {
+        let result = self.step_queue.run(api_request, take);
+        result.ok_or_else(|| ApiError::invalid("the steps were cancelled because the client disconnected"))
     }
 
     /// Fetches the metadata of these topics, or of all topics if `topics` is `None`.
-    fn seen(&self, topics: Option<Vec<&str>>) -> Result<MetadataResponse, Refusal> {
+    fn metadata(&self, topics: Option<Vec<&str>>) -> Result<MetadataResponse, ApiError> {
         self.cluster.lock().metadata(topics).ok_or_else(|| {
             let message =
                 format!("no broker responds at {}; restart the upstream cluster", self.proxy.upstream());
-            Refusal::new(hyper::StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", message)
+            ApiError::new(hyper::StatusCode::SERVICE_UNAVAILABLE, "CLUSTER_DEAD", message)
         })
     }
 
-    fn nodes(&self) -> Result<Vec<Value>, Refusal> {
-        Ok(looks::nodes(&self.proxy, &self.seen(Some(Vec::new()))?))
+    fn nodes(&self) -> Result<Vec<Value>, ApiError> {
+        Ok(views::nodes(&self.proxy, &self.metadata(Some(Vec::new()))?))
     }
 
-    fn node(&self, ask: &Ask) -> Result<Value, Refusal> {
-        let id = ask.number(0, "the node id")?;
+    fn node(&self, api_request: &ApiRequest) -> Result<Value, ApiError> {
+        let id = api_request.int_path_param(0, "the node id")?;
         self.nodes()?.into_iter().find(|node| node["id"] == id).ok_or_else(|| {
-            Refusal::unknown("NODE_NOT_FOUND", format!("broker {id} is not known to the proxy"))
+            ApiError::not_found("NODE_NOT_FOUND", format!("broker {id} is not known to the proxy"))
         })
     }
 
-    fn topic(&self, name: &str) -> Result<Value, Refusal> {
-        let topic = self.known(name)?;
-        Ok(looks::topic(&self.cluster.lock(), &topic))
+    fn topic(&self, name: &str) -> Result<Value, ApiError> {
+        let topic = self.topic_metadata(name)?;
+        Ok(views::topic(&self.cluster.lock(), &topic))
     }
 
-    fn known(&self, name: &str) -> Result<MetadataResponseTopic, Refusal> {
-        let found = self.seen(Some(vec![name]))?.topics.into_iter().find(|topic| topic.error_code == 0);
+    fn topic_metadata(&self, name: &str) -> Result<MetadataResponseTopic, ApiError> {
+        let found = self.metadata(Some(vec![name]))?.topics.into_iter().find(|topic| topic.error_code == 0);
         found.ok_or_else(|| {
-            Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist"))
+            ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", format!("topic {name:?} does not exist"))
         })
     }
 
-    fn partition(&self, ask: &Ask) -> Result<Value, Refusal> {
-        let (mut topic, at) = (self.topic(ask.name(0))?, ask.number(1, "the partition index")?);
+    fn partition(&self, api_request: &ApiRequest) -> Result<Value, ApiError> {
+        let (mut topic, index) = (self.topic(api_request.path_param(0))?, api_request.int_path_param(1, "the partition index")?);
         let partitions = topic["partitions"].as_array_mut();
-        let found = partitions.and_then(|all| all.iter_mut().find(|partition| partition["partition"] == at));
+        let found = partitions.and_then(|all| all.iter_mut().find(|partition| partition["partition"] == index));
         found.map(Value::take).ok_or_else(|| {
-            let message = format!("topic {:?} has no partition {at}", ask.name(0));
-            Refusal::unknown("UNKNOWN_TOPIC_OR_PARTITION", message)
+            let message = format!("topic {:?} has no partition {index}", api_request.path_param(0));
+            ApiError::not_found("UNKNOWN_TOPIC_OR_PARTITION", message)
         })
     }
 
     /// Sends a request to any broker, which forwards it to the controller.
-    fn ask(&self, api: (ApiKey, i16), request: impl Into<Request>) -> Result<ResponseKind, Refusal> {
-        let answer = self.cluster.lock().ask_broker(None, api, &request.into());
-        match answer {
+    fn send_to_any_broker(&self, api: (ApiKey, i16), request: impl Into<Request>) -> Result<ResponseKind, ApiError> {
+        let response = self.cluster.lock().ask_broker(None, api, &request.into());
+        match response {
             Some(Response::Other(kind)) => Ok(*kind),
-            _ => self.seen(Some(Vec::new())).and_then(|_| {
-                Err(Refusal::impossible(
+            _ => self.metadata(Some(Vec::new())).and_then(|_| {
+                Err(ApiError::conflict(
                     "REQUEST_TIMED_OUT",
                     format!("the {:?} request received no response", api.0),
                 ))
@@ -176,7 +176,7 @@ impl Proxied {
         }
     }
 
-    fn create(&self, new: NewTopic) -> Result<Value, Refusal> {
+    fn create(&self, new: NewTopic) -> Result<Value, ApiError> {
         let config = |(name, value): (String, String)| {
             CreatableTopicConfig::default().with_name(name.into()).with_value(Some(value.into()))
         };
@@ -186,42 +186,42 @@ impl Proxied {
             .with_replication_factor(new.replication_factor.unwrap_or(-1))
             .with_configs(new.configs.into_iter().map(config).collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(TIMEOUT_MS);
-        if let ResponseKind::CreateTopics(answer) = self.ask(CREATE_TOPICS, request)? {
-            for topic in answer.topics {
-                looks::refused(topic.error_code, topic.error_message.as_deref())?;
+        if let ResponseKind::CreateTopics(response) = self.send_to_any_broker(CREATE_TOPICS, request)? {
+            for topic in response.topics {
+                views::check_error_code(topic.error_code, topic.error_message.as_deref())?;
             }
         }
-        let leads = |topic: &MetadataResponseTopic| {
+        let has_leaders = |topic: &MetadataResponseTopic| {
             !topic.partitions.is_empty()
                 && topic.partitions.iter().all(|partition| partition.leader_id.0 >= 0)
         };
-        self.wait(|| self.known(&new.name).is_ok_and(|topic| leads(&topic)))?;
+        self.wait(|| self.topic_metadata(&new.name).is_ok_and(|topic| has_leaders(&topic)))?;
         self.topic(&new.name)
     }
 
-    fn delete(&self, name: &str) -> Result<Value, Refusal> {
-        let was = self.topic(name)?;
+    fn delete(&self, name: &str) -> Result<Value, ApiError> {
+        let deleted = self.topic(name)?;
         let request = DeleteTopicsRequest::default()
             .with_topic_names(vec![TopicName(name.to_owned().into())])
             .with_timeout_ms(TIMEOUT_MS);
-        if let ResponseKind::DeleteTopics(answer) = self.ask(DELETE_TOPICS, request)? {
-            for topic in answer.responses {
-                looks::refused(topic.error_code, topic.error_message.as_deref())?;
+        if let ResponseKind::DeleteTopics(response) = self.send_to_any_broker(DELETE_TOPICS, request)? {
+            for topic in response.responses {
+                views::check_error_code(topic.error_code, topic.error_message.as_deref())?;
             }
         }
-        self.wait(|| self.known(name).is_err())?;
-        Ok(was)
+        self.wait(|| self.topic_metadata(name).is_err())?;
+        Ok(deleted)
     }
 
-    fn wait(&self, done: impl Fn() -> bool) -> Result<(), Refusal> {
-        let began = Instant::now();
+    fn wait(&self, done: impl Fn() -> bool) -> Result<(), ApiError> {
+        let start = Instant::now();
         while !done() {
-            if began.elapsed() > PATIENCE {
+            if start.elapsed() > TIMEOUT {
                 let message =
-                    format!("timed out after {PATIENCE:?} waiting for the topic change to reach the brokers");
-                return Err(Refusal::impossible("REQUEST_TIMED_OUT", message));
+                    format!("timed out after {TIMEOUT:?} waiting for the topic change to reach the brokers");
+                return Err(ApiError::conflict("REQUEST_TIMED_OUT", message));
             }
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -230,22 +230,22 @@ impl Proxied {
         self.proxy.faults().into_iter().map(Fault::from).collect()
     }
 
-    fn fault(&self, ask: &Ask) -> Result<FaultStatus, Refusal> {
-        let id = ask.number(0, "the fault id")?;
+    fn fault(&self, api_request: &ApiRequest) -> Result<FaultStatus, ApiError> {
+        let id = api_request.int_path_param(0, "the fault id")?;
         let found = u32::try_from(id).ok().and_then(|id| self.proxy.fault(FaultId(id)));
-        found.ok_or_else(|| Refusal::unknown("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
+        found.ok_or_else(|| ApiError::not_found("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::ROWS;
+    use super::HANDLERS;
     use crate::routes::routes;
 
     #[test]
-    fn every_row_is_a_request_of_the_description() {
+    fn every_handler_matches_a_route() {
         let routes = routes();
-        for (name, _) in ROWS {
+        for (name, _) in HANDLERS {
             assert!(routes.iter().any(|route| route.name == *name), "no route is named {name}");
         }
     }

@@ -5,15 +5,15 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word};
 
-use super::shared::{self, DO, agrees, fault, is_action, is_many, words_of, wrapped};
+use super::shared::{self, DO_ACTIONS, assert_up_to_date, fault, is_action, is_variadic, keywords_in, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
 
-const MARK: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
+const HEADER: &str = "// Written from the table of the scenario language by `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
 
 /// The Go interface for the lines of each scope, with its doc comment.
-const LINES: [(Place, &str, &str); 4] = [
+const INTERFACES: [(Place, &str, &str); 4] = [
     (Place::Step, "Step", "is an action on a cluster or a check of its state."),
     (Place::Expect, "Expectation", "is a condition to check."),
     (Place::PowerLoss, "Keep", "is the part of a partition's log that survives a power loss."),
@@ -21,31 +21,31 @@ const LINES: [(Place, &str, &str); 4] = [
 ];
 
 #[test]
-fn the_go_module_has_the_grammars_words() {
+fn go_module_matches_grammar() {
     let steps = "steps provides every step of the scenario language, for use with klamm.Cluster.Do.";
-    let places = [Place::Step, Place::PowerLoss, Place::Topic];
-    agrees("packages/go/steps/steps.go", &package("steps", steps, &places));
+    let scopes = [Place::Step, Place::PowerLoss, Place::Topic];
+    assert_up_to_date("packages/go/steps/steps.go", &package("steps", steps, &scopes));
     let expected = "expected provides every expectation of the scenario language, for use with steps.Expect.";
-    agrees("packages/go/expected/expected.go", &package("expected", expected, &[Place::Expect]));
-    agrees("packages/go/on.go", &chain());
+    assert_up_to_date("packages/go/expected/expected.go", &package("expected", expected, &[Place::Expect]));
+    assert_up_to_date("packages/go/on.go", &request_fault_builder());
 }
 
-fn interface(place: Place) -> &'static str {
-    LINES.iter().find(|(of, ..)| *of == place).unwrap().1
+fn interface(scope: Place) -> &'static str {
+    INTERFACES.iter().find(|(of, ..)| *of == scope).unwrap().1
 }
 
 /// Converts a keyword to an exported Go name, with initialisms in upper case.
-fn pascal(word: &str) -> String {
+fn pascal(keyword: &str) -> String {
     let part = |part: &str| match part {
         "id" | "isr" | "elr" => part.to_uppercase(),
         _ => shared::pascal(part),
     };
-    word.split(['-', '_', '.']).map(part).collect()
+    keyword.split(['-', '_', '.']).map(part).collect()
 }
 
 /// Converts an argument name to a Go parameter name.
-fn camel(word: &str) -> String {
-    let name = shared::pascal(word);
+fn camel(keyword: &str) -> String {
+    let name = shared::pascal(keyword);
     let (first, rest) = name.split_at(1);
     format!("{}{rest}", first.to_lowercase())
 }
@@ -105,10 +105,10 @@ fn parameter(arg: &Arg, is_last: bool) -> (String, String) {
     }
 }
 
-fn package(name: &str, doc: &str, places: &[Place]) -> String {
+fn package(name: &str, doc: &str, scopes: &[Place]) -> String {
     let mut body = String::new();
-    for place in places {
-        let (_, interface, doc) = LINES.iter().find(|(of, ..)| of == place).unwrap();
+    for scope in scopes {
+        let (_, interface, doc) = INTERFACES.iter().find(|(of, ..)| of == scope).unwrap();
         comment(&format!("{interface} {doc}"), &mut body);
         let _ = writeln!(
             body,
@@ -116,10 +116,10 @@ fn package(name: &str, doc: &str, places: &[Place]) -> String {
              format.\n\t{interface}() *line.Line\n}}\n"
         );
     }
-    for place in places {
-        words_of(*place).for_each(|word| make(word, *place, &mut body));
+    for scope in scopes {
+        keywords_in(*scope).for_each(|keyword| write_keyword(keyword, *scope, &mut body));
     }
-    let mut out = format!("{MARK}// Package {doc}\npackage {name}\n\nimport (\n");
+    let mut out = format!("{HEADER}// Package {doc}\npackage {name}\n\nimport (\n");
     if body.contains("time.Duration") {
         out.push_str("\t\"time\"\n\n");
     }
@@ -131,23 +131,23 @@ fn package(name: &str, doc: &str, places: &[Place]) -> String {
 }
 
 /// Writes a keyword's constructor, its type, and a method for each property.
-fn make(word: &Word, place: Place, out: &mut String) {
-    let (name, interface) = (pascal(word.name), interface(place));
+fn write_keyword(keyword: &Word, scope: Place, out: &mut String) {
+    let (name, interface) = (pascal(keyword.name), interface(scope));
     let of = format!("{name}{interface}");
-    let last = word.args.len().saturating_sub(1);
-    let args: Vec<_> = word.args.iter().enumerate().map(|(at, arg)| parameter(arg, at == last)).collect();
+    let last = keyword.args.len().saturating_sub(1);
+    let args: Vec<_> = keyword.args.iter().enumerate().map(|(at, arg)| parameter(arg, at == last)).collect();
     let mut parameters: Vec<_> = args.iter().map(|(parameter, _)| parameter.clone()).collect();
-    let inner = word.block.map(self::interface);
+    let inner = keyword.block.map(self::interface);
     let qualified = inner
         .map(|inner| if inner == "Expectation" { format!("expected.{inner}") } else { inner.to_owned() });
     // No parameter can follow a variadic one.
-    let block_follows = word.args.last().is_some_and(is_many);
+    let block_follows = keyword.args.last().is_some_and(is_variadic);
     if let Some(inner) = qualified.as_ref().filter(|_| !block_follows) {
         parameters.push(format!("block ...{inner}"));
     }
-    let doc = prose(word.doc);
+    let doc = prose(keyword.doc);
     comment(&format!("{name}: {doc}"), out);
-    for (at, arg) in word.args.iter().enumerate() {
+    for (at, arg) in keyword.args.iter().enumerate() {
         let text = match arg.count {
             Count::Optional => format!("{} (optional)", describe(arg.kind)),
             _ => describe(arg.kind).to_owned(),
@@ -158,7 +158,7 @@ fn make(word: &Word, place: Place, out: &mut String) {
     }
     let values: String = args.iter().map(|(_, value)| format!(", {value}")).collect();
     let _ = writeln!(out, "func {name}({}) *{of} {{", parameters.join(", "));
-    let new = format!("&{of}{{line.New(\"{}\"{values})}}", word.name);
+    let new = format!("&{of}{{line.New(\"{}\"{values})}}", keyword.name);
     match inner.filter(|_| !block_follows) {
         Some(_) => {
             let _ = writeln!(out, "\tmade := {new}\n\tmade.hold(block)\n\treturn made\n}}\n");
@@ -178,19 +178,19 @@ fn make(word: &Word, place: Place, out: &mut String) {
             "func (l *{of}) {name}({parameters}) *{of} {{\n\tl.line.Props[{key}] = {value}\n\treturn l\n}}\n"
         );
     };
-    for prop in word.props {
+    for prop in keyword.props {
         let (typed, value) = typed(prop.kind);
         // The other types need no description beyond their Go type.
-        let tells = matches!(
+        let needs_description = matches!(
             prop.kind,
             Kind::Moment | Kind::Nodes | Kind::NodeOrNone | Kind::Partition | Kind::Error | Kind::Share
         );
-        let of = if tells { format!(": {}", describe(prop.kind)) } else { String::new() };
+        let of = if needs_description { format!(": {}", describe(prop.kind)) } else { String::new() };
         let doc = format!("{}{of}", prose(prop.doc));
         let key = format!("\"{}\"", prop.name);
         method(&pascal(prop.name), &doc, &format!("value {typed}"), &key, &value.replace('$', "value"));
     }
-    if word.configs {
+    if keyword.configs {
         method("Config", "sets a config, using Kafka's name for it", "key string, value any", "key", "value");
     }
     if let (Some(inner), Some(qualified)) = (inner, qualified) {
@@ -209,23 +209,23 @@ fn make(word: &Word, place: Place, out: &mut String) {
 }
 
 /// Generates the `On` builder, with the filters and actions of a request fault.
-fn chain() -> String {
+fn request_fault_builder() -> String {
     let mut out =
-        format!("{MARK}package klamm\n\nimport (\n\t\"fmt\"\n\t\"time\"\n\n\t\"klamm/internal/line\"\n)\n\n");
+        format!("{HEADER}package klamm\n\nimport (\n\t\"fmt\"\n\t\"time\"\n\n\t\"klamm/internal/line\"\n)\n\n");
     let doc =
         "On builds a request fault. Add filters, then call an action, which injects the fault immediately.";
     comment(doc, &mut out);
     out.push_str("type On struct {\n\tapi  api\n\tline *line.Line\n}\n\n");
-    fault().props.iter().for_each(|prop| chained(prop, &mut out));
+    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push('\n');
     out
 }
 
-fn chained(prop: &Prop, out: &mut String) {
-    let mut method = |name: &str, doc: &str, parameters: &str, happens: bool, call: &str| {
+fn write_builder_method(prop: &Prop, out: &mut String) {
+    let mut method = |name: &str, doc: &str, parameters: &str, injects: bool, call: &str| {
         comment(&format!("{name}: {}.", prose(doc)), out);
-        let _ = if happens {
+        let _ = if injects {
             writeln!(
                 out,
                 "func (o *On) {name}({parameters}) *Fault {{\n\to.api.Helper()\n\treturn o.happen({call})\n}}\n"
@@ -237,7 +237,7 @@ fn chained(prop: &Prop, out: &mut String) {
     let name = pascal(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO {
+            for (value, doc) in DO_ACTIONS {
                 method(&pascal(value), doc, "", true, &format!("\"do\", \"{value}\""));
             }
         }

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Word};
 
-use super::shared::{DO, agrees, capital, fault, is_action, is_many, pascal, words_of, wrapped};
+use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, is_variadic, pascal, keywords_in, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 118;
@@ -31,11 +31,11 @@ const CLASSES: [(Place, &str, &str, &str); 4] = [
 ];
 
 #[test]
-fn the_java_package_has_the_grammars_words() {
-    for (place, class, line, doc) in CLASSES {
-        agrees(&file(class), &factory(place, class, line, doc));
+fn java_package_matches_grammar() {
+    for (scope, class, line, doc) in CLASSES {
+        assert_up_to_date(&file(class), &factory(scope, class, line, doc));
     }
-    agrees(&file("On"), &chain());
+    assert_up_to_date(&file("On"), &request_fault_builder());
 }
 
 fn file(class: &str) -> String {
@@ -43,8 +43,8 @@ fn file(class: &str) -> String {
 }
 
 /// Converts a keyword or property name to a Java identifier.
-fn camel(word: &str) -> String {
-    let name = pascal(word);
+fn camel(keyword: &str) -> String {
+    let name = pascal(keyword);
     let (first, rest) = name.split_at(1);
     let name = format!("{}{rest}", first.to_lowercase());
     let is_keyword =
@@ -79,15 +79,15 @@ struct Parameter {
 }
 
 /// Returns the parameter list of each overload of a keyword's method.
-fn ways(word: &Word) -> Vec<Vec<Parameter>> {
-    let last = word.args.len().saturating_sub(1);
-    let choices = |at: usize, arg: &Arg| if is_many(arg) && at < last { 2 } else { types(arg.kind).len() };
-    let count = word.args.iter().enumerate().map(|(at, arg)| choices(at, arg)).max().unwrap_or(1);
-    let way = |choice: usize| {
+fn overloads(keyword: &Word) -> Vec<Vec<Parameter>> {
+    let last = keyword.args.len().saturating_sub(1);
+    let choices = |at: usize, arg: &Arg| if is_variadic(arg) && at < last { 2 } else { types(arg.kind).len() };
+    let count = keyword.args.iter().enumerate().map(|(at, arg)| choices(at, arg)).max().unwrap_or(1);
+    let overload = |choice: usize| {
         let parameter = |(at, arg): (usize, &Arg)| {
             let (of, value) = types(arg.kind)[choice.min(types(arg.kind).len() - 1)];
             let name = camel(arg.name);
-            let (of, value) = match (is_many(arg), at == last) {
+            let (of, value) = match (is_variadic(arg), at == last) {
                 (true, true) if value == "Values.node($)" => (format!("{of}..."), "Values.nodes($)"),
                 (true, true) if last == 0 => (format!("{of}..."), "(Object) $"),
                 (true, true) => (format!("{of}..."), value),
@@ -96,15 +96,15 @@ fn ways(word: &Word) -> Vec<Vec<Parameter>> {
             };
             Parameter { value: value.replace('$', &name), doc: prose(arg.kind.describe()), name, of }
         };
-        word.args.iter().enumerate().map(parameter).collect::<Vec<_>>()
+        keyword.args.iter().enumerate().map(parameter).collect::<Vec<_>>()
     };
-    let mut ways: Vec<_> = (0..count).map(way).collect();
-    if word.args.last().is_some_and(|arg| arg.count == Count::Optional) {
-        let mut without = way(0);
+    let mut overloads: Vec<_> = (0..count).map(overload).collect();
+    if keyword.args.last().is_some_and(|arg| arg.count == Count::Optional) {
+        let mut without = overload(0);
         without.pop();
-        ways.insert(0, without);
+        overloads.insert(0, without);
     }
-    ways
+    overloads
 }
 
 /// Converts a description from the grammar table to Javadoc.
@@ -132,10 +132,10 @@ fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     let _ = writeln!(out, "{indent} */");
 }
 
-fn factory(place: Place, class: &str, line: &str, doc: &str) -> String {
+fn factory(scope: Place, class: &str, line: &str, doc: &str) -> String {
     let mut body = String::new();
-    words_of(place).for_each(|word| make(word, line, &mut body));
-    words_of(place).filter(|word| has_class(word)).for_each(|word| properties(word, line, &mut body));
+    keywords_in(scope).for_each(|keyword| write_factory_methods(keyword, line, &mut body));
+    keywords_in(scope).filter(|keyword| has_class(keyword)).for_each(|keyword| write_builder_class(keyword, line, &mut body));
     let mut out = HEAD.to_owned();
     for import in ["java.time.Duration", "java.util.List"] {
         let class = import.rsplit('.').next().unwrap();
@@ -152,43 +152,43 @@ fn factory(place: Place, class: &str, line: &str, doc: &str) -> String {
 }
 
 /// Returns the type of the lines in a keyword's block.
-fn inner(word: &Word) -> Option<&'static str> {
-    let inner = word.block?;
-    CLASSES.iter().find(|(place, ..)| *place == inner).map(|(_, _, line, _)| *line)
+fn inner(keyword: &Word) -> Option<&'static str> {
+    let inner = keyword.block?;
+    CLASSES.iter().find(|(scope, ..)| *scope == inner).map(|(_, _, line, _)| *line)
 }
 
 /// Returns `true` if the block needs its own method, because no parameter can follow varargs.
-fn block_follows(word: &Word) -> bool {
-    word.args.last().is_some_and(is_many)
+fn block_follows(keyword: &Word) -> bool {
+    keyword.args.last().is_some_and(is_variadic)
 }
 
 /// Returns `true` if a keyword needs a builder class for its properties, configs or block.
-fn has_class(word: &Word) -> bool {
-    !word.props.is_empty() || word.configs || (word.block.is_some() && block_follows(word))
+fn has_class(keyword: &Word) -> bool {
+    !keyword.props.is_empty() || keyword.configs || (keyword.block.is_some() && block_follows(keyword))
 }
 
 /// Writes a keyword's factory methods.
-fn make(word: &Word, line: &str, out: &mut String) {
-    let of = if has_class(word) { pascal(word.name) } else { line.to_owned() };
-    for way in ways(word) {
+fn write_factory_methods(keyword: &Word, line: &str, out: &mut String) {
+    let of = if has_class(keyword) { pascal(keyword.name) } else { line.to_owned() };
+    for overload in overloads(keyword) {
         let mut tags: Vec<_> =
-            way.iter().map(|parameter| format!("@param {} {}", parameter.name, parameter.doc)).collect();
+            overload.iter().map(|parameter| format!("@param {} {}", parameter.name, parameter.doc)).collect();
         let mut parameters: Vec<_> =
-            way.iter().map(|parameter| format!("{} {}", parameter.of, parameter.name)).collect();
-        let block = inner(word).filter(|_| !block_follows(word));
+            overload.iter().map(|parameter| format!("{} {}", parameter.of, parameter.name)).collect();
+        let block = inner(keyword).filter(|_| !block_follows(keyword));
         if let Some(inner) = block {
             tags.push("@param block the nested lines".to_owned());
             parameters.push(format!("{inner}... block"));
         }
         tags.push("@return the line".to_owned());
         out.push('\n');
-        javadoc(&prose(word.doc), &tags, "  ", out);
-        let values: String = way.iter().map(|parameter| format!(", {}", parameter.value)).collect();
-        let _ = writeln!(out, "  public static {of} {}({}) {{", camel(word.name), parameters.join(", "));
-        let new = if has_class(word) {
+        javadoc(&prose(keyword.doc), &tags, "  ", out);
+        let values: String = overload.iter().map(|parameter| format!(", {}", parameter.value)).collect();
+        let _ = writeln!(out, "  public static {of} {}({}) {{", camel(keyword.name), parameters.join(", "));
+        let new = if has_class(keyword) {
             format!("new {of}({})", values.trim_start_matches(", "))
         } else {
-            format!("new {of}(\"{}\"{values})", word.name)
+            format!("new {of}(\"{}\"{values})", keyword.name)
         };
         match block {
             Some(_) => {
@@ -203,15 +203,15 @@ fn make(word: &Word, line: &str, out: &mut String) {
 }
 
 /// Writes a keyword's builder class, with a method for each property.
-fn properties(word: &Word, line: &str, out: &mut String) {
-    let class = pascal(word.name);
+fn write_builder_class(keyword: &Word, line: &str, out: &mut String) {
+    let class = pascal(keyword.name);
     out.push('\n');
-    javadoc(&format!("A {{@code {}}} line, with methods to set its options.", word.name), &[], "  ", out);
+    javadoc(&format!("A {{@code {}}} line, with methods to set its options.", keyword.name), &[], "  ", out);
     let _ = writeln!(out, "  public static final class {class} extends {line} {{");
     let _ = writeln!(
         out,
         "    private {class}(Object... args) {{\n      super(\"{}\", args);\n    }}",
-        word.name
+        keyword.name
     );
     let mut method = |name: &str, doc: &str, parameters: &[(&str, &str, &str)], call: &str| {
         let mut tags: Vec<_> =
@@ -219,14 +219,14 @@ fn properties(word: &Word, line: &str, out: &mut String) {
         tags.push("@return this line".to_owned());
         let typed: Vec<_> = parameters.iter().map(|(of, name, _)| format!("{of} {name}")).collect();
         out.push('\n');
-        javadoc(&format!("{}.", capital(doc)), &tags, "    ", out);
+        javadoc(&format!("{}.", capitalize(doc)), &tags, "    ", out);
         let _ = writeln!(
             out,
             "    public {class} {name}({}) {{\n      {call};\n      return this;\n    }}",
             typed.join(", ")
         );
     };
-    for prop in word.props {
+    for prop in keyword.props {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         for (typed, value) in types(prop.kind) {
             let call = format!("put(\"{}\", {})", prop.name, value.replace('$', "value"));
@@ -237,12 +237,12 @@ fn properties(word: &Word, line: &str, out: &mut String) {
             method(&name, &doc, &[("int...", "ids", "node ids, or no arguments for an empty list")], &call);
         }
     }
-    if word.configs {
+    if keyword.configs {
         let parameters =
             [("String", "key", "the Kafka config name"), ("Object", "value", "the config value")];
         method("config", "sets a config", &parameters, "put(key, value)");
     }
-    if let Some(inner) = inner(word).filter(|_| block_follows(word)) {
+    if let Some(inner) = inner(keyword).filter(|_| block_follows(keyword)) {
         let parameters = [(&*format!("{inner}..."), "lines", "the lines")];
         method("block", "adds nested lines", &parameters, "hold(lines)");
     }
@@ -250,7 +250,7 @@ fn properties(word: &Word, line: &str, out: &mut String) {
 }
 
 /// Generates the `On` builder, with the filters and actions of a request fault.
-fn chain() -> String {
+fn request_fault_builder() -> String {
     let mut out = format!("{HEAD}import java.time.Duration;\n\n");
     let doc = "A request fault builder: {@code on(\"Produce\").topic(\"orders\").nth(1).dropResponse()}. \
                Add filters, then call an action, which injects the fault immediately.";
@@ -263,7 +263,7 @@ fn chain() -> String {
         tags.push(format!("@return {returned}"));
         let typed: Vec<_> = parameters.iter().map(|(of, name, _)| format!("{of} {name}")).collect();
         out.push('\n');
-        javadoc(&format!("{}.", capital(doc)), &tags, "  ", &mut out);
+        javadoc(&format!("{}.", capitalize(doc)), &tags, "  ", &mut out);
         let _ = writeln!(out, "  public {of} {name}({}) {{", typed.join(", "));
         let _ = if fault {
             writeln!(out, "    return happen({call});\n  }}")
@@ -275,7 +275,7 @@ fn chain() -> String {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         match prop.name {
             "do" => {
-                for (value, doc) in DO {
+                for (value, doc) in DO_ACTIONS {
                     method(&camel(value), doc, &[], true, &format!("\"do\", \"{value}\""));
                 }
             }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word, words};
 
-use super::shared::{DO, agrees, fault, is_action, sentence, words_of, wrapped};
+use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, sentence, keywords_in, wrapped};
 
 const FILE: &str = "packages/python/src/klamm/_words.py";
 
@@ -59,15 +59,15 @@ class RequestWords(ABC, Generic[Chain, Handle]):
 "#;
 
 #[test]
-fn the_python_package_has_the_grammars_words() {
-    agrees(FILE, &module());
+fn python_package_matches_grammar() {
+    assert_up_to_date(FILE, &module());
 }
 
 fn module() -> String {
     let mut out = HEAD.to_owned();
     out.push_str(STEPS);
-    words_of(Place::Step).for_each(|word| method(word, true, &mut out));
-    for (place, name, doc) in [
+    keywords_in(Place::Step).for_each(|keyword| method(keyword, true, &mut out));
+    for (scope, name, doc) in [
         (Place::Expect, "Expected", "The expectations to pass to `expect`."),
         (
             Place::PowerLoss,
@@ -77,18 +77,18 @@ fn module() -> String {
         (Place::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
-        words().filter(|word| word.place == place).for_each(|word| method(word, false, &mut out));
+        words().filter(|keyword| keyword.place == scope).for_each(|keyword| method(keyword, false, &mut out));
     }
     out.push_str(FAULT);
-    fault().props.iter().for_each(|prop| chained(prop, &mut out));
+    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
     out
 }
 
 /// Converts a keyword or property name to a Python identifier.
-fn name(word: &str) -> String {
-    let name = word.replace(['-', '.'], "_");
-    let taken = ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
-    if taken.contains(&&*name) { name + "_" } else { name }
+fn name(keyword: &str) -> String {
+    let name = keyword.replace(['-', '.'], "_");
+    let reserved = ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
+    if reserved.contains(&&*name) { name + "_" } else { name }
 }
 
 fn kind(kind: Kind) -> &'static str {
@@ -137,25 +137,25 @@ fn argument(arg: &Arg, last: bool) -> (String, String) {
     }
 }
 
-fn method(word: &Word, is_step: bool, out: &mut String) {
+fn method(keyword: &Word, is_step: bool, out: &mut String) {
     let args: Vec<_> =
-        word.args.iter().enumerate().map(|(at, arg)| argument(arg, at + 1 == word.args.len())).collect();
+        keyword.args.iter().enumerate().map(|(at, arg)| argument(arg, at + 1 == keyword.args.len())).collect();
     let mut parameters: Vec<_> = args.iter().map(|(parameter, _)| parameter.clone()).collect();
     let takes_many = parameters.iter().any(|parameter| parameter.starts_with('*'));
-    let block = word.block.is_some();
+    let block = keyword.block.is_some();
     if block && !takes_many {
         parameters.push("*block: Line".to_owned());
     }
-    if !takes_many && !block && (!word.props.is_empty() || word.configs) {
+    if !takes_many && !block && (!keyword.props.is_empty() || keyword.configs) {
         parameters.push("*".to_owned());
     }
     if block && takes_many {
         parameters.push("block: Sequence[Line] = ()".to_owned());
     }
-    for prop in word.props {
+    for prop in keyword.props {
         parameters.push(format!("{}: {} | None = None", name(prop.name), kind(prop.kind)));
     }
-    if word.configs {
+    if keyword.configs {
         parameters.push("config: Mapping[str, Scalar] | None = None".to_owned());
     }
     let (result, call) = if is_step { ("T", "self._line") } else { ("Line", "Line.of") };
@@ -163,26 +163,26 @@ fn method(word: &Word, is_step: bool, out: &mut String) {
         parameters.insert(0, "self".to_owned());
     }
     let decorator = if is_step { "" } else { "    @staticmethod\n" };
-    let _ = write!(out, "\n{decorator}    def {}(", name(word.name));
+    let _ = write!(out, "\n{decorator}    def {}(", name(keyword.name));
     if parameters.len() < 2 {
         out.push_str(&parameters.concat());
     } else {
         let _ = write!(out, "\n        {},\n    ", parameters.join(",\n        "));
     }
     let _ = writeln!(out, ") -> {result}:");
-    documentation(word, out);
-    let _ = writeln!(out, "        return {call}(\n            \"{}\",", word.name);
+    documentation(keyword, out);
+    let _ = writeln!(out, "        return {call}(\n            \"{}\",", keyword.name);
     let values: Vec<_> = args.into_iter().map(|(_, value)| value).collect();
     let _ = writeln!(out, "            [{}],", values.join(", "));
-    if word.props.is_empty() && !word.configs {
+    if keyword.props.is_empty() && !keyword.configs {
         out.push_str("            {},\n");
     } else {
         out.push_str("            {\n");
-        for prop in word.props {
+        for prop in keyword.props {
             let value = value(prop.kind, &name(prop.name));
             let _ = writeln!(out, "                \"{}\": {value},", prop.name);
         }
-        if word.configs {
+        if keyword.configs {
             out.push_str("                **(config or {}),\n");
         }
         out.push_str("            },\n");
@@ -193,20 +193,20 @@ fn method(word: &Word, is_step: bool, out: &mut String) {
     out.push_str("        )\n");
 }
 
-fn documentation(word: &Word, out: &mut String) {
+fn documentation(keyword: &Word, out: &mut String) {
     let indent = "        ";
     let mut rows = Vec::new();
     // A string argument needs no description beyond its type.
-    for arg in word.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name)) {
+    for arg in keyword.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name)) {
         rows.push(format!("{}: {}", name(arg.name), prose(arg.kind.describe())));
     }
-    for prop in word.props {
+    for prop in keyword.props {
         rows.push(format!("{}: {}", name(prop.name), prose(prop.doc)));
     }
-    if word.configs {
+    if keyword.configs {
         rows.push("config: configs, by their Kafka names".to_owned());
     }
-    let first = wrapped(&format!("\"\"\"{}", prose(word.doc)), indent, WIDTH);
+    let first = wrapped(&format!("\"\"\"{}", prose(keyword.doc)), indent, WIDTH);
     if rows.is_empty() && !first.contains('\n') {
         let _ = writeln!(out, "{first}\"\"\"");
         return;
@@ -224,15 +224,15 @@ fn documentation(word: &Word, out: &mut String) {
 }
 
 /// Writes the builder method for a property of `fault`.
-fn chained(prop: &Prop, out: &mut String) {
+fn write_builder_method(prop: &Prop, out: &mut String) {
     let mut add = |name: &str, parameter: &str, doc: &str, result: &str, call: &str| {
         let _ = writeln!(out, "\n    def {name}(self{parameter}) -> {result}:");
         let _ = writeln!(out, "        \"\"\"{}\"\"\"\n        return self.{call}", prose(doc));
     };
-    let own = name(prop.name);
+    let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO {
+            for (value, doc) in DO_ACTIONS {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("_do(\"do\", \"{value}\")"));
             }
         }
@@ -243,10 +243,10 @@ fn chained(prop: &Prop, out: &mut String) {
         }
         "may-not-fire" => {
             let doc = "Allow the fault to never fire without failing the test.";
-            add(&own, "", doc, "Chain", "_that(\"may-not-fire\", True)");
+            add(&method_name, "", doc, "Chain", "_that(\"may-not-fire\", True)");
         }
         _ => {
-            let method = if prop.name == "answer" { "error" } else { &*own };
+            let method = if prop.name == "answer" { "error" } else { &*method_name };
             let parameter = match (prop.name, prop.kind) {
                 ("from", _) => "Peer",
                 (_, of) => kind(of),

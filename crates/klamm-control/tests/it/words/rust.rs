@@ -7,15 +7,15 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Kind, Prop};
 use klamm_wire::{ErrorCode, api::APIS};
 
-use super::shared::{DO, agrees, fault, is_action, sentence, wrapped};
+use super::shared::{DO_ACTIONS, assert_up_to_date, fault, is_action, sentence, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 100;
 
-const MARK: &str = "//!\n//! Written from klamm's own tables by\n//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
+const HEADER: &str = "//!\n//! Written from klamm's own tables by\n//! `KLAMM_WRITE_DOCS=1 cargo test -p klamm-control words`.\n\n";
 
 /// The methods whose name in `klamm` differs from the scenario language's.
-const NAMES: [(&str, &str); 6] = [
+const METHOD_NAMES: [(&str, &str); 6] = [
     ("client", "client_id"),
     ("drop", "drop_request"),
     ("answer", "error"),
@@ -38,14 +38,14 @@ impl<'a> RequestRule<'a> {
 "#;
 
 #[test]
-fn the_crate_klamm_process_has_the_grammars_words() {
-    agrees("crates/klamm-process/src/fault/names.rs", &names());
-    agrees("crates/klamm-process/src/fault/words.rs", &chain());
+fn klamm_process_matches_grammar() {
+    assert_up_to_date("crates/klamm-process/src/fault/names.rs", &names());
+    assert_up_to_date("crates/klamm-process/src/fault/words.rs", &request_fault_builder());
 }
 
 /// Generates the enums of Kafka's API keys and error codes.
 fn names() -> String {
-    let mut out = format!("//! Kafka's API keys and error codes.\n{MARK}");
+    let mut out = format!("//! Kafka's API keys and error codes.\n{HEADER}");
     out.push_str("/// A Kafka API key, which identifies the type of a request.\n");
     let apis = APIS.iter().map(|api| (format!("{:?}", api.key), api.name));
     enumeration("ApiKey", "Returns Kafka's name for the API, such as `Produce`.", apis, &mut out);
@@ -79,9 +79,9 @@ fn enumeration(
 }
 
 /// Generates the filters and actions of `RequestRule`.
-fn chain() -> String {
-    let mut out = format!("//! The filters and actions of request faults.\n{MARK}{HEAD}");
-    fault().props.iter().for_each(|prop| chained(prop, &mut out));
+fn request_fault_builder() -> String {
+    let mut out = format!("//! The filters and actions of request faults.\n{HEADER}{HEAD}");
+    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.truncate(out.trim_end().len());
     out.push_str("\n}\n");
     out
@@ -101,12 +101,12 @@ const fn typed(kind: Kind) -> (Option<&'static str>, &'static str) {
     }
 }
 
-fn chained(prop: &Prop, out: &mut String) {
-    let mut method = |word: &str, doc: &str, parameters: &str, happens: bool, call: &str| {
-        let known = NAMES.iter().find(|(own, _)| *own == word);
-        let name = known.map_or_else(|| word.replace('-', "_"), |(_, name)| (*name).to_owned());
+fn write_builder_method(prop: &Prop, out: &mut String) {
+    let mut method = |keyword: &str, doc: &str, parameters: &str, injects: bool, call: &str| {
+        let known = METHOD_NAMES.iter().find(|(own, _)| *own == keyword);
+        let name = known.map_or_else(|| keyword.replace('-', "_"), |(_, name)| (*name).to_owned());
         let _ = writeln!(out, "{}", wrapped(&sentence(doc), "    /// ", WIDTH));
-        let _ = if happens {
+        let _ = if injects {
             let head = format!("pub fn {name}(self{parameters}) -> Result<FaultHandle<'a>, Error>");
             writeln!(out, "    #[track_caller]\n    {head} {{\n        self.then({call})\n    }}\n")
         } else {
@@ -118,7 +118,7 @@ fn chained(prop: &Prop, out: &mut String) {
     };
     match prop.name {
         "do" => {
-            for (value, doc) in DO {
+            for (value, doc) in DO_ACTIONS {
                 method(value, doc, "", true, &format!("\"do\", \"{value}\""));
             }
         }

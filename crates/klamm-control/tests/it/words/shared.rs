@@ -8,7 +8,7 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Place, Prop, Word, words};
 
 /// The values of the `do` property of `fault`, each of which becomes a method, with their doc
 /// comments.
-pub(super) const DO: [(&str, &str); 6] = [
+pub(super) const DO_ACTIONS: [(&str, &str); 6] = [
     ("drop", "drop the request without processing it; the connection goes silent"),
     ("drop-answer", "process the request but drop the response, like a lost acknowledgement"),
     ("hold", "hold the request until the fault is healed"),
@@ -19,7 +19,7 @@ pub(super) const DO: [(&str, &str); 6] = [
 
 /// Asserts that a generated file in the repository is up to date, or writes it if
 /// `KLAMM_WRITE_DOCS` is set.
-pub(super) fn agrees(file: &str, expected: &str) {
+pub(super) fn assert_up_to_date(file: &str, expected: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(&path, expected).unwrap();
@@ -33,12 +33,12 @@ pub(super) fn agrees(file: &str, expected: &str) {
 }
 
 /// Returns the keywords of a scope that work on a running cluster.
-pub(super) fn words_of(place: Place) -> impl Iterator<Item = &'static Word> {
+pub(super) fn keywords_in(scope: Place) -> impl Iterator<Item = &'static Word> {
     // Clients can be created at any time. The other header keywords configure a new cluster, and
     // `when` distinguishes the runs of a scenario file.
     let is_client = |word: &Word| matches!(word.name, "producer" | "consumer" | "share-consumer");
     words().filter(move |word| {
-        (word.place == place && word.name != "when") || (place == Place::Step && is_client(word))
+        (word.place == scope && word.name != "when") || (scope == Place::Step && is_client(word))
     })
 }
 
@@ -46,7 +46,7 @@ pub(super) fn words_of(place: Place) -> impl Iterator<Item = &'static Word> {
 pub(super) fn fault() -> &'static Word {
     let fault = words().find(|word| word.name == "fault").unwrap();
     let values = fault.props.iter().find(|prop| prop.name == "do").unwrap().doc;
-    let known = DO.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");
+    let known = DO_ACTIONS.map(|(value, _)| value).join(", ").replace(", close-after", " or close-after");
     assert_eq!(values, known, "a value of `do` has no method");
     fault
 }
@@ -57,16 +57,16 @@ pub(super) fn is_action(prop: &Prop) -> bool {
 }
 
 /// Returns `true` if an argument is variadic.
-pub(super) fn is_many(arg: &Arg) -> bool {
+pub(super) fn is_variadic(arg: &Arg) -> bool {
     matches!(arg.count, Count::Some | Count::Any)
 }
 
 /// Converts `close-before` to `CloseBefore`.
 pub(super) fn pascal(word: &str) -> String {
-    word.split(['-', '_', '.']).map(capital).collect()
+    word.split(['-', '_', '.']).map(capitalize).collect()
 }
 
-pub(super) fn capital(text: &str) -> String {
+pub(super) fn capitalize(text: &str) -> String {
     let (first, rest) = text.split_at(text.len().min(1));
     format!("{}{rest}", first.to_uppercase())
 }
@@ -90,5 +90,5 @@ pub(super) fn wrapped(text: &str, indent: &str, width: usize) -> String {
 
 /// Capitalizes the first letter and appends a period.
 pub(super) fn sentence(text: &str) -> String {
-    capital(text) + "."
+    capitalize(text) + "."
 }

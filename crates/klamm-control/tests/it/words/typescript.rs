@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Kind, Place, Prop, Word, words};
 
 use super::python::WIDTH;
-use super::shared::{DO, agrees, capital, fault, is_action, sentence, words_of, wrapped};
+use super::shared::{DO_ACTIONS, assert_up_to_date, capitalize, fault, is_action, sentence, keywords_in, wrapped};
 
 const FILE: &str = "packages/javascript/src/words.ts";
 
@@ -37,32 +37,32 @@ struct Class {
 }
 
 #[test]
-fn the_javascript_package_has_the_grammars_words() {
-    agrees(FILE, &module());
+fn javascript_package_matches_grammar() {
+    assert_up_to_date(FILE, &module());
 }
 
 fn module() -> String {
     let mut out = HEAD.to_owned();
     let class = Class { name: "Steps", doc: "Every step, as a method.", is_steps: true };
-    class.write(&words_of(Place::Step).collect::<Vec<_>>(), &mut out);
-    for (place, name, doc) in [
+    class.write(&keywords_in(Place::Step).collect::<Vec<_>>(), &mut out);
+    for (scope, name, doc) in [
         (Place::Expect, "Expected", "The expectations to pass to `expect`."),
         (Place::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
         (Place::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
     ] {
-        let of_place: Vec<_> = words().filter(|word| word.place == place).collect();
-        Class { name, doc, is_steps: false }.write(&of_place, &mut out);
+        let in_scope: Vec<_> = words().filter(|keyword| keyword.place == scope).collect();
+        Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
-    fault().props.iter().for_each(|prop| chained(prop, &mut out));
+    fault().props.iter().for_each(|prop| write_builder_method(prop, &mut out));
     out.push_str("}\n");
     out
 }
 
 impl Class {
     fn write(&self, words: &[&Word], out: &mut String) {
-        for word in words {
-            self.options(word, out);
+        for keyword in words {
+            self.options(keyword, out);
         }
         let _ = write!(out, "\n/** {} */\n", self.doc);
         if self.is_steps {
@@ -71,80 +71,80 @@ impl Class {
         } else {
             let _ = writeln!(out, "export class {} {{", self.name);
         }
-        for word in words {
-            self.method(word, out);
+        for keyword in words {
+            self.method(keyword, out);
         }
         out.push_str("}\n");
     }
 
     /// Returns the name of the options interface for a keyword's properties.
-    fn options_of(&self, word: &Word) -> String {
-        format!("{}{}", self.name, capital(&name(word.name)))
+    fn options_of(&self, keyword: &Word) -> String {
+        format!("{}{}", self.name, capitalize(&name(keyword.name)))
     }
 
-    fn options(&self, word: &Word, out: &mut String) {
-        if !has_options(word) {
+    fn options(&self, keyword: &Word, out: &mut String) {
+        if !has_options(keyword) {
             return;
         }
-        let _ = writeln!(out, "\n/** The options of `{}`. */", word.name);
-        let _ = writeln!(out, "export interface {} {{", self.options_of(word));
-        for prop in word.props {
+        let _ = writeln!(out, "\n/** The options of `{}`. */", keyword.name);
+        let _ = writeln!(out, "export interface {} {{", self.options_of(keyword));
+        for prop in keyword.props {
             let _ = writeln!(out, "{}", comment(&[sentence(prop.doc)], "  "));
             let _ = writeln!(out, "  {}?: {};", name(prop.name), kind(prop.kind));
         }
-        if word.configs {
+        if keyword.configs {
             out.push_str("  /** Configs, by their Kafka names. */\n  config?: Record<string, Scalar>;\n");
         }
         out.push_str("}\n");
     }
 
-    fn method(&self, word: &Word, out: &mut String) {
+    fn method(&self, keyword: &Word, out: &mut String) {
         let (mut parameters, mut values) = (Vec::new(), Vec::new());
-        for arg in word.args {
+        for arg in keyword.args {
             let (mut parameter, value) = argument(arg);
-            if parameter.contains("?:") && has_options(word) {
+            if parameter.contains("?:") && has_options(keyword) {
                 // The options can take the place of an omitted optional argument.
-                let _ = write!(parameter, " | {}", self.options_of(word));
+                let _ = write!(parameter, " | {}", self.options_of(keyword));
             }
             parameters.push(parameter);
             values.push(value);
         }
-        if word.block.is_some() {
-            let or = if has_options(word) { format!(" | {}", self.options_of(word)) } else { String::new() };
+        if keyword.block.is_some() {
+            let or = if has_options(keyword) { format!(" | {}", self.options_of(keyword)) } else { String::new() };
             parameters.push(format!("block?: Many<Line>{or}"));
             values.push("block".to_owned());
         }
-        if has_options(word) {
-            parameters.push(format!("options?: {}", self.options_of(word)));
+        if has_options(keyword) {
+            parameters.push(format!("options?: {}", self.options_of(keyword)));
             values.push("options".to_owned());
         }
-        let mut rows = vec![prose(word.doc)];
-        let described = word.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name));
+        let mut rows = vec![prose(keyword.doc)];
+        let described = keyword.args.iter().filter(|arg| !matches!(arg.kind, Kind::Text | Kind::Name));
         rows.extend(described.map(|arg| format!("@param {} {}", name(arg.name), prose(arg.kind.describe()))));
         // No blank line before the first method of a class.
         let gap = if out.ends_with(" {\n") { "" } else { "\n" };
         let _ = writeln!(out, "{gap}{}", comment(&rows, "  "));
         let (modifier, result, call) =
             if self.is_steps { ("", "T", "this.line") } else { ("static ", "Line", "Line.of") };
-        let mut head = format!("  {modifier}{}({}): {result} {{", name(word.name), parameters.join(", "));
+        let mut head = format!("  {modifier}{}({}): {result} {{", name(keyword.name), parameters.join(", "));
         if head.len() > CODE_WIDTH {
             let parameters = parameters.join(",\n    ");
-            head = format!("  {modifier}{}(\n    {parameters},\n  ): {result} {{", name(word.name));
+            head = format!("  {modifier}{}(\n    {parameters},\n  ): {result} {{", name(keyword.name));
         }
         let _ = writeln!(out, "{head}");
-        let _ = writeln!(out, "    return {call}(\"{}\", [{}]);\n  }}", word.name, values.join(", "));
+        let _ = writeln!(out, "    return {call}(\"{}\", [{}]);\n  }}", keyword.name, values.join(", "));
     }
 }
 
-const fn has_options(word: &Word) -> bool {
-    !word.props.is_empty() || word.configs
+const fn has_options(keyword: &Word) -> bool {
+    !keyword.props.is_empty() || keyword.configs
 }
 
 /// Converts a keyword or property name to a JavaScript identifier.
-fn name(word: &str) -> String {
-    let mut parts = word.split('-');
+fn name(keyword: &str) -> String {
+    let mut parts = keyword.split('-');
     let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |name, part| name + &capital(part))
+    parts.fold(first, |name, part| name + &capitalize(part))
 }
 
 fn kind(kind: Kind) -> &'static str {
@@ -196,15 +196,15 @@ fn comment(rows: &[String], indent: &str) -> String {
 }
 
 /// Writes the builder method for a property of `fault`.
-fn chained(prop: &Prop, out: &mut String) {
+fn write_builder_method(prop: &Prop, out: &mut String) {
     let mut add = |name: &str, parameters: &str, doc: &str, result: &str, call: &str| {
         let _ = writeln!(out, "\n{}", comment(&[doc.to_owned()], "  "));
         let _ = writeln!(out, "  {name}({parameters}): {result} {{\n    return this.{call};\n  }}");
     };
-    let own = name(prop.name);
+    let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in DO {
+            for (value, doc) in DO_ACTIONS {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("act(\"do\", \"{value}\")"));
             }
         }
@@ -214,10 +214,10 @@ fn chained(prop: &Prop, out: &mut String) {
         }
         "may-not-fire" => {
             let doc = "Allow the fault to never fire without failing the test.";
-            add(&own, "", doc, "Chain", "that(\"may-not-fire\", true)");
+            add(&method_name, "", doc, "Chain", "that(\"may-not-fire\", true)");
         }
         _ => {
-            let method = if prop.name == "answer" { "error" } else { &*own };
+            let method = if prop.name == "answer" { "error" } else { &*method_name };
             let parameter = if prop.name == "from" { "Peer" } else { kind(prop.kind) };
             let (result, call) = if is_action(prop) { ("Handle", "act") } else { ("Chain", "that") };
             let call = format!("{call}(\"{}\", value)", prop.name);

@@ -9,15 +9,15 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::topics;
-use crate::ask::Ask;
-use crate::refusal::Refusal;
-use crate::route::{Answer, Route, json, query};
-use crate::served::Served;
+use crate::request::ApiRequest;
+use crate::error::ApiError;
+use crate::route::{ResponseFormat, Route, json, query};
+use crate::hosted::HostedCluster;
 
 /// The subject to explain: a partition, a group or a trace event.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Asked {
+struct ExplainQuery {
     /// The partition to explain, such as `orders-0`.
     partition: Option<String>,
     /// The aspect of the partition to explain: `high-watermark` (the default), `leader`, `isr`,
@@ -35,24 +35,24 @@ struct Asked {
     event: Option<u64>,
 }
 
-impl Asked {
-    fn answer(self, served: &Served) -> Result<Why, Refusal> {
-        let server = served.server();
+impl ExplainQuery {
+    fn explain(self, hosted: &HostedCluster) -> Result<Why, ApiError> {
+        let server = hosted.server();
         match (&self.partition, &self.group, self.event) {
-            (Some(partition), None, None) => self.about_partition(served, partition),
+            (Some(partition), None, None) => self.explain_partition(hosted, partition),
             (None, Some(group), None) => {
-                self.only_of_partitions()?;
+                self.reject_partition_params()?;
                 let question = Question::Group(StrBytes::from(group.clone()));
-                let answer = server.look(|world| world.why(&question));
-                answer.map(Why::from).ok_or_else(|| {
-                    Refusal::unknown("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
+                let explanation = server.look(|world| world.why(&question));
+                explanation.map(Why::from).ok_or_else(|| {
+                    ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
                 })
             }
             (None, None, Some(event)) => {
-                self.only_of_partitions()?;
-                led_to(&server, EventId(event))
+                self.reject_partition_params()?;
+                explain_event(&server, EventId(event))
             }
-            _ => Err(Refusal::invalid(
+            _ => Err(ApiError::invalid(
                 "specify exactly one subject: ?partition=orders-0, ?group=billing or ?event=12 (a \
                  trace event id)",
             )),
@@ -60,53 +60,53 @@ impl Asked {
     }
 
     /// Returns an error if a partition-only parameter is given without a partition.
-    fn only_of_partitions(&self) -> Result<(), Refusal> {
-        let said = [
+    fn reject_partition_params(&self) -> Result<(), ApiError> {
+        let given = [
             ("about", self.about.is_some()),
             ("replica", self.replica.is_some()),
             ("offset", self.offset.is_some()),
             ("read_committed", self.read_committed.is_some()),
         ];
-        match said.iter().find(|(_, is_said)| *is_said) {
-            Some((name, _)) => Err(Refusal::invalid(format!("`{name}` requires `partition`"))),
+        match given.iter().find(|(_, is_given)| *is_given) {
+            Some((name, _)) => Err(ApiError::invalid(format!("`{name}` requires `partition`"))),
             None => Ok(()),
         }
     }
 
-    fn about_partition(&self, served: &Served, name: &str) -> Result<Why, Refusal> {
+    fn explain_partition(&self, hosted: &HostedCluster, name: &str) -> Result<Why, ApiError> {
         let about = self.about.unwrap_or_default();
-        let said = [
+        let given = [
             ("replica", self.replica.is_some(), About::Isr, "isr"),
             ("offset", self.offset.is_some(), About::Consume, "consume"),
             ("read_committed", self.read_committed.is_some(), About::Consume, "consume"),
         ];
-        if let Some((name, _, _, with)) = said.iter().find(|(_, is_said, with, _)| *is_said && *with != about)
+        if let Some((name, _, _, with)) = given.iter().find(|(_, is_given, with, _)| *is_given && *with != about)
         {
-            return Err(Refusal::invalid(format!("`{name}` requires about={with}")));
+            return Err(ApiError::invalid(format!("`{name}` requires about={with}")));
         }
-        let Some(at) = partition(name) else {
-            return Err(Refusal::invalid(format!(
+        let Some(topic_partition) = partition(name) else {
+            return Err(ApiError::invalid(format!(
                 "invalid partition {name:?}; expected TOPIC-INDEX, such as orders-0"
             )));
         };
-        let names = vec![at.topic.to_string(), at.partition.to_string()];
+        let path_params = vec![topic_partition.topic.to_string(), topic_partition.partition.to_string()];
         let question = match about {
-            About::Isr => Question::Isr(at, self.replica.map(NodeId)),
+            About::Isr => Question::Isr(topic_partition, self.replica.map(NodeId)),
             About::Consume => Question::Consume {
-                partition: at,
+                partition: topic_partition,
                 offset: self.offset,
                 read_committed: self.read_committed.unwrap_or_default(),
             },
-            _ => about.question(at),
+            _ => about.question(topic_partition),
         };
-        if let Some(answer) = served.server().look(|world| world.why(&question)) {
-            return Ok(answer.into());
+        if let Some(explanation) = hosted.server().look(|world| world.why(&question)) {
+            return Ok(explanation.into());
         }
         // Look the partition up for its error, which reports whether the topic or the index is
         // unknown.
-        let ask = Ask { names, ..Ask::default() };
-        topics::partition(served, &ask)?;
-        Err(Refusal::impossible(
+        let request = ApiRequest { path_params, ..ApiRequest::default() };
+        topics::partition(hosted, &request)?;
+        Err(ApiError::conflict(
             "UNKNOWN_TOPIC_OR_PARTITION",
             format!("no running controller has metadata for {name}"),
         ))
@@ -114,14 +114,14 @@ impl Asked {
 }
 
 /// Explains an event by its chain of causes.
-fn led_to(server: &Server, id: EventId) -> Result<Why, Refusal> {
+fn explain_event(server: &Server, id: EventId) -> Result<Why, ApiError> {
     let chain = server.look(|world| {
         let chain = world.trace().why(id).into_iter().rev();
         chain.map(|event| (event.id.0, Scene::from(event))).collect::<Vec<_>>()
     });
     if chain.is_empty() {
         let message = format!("event {} is not retained; GET /v1/trace lists the retained events", id.0);
-        return Err(Refusal::unknown("RESOURCE_NOT_FOUND", message));
+        return Err(ApiError::not_found("RESOURCE_NOT_FOUND", message));
     }
     let (ids, scenes): (Vec<_>, Vec<_>) = chain.into_iter().unzip();
     let sentences = story(&scenes).into_iter().zip(ids);
@@ -134,7 +134,7 @@ pub(super) fn routes() -> Vec<Route> {
         "why",
         "Explains the current state of a partition or group, or the causes of a trace event, in plain \
          sentences.",
-        Answer::Json(|generator| generator.subschema_for::<Why>()),
-        |served, _, asked: Asked| json(asked.answer(served)?),
+        ResponseFormat::Json(|generator| generator.subschema_for::<Why>()),
+        |hosted, _, params: ExplainQuery| json(params.explain(hosted)?),
     )]
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 /// The body of an error response.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 #[schemars(rename = "Error")]
-pub(crate) struct Refusal {
+pub(crate) struct ApiError {
     #[serde(skip)]
     pub(crate) status: u16,
     /// The error name. Kafka's error name is used if there is one.
@@ -25,7 +25,7 @@ pub(crate) struct Refusal {
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only the schema is used")]
 #[schemars(rename = "Mistake")]
-struct Mistake {
+struct StepError {
     /// The name of the input that contains the step.
     file: String,
     /// The line number, starting at 1.
@@ -38,7 +38,7 @@ struct Mistake {
     help: Option<String>,
 }
 
-impl Refusal {
+impl ApiError {
     pub(crate) fn new(status: StatusCode, error: &str, message: impl Into<String>) -> Self {
         Self { status: status.as_u16(), error: error.to_owned(), message: message.into(), mistakes: None }
     }
@@ -49,13 +49,13 @@ impl Refusal {
     }
 
     /// Creates a 404 error for a resource that does not exist.
-    pub(crate) fn unknown(error: &str, message: impl Into<String>) -> Self {
+    pub(crate) fn not_found(error: &str, message: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, error, message)
     }
 
     /// Creates a 409 error for a valid request that the cluster cannot carry out in its current
     /// state.
-    pub(crate) fn impossible(error: &str, message: impl Into<String>) -> Self {
+    pub(crate) fn conflict(error: &str, message: impl Into<String>) -> Self {
         Self::new(StatusCode::CONFLICT, error, message)
     }
 }

@@ -2,10 +2,10 @@
 
 use klamm_server::{ServerSettings, TopicSpec};
 
-use crate::life::{ask, open_with};
+use crate::lifecycle::{request_json, open_with};
 
 #[test]
-fn steps_log_in_where_everybody_has_to() {
+fn steps_authenticate_when_sasl_is_required() {
     let (control, _server) = open_with(ServerSettings {
         topics: vec![TopicSpec::new("t", 1, 3)],
         users: vec!["alice:open sesame".parse().unwrap()],
@@ -17,13 +17,13 @@ fn steps_log_in_where_everybody_has_to() {
     let steps = "create-topic u\nproducer p\nproduce p a to=t-0 offset=0\n\
                  producer q user=alice password=guessed\nproduce q b to=t-0 error=SASL_AUTHENTICATION_FAILED\n\
                  alter-user bob password=\"new word\"\nproducer r user=bob\nproduce r c to=t-0 offset=1";
-    let (status, said) = ask(control.address(), "POST /v1/steps", steps);
-    assert_eq!((status, &said["held"]), (200, &true.into()), "{said}");
-    let said = said.to_string();
+    let (status, response) = request_json(control.address(), "POST /v1/steps", steps);
+    assert_eq!((status, &response["held"]), (200, &true.into()), "{response}");
+    let response = response.to_string();
     assert!(
-        said.contains("client logged in as User:bob") && said.contains("User:alice with PLAIN"),
-        "{said}"
+        response.contains("client logged in as User:bob") && response.contains("User:alice with PLAIN"),
+        "{response}"
     );
-    assert!(["sesame", "guessed", "new word"].iter().all(|secret| !said.contains(secret)), "{said}");
+    assert!(["sesame", "guessed", "new word"].iter().all(|secret| !response.contains(secret)), "{response}");
     control.stop();
 }

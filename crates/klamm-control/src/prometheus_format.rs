@@ -8,10 +8,10 @@ use klamm_world::{ClientSeries, MetricValue, Series, Shape};
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 use prometheus::{Encoder as _, TextEncoder};
 
-use crate::client_families::ClientFamilies;
+use crate::client_metrics::ClientFamilies;
 
 /// The `Content-Type` of the Prometheus text format.
-pub(crate) const KIND: &str = "text/plain; version=0.0.4; charset=utf-8";
+pub(crate) const PROMETHEUS_CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// Metric families, sorted by name.
 #[derive(Default)]
@@ -23,10 +23,10 @@ pub(crate) struct Exposition {
 impl Exposition {
     /// Adds a node's metrics. If `node` is given, each series gets a `node_id` label.
     pub(crate) fn add(&mut self, series: &[Series], node: Option<NodeId>) {
-        let of_node = node.map(|node| ("node_id", node.to_string()));
+        let node_label = node.map(|node| ("node_id", node.to_string()));
         for Series { metric, tags, value } in series {
             let labels: Vec<(&str, &str)> =
-                of_node.iter().chain(tags).map(|(name, value)| (*name, value.as_str())).collect();
+                node_label.iter().chain(tags).map(|(name, value)| (*name, value.as_str())).collect();
             let name = metric.exposed();
             match value {
                 MetricValue::Number(number) => {
@@ -39,8 +39,8 @@ impl Exposition {
                     self.push(name, MetricType::GAUGE, metric.doc, &labels, 1.0);
                 }
                 MetricValue::Times { count, quantiles, .. } => {
-                    let counted = "The number of samples.";
-                    self.push(format!("{name}_count"), MetricType::COUNTER, counted, &labels, *count as f64);
+                    let count_help = "The number of samples.";
+                    self.push(format!("{name}_count"), MetricType::COUNTER, count_help, &labels, *count as f64);
                     for (quantile, time) in quantiles {
                         let labels: Vec<_> =
                             labels.iter().copied().chain([("quantile", *quantile)]).collect();
@@ -86,12 +86,12 @@ impl Exposition {
 
     /// Renders all metrics in the text format.
     pub(crate) fn text(mut self) -> Result<String, String> {
-        for (name, counts, values) in std::mem::take(&mut self.clients).families() {
+        for (name, is_counter, values) in std::mem::take(&mut self.clients).families() {
             // A client metric must not override a broker metric with the same name.
             if self.families.contains_key(&name) {
                 continue;
             }
-            let kind = if counts { MetricType::COUNTER } else { MetricType::GAUGE };
+            let kind = if is_counter { MetricType::COUNTER } else { MetricType::GAUGE };
             for (labels, value) in values {
                 let labels: Vec<_> =
                     labels.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();

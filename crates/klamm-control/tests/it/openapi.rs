@@ -5,21 +5,21 @@ use klamm_scenario::syntax::grammar::{Place, words};
 use serde_json::Value;
 
 /// Visits every JSON value with its JSON pointer.
-fn walk<'a>(at: &str, value: &'a Value, see: &mut impl FnMut(&str, &'a Value)) {
-    see(at, value);
+fn walk<'a>(at: &str, value: &'a Value, visit: &mut impl FnMut(&str, &'a Value)) {
+    visit(at, value);
     match value {
         Value::Object(fields) => {
-            fields.iter().for_each(|(name, value)| walk(&format!("{at}/{name}"), value, see))
+            fields.iter().for_each(|(name, value)| walk(&format!("{at}/{name}"), value, visit))
         }
         Value::Array(items) => {
-            items.iter().enumerate().for_each(|(index, value)| walk(&format!("{at}/{index}"), value, see));
+            items.iter().enumerate().for_each(|(index, value)| walk(&format!("{at}/{index}"), value, visit));
         }
         _ => {}
     }
 }
 
 #[test]
-fn every_reference_leads_somewhere() {
+fn every_ref_resolves() {
     let description = openapi();
     let mut count = 0;
     walk("#", &description, &mut |at, value| {
@@ -33,14 +33,14 @@ fn every_reference_leads_somewhere() {
 }
 
 #[test]
-fn each_word_says_what_it_takes() {
+fn every_step_keyword_has_a_schema() {
     let description = openapi();
     let schemas = description["components"]["schemas"].as_object().unwrap();
     for word in words().filter(|word| word.place == Place::Step && word.is_live()) {
         // An expectation may have the same keyword as a step.
         let mut named = schemas.values().filter(|schema| schema["properties"]["word"]["const"] == word.name);
-        let is_said = |schema: &Value| schema["description"].as_str().unwrap().starts_with(word.doc);
-        assert!(named.any(is_said), "{} is not described", word.name);
+        let has_doc = |schema: &Value| schema["description"].as_str().unwrap().starts_with(word.doc);
+        assert!(named.any(has_doc), "{} is not described", word.name);
     }
     let crash = &schemas["CrashStep"];
     assert_eq!(crash["required"], serde_json::json!(["word", "args"]));
@@ -50,14 +50,14 @@ fn each_word_says_what_it_takes() {
 }
 
 #[test]
-fn every_request_and_parameter_is_explained() {
+fn every_operation_and_parameter_has_a_description() {
     let description = openapi();
     for (path, methods) in description["paths"].as_object().unwrap() {
         for (method, operation) in methods.as_object().unwrap() {
-            let said = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty());
-            assert!(said(&operation["summary"]) && said(&operation["operationId"]), "{method} {path}");
+            let is_non_empty = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty());
+            assert!(is_non_empty(&operation["summary"]) && is_non_empty(&operation["operationId"]), "{method} {path}");
             for parameter in operation["parameters"].as_array().unwrap() {
-                assert!(said(&parameter["description"]), "{method} {path}: {parameter}");
+                assert!(is_non_empty(&parameter["description"]), "{method} {path}: {parameter}");
             }
         }
     }

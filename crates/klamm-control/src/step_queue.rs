@@ -8,78 +8,78 @@ use klamm_scenario::Session;
 use klamm_scenario::theatre::Theatre;
 use parking_lot::Mutex;
 
-use crate::ask::Ask;
+use crate::request::ApiRequest;
 
 /// How often a request that waits for the session checks whether it was cancelled.
-const TURN: Duration = Duration::from_millis(100);
+const CANCEL_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The interval at which the steps' clients are polled between requests.
-const PAUSE: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A scenario backend whose steps can be cancelled.
-pub(crate) trait Place: Theatre + Send + 'static {
+pub(crate) trait CancellableBackend: Theatre + Send + 'static {
     /// Sets the cancellation flag for the next steps. They are abandoned once it is set.
-    fn ask_for(&mut self, gone: Arc<AtomicBool>);
+    fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>);
 }
 
-pub(crate) struct Turns<T>(Arc<Inner<T>>);
+pub(crate) struct StepQueue<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
     session: Mutex<Session<T>>,
     /// Whether a background thread is polling the clients between requests.
-    tended: AtomicBool,
+    is_polling: AtomicBool,
     /// Returns `true` if the cluster is no longer running.
     is_dead: Box<dyn Fn() -> bool + Send + Sync>,
 }
 
-impl<T: Place> Turns<T> {
-    pub(crate) fn new(place: T, is_dead: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        let session = Mutex::new(Session::begin(place));
-        Self(Arc::new(Inner { session, tended: AtomicBool::new(false), is_dead: Box::new(is_dead) }))
+impl<T: CancellableBackend> StepQueue<T> {
+    pub(crate) fn new(backend: T, is_dead: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        let session = Mutex::new(Session::begin(backend));
+        Self(Arc::new(Inner { session, is_polling: AtomicBool::new(false), is_dead: Box::new(is_dead) }))
     }
 
     /// Waits for the session and runs steps in it. Returns `None` if the client disconnected or the
     /// cluster stopped before that. If the steps are cancelled while they run, the session is
     /// ended, which undoes what they started.
-    pub(crate) fn take<R>(&self, ask: &Ask, take: impl FnOnce(&mut Session<T>) -> R) -> Option<R> {
+    pub(crate) fn run<R>(&self, request: &ApiRequest, run: impl FnOnce(&mut Session<T>) -> R) -> Option<R> {
         let mut session = loop {
-            match self.0.session.try_lock_for(TURN) {
-                _ if ask.has_hung_up() || (self.0.is_dead)() => return None,
+            match self.0.session.try_lock_for(CANCEL_CHECK_INTERVAL) {
+                _ if request.is_disconnected() || (self.0.is_dead)() => return None,
                 Some(session) => break session,
                 None => {}
             }
         };
-        session.stage().ask_for(ask.gone.clone());
-        let taken = take(&mut session);
-        if ask.is_given_up() {
+        session.stage().set_cancel_flag(request.cancelled.clone());
+        let result = run(&mut session);
+        if request.is_cancelled() {
             session.end();
         }
         // The request is complete, so background work must not use its cancellation flag.
-        session.stage().ask_for(Arc::default());
-        if session.go_on() && !self.0.tended.swap(true, Ordering::Relaxed) {
-            self.tend();
+        session.stage().set_cancel_flag(Arc::default());
+        if session.go_on() && !self.0.is_polling.swap(true, Ordering::Relaxed) {
+            self.poll_clients();
         }
-        Some(taken)
+        Some(result)
     }
 
     /// Starts a thread that polls the steps' clients as long as they are waiting for a response, a
     /// retry or the next record of a load.
-    fn tend(&self) {
-        let turns = Arc::downgrade(&self.0);
-        let tend = move || {
-            while let Some(turns) = turns.upgrade() {
+    fn poll_clients(&self) {
+        let queue = Arc::downgrade(&self.0);
+        let poll_clients = move || {
+            while let Some(queue) = queue.upgrade() {
                 // If the session is locked, the running step polls the clients. Clear the flag
                 // while holding the lock, so that the next step sees that no thread is polling.
-                if let Some(mut session) = turns.session.try_lock()
-                    && ((turns.is_dead)() || !session.go_on())
+                if let Some(mut session) = queue.session.try_lock()
+                    && ((queue.is_dead)() || !session.go_on())
                 {
-                    turns.tended.store(false, Ordering::Relaxed);
+                    queue.is_polling.store(false, Ordering::Relaxed);
                     return;
                 }
-                drop(turns);
-                std::thread::sleep(PAUSE);
+                drop(queue);
+                std::thread::sleep(POLL_INTERVAL);
             }
         };
-        if let Err(error) = std::thread::Builder::new().name("klamm steps".to_owned()).spawn(tend) {
+        if let Err(error) = std::thread::Builder::new().name("klamm steps".to_owned()).spawn(poll_clients) {
             tracing::error!(%error, "failed to start the thread that polls step clients between requests");
         }
     }

@@ -9,22 +9,22 @@ use std::net::IpAddr;
 use hyper::HeaderMap;
 use hyper::header::{HOST, ORIGIN};
 
-use crate::refusal::Refusal;
+use crate::error::ApiError;
 
 /// Returns an error if the `Host` header is not a local name, or if the `Origin` header is from
 /// another site.
-pub(crate) fn check(headers: &HeaderMap) -> Result<(), Refusal> {
+pub(crate) fn check(headers: &HeaderMap) -> Result<(), ApiError> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
-    let refuse = |message: String| Err(Refusal::new(hyper::StatusCode::FORBIDDEN, "FORBIDDEN", message));
+    let forbid = |message: String| Err(ApiError::new(hyper::StatusCode::FORBIDDEN, "FORBIDDEN", message));
     let host = text(HOST).unwrap_or_default();
-    if !is_own_name(host) {
-        return refuse(format!(
+    if !is_local_host(host) {
+        return forbid(format!(
             "host {host:?} is not allowed; use an IP address, localhost or a host name without dots"
         ));
     }
     match text(ORIGIN) {
         Some(origin) if origin.split_once("://").map(|(_, from)| from) != Some(host) => {
-            refuse(format!("cross-origin requests from {origin:?} are not allowed"))
+            forbid(format!("cross-origin requests from {origin:?} are not allowed"))
         }
         _ => Ok(()),
     }
@@ -32,7 +32,7 @@ pub(crate) fn check(headers: &HeaderMap) -> Result<(), Refusal> {
 
 /// Returns `true` if the host is an IP address, a `localhost` name or a name without dots. A third
 /// party cannot make such a name resolve to this machine through public DNS.
-fn is_own_name(host: &str) -> bool {
+fn is_local_host(host: &str) -> bool {
     let name = match host.strip_prefix('[') {
         Some(rest) => rest.split(']').next().unwrap_or_default(),
         None => host.rsplit_once(':').map_or(host, |(name, _)| name),
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn only_this_machines_own_pages_may_ask() {
+    fn only_local_hosts_and_same_origin_are_allowed() {
         for host in
             ["127.0.0.1:8080", "localhost", "LOCALHOST:1", "[::1]:8080", "klamm:8080", "a.localhost:1"]
         {

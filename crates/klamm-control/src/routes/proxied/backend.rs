@@ -13,57 +13,57 @@ use klamm_theatre::{Remote, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
 
-use crate::turns::Place;
+use crate::step_queue::CancellableBackend;
 
 /// The interval at which the sockets are polled.
-const PAUSE: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// The time by which an expectation may be late.
 const LEEWAY: Duration = Duration::from_secs(1);
 
 /// A backend that runs steps through a proxy.
-pub(super) struct Before {
+pub(super) struct ProxyBackend {
     proxy: Arc<Proxy>,
-    began: Instant,
+    started_at: Instant,
     /// The connections of the steps' clients. Faults affect them like any other client.
     sockets: Sockets,
     /// A client that inspects the cluster directly, so that no fault affects it.
-    onlooker: Remote,
-    refusals: Vec<String>,
+    inspector: Remote,
+    errors: Vec<String>,
     /// Whether the request that submitted the steps was cancelled.
-    gone: Arc<AtomicBool>,
+    cancelled: Arc<AtomicBool>,
     /// The waiting time that cancelled steps skipped.
     skipped: Duration,
 }
 
-impl Before {
+impl ProxyBackend {
     /// Connects to the proxy's upstream cluster.
     ///
     /// # Errors
     ///
     /// Returns an error if the cluster does not respond.
     pub(super) fn new(proxy: Arc<Proxy>) -> Result<Self, String> {
-        let onlooker = Remote::open(proxy.upstream(), proxy.access())?;
+        let inspector = Remote::open(proxy.upstream(), proxy.access())?;
         Ok(Self {
             sockets: Sockets::entering(proxy.access().without_tls()),
             proxy,
-            began: Instant::now(),
-            onlooker,
-            refusals: Vec::new(),
-            gone: Arc::default(),
+            started_at: Instant::now(),
+            inspector,
+            errors: Vec::new(),
+            cancelled: Arc::default(),
             skipped: Duration::ZERO,
         })
     }
 }
 
-impl Place for Before {
-    fn ask_for(&mut self, gone: Arc<AtomicBool>) {
-        self.gone = gone;
+impl CancellableBackend for ProxyBackend {
+    fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>) {
+        self.cancelled = cancelled;
     }
 }
 
-impl Wire for Before {
+impl Wire for ProxyBackend {
     fn now(&self) -> Timestamp {
-        Timestamp::ZERO + self.began.elapsed() + self.skipped
+        Timestamp::ZERO + self.started_at.elapsed() + self.skipped
     }
 
     fn wall_millis(&self) -> i64 {
@@ -93,7 +93,7 @@ impl Wire for Before {
     }
 }
 
-impl Theatre for Before {
+impl Theatre for ProxyBackend {
     fn look<R>(&self, _: impl FnOnce(&World) -> R) -> Option<R> {
         None
     }
@@ -106,17 +106,17 @@ impl Theatre for Before {
         if self.sockets.pump() {
             return true;
         }
-        std::thread::sleep(end.since(self.now()).min(PAUSE));
+        std::thread::sleep(end.since(self.now()).min(POLL_INTERVAL));
         self.sockets.pump();
         self.now() < end
     }
 
     fn is_over(&mut self, until: Timestamp) -> bool {
-        let over = self.gone.load(Ordering::Relaxed);
-        if over {
+        let is_cancelled = self.cancelled.load(Ordering::Relaxed);
+        if is_cancelled {
             self.skipped += until.since(self.now());
         }
-        over
+        is_cancelled
     }
 
     fn hang_up(&mut self) {
@@ -128,7 +128,7 @@ impl Theatre for Before {
         match command {
             Command::Inject { fault, .. } => {
                 if let Err(error) = self.proxy.inject(*fault) {
-                    self.refusals.push(error.to_string());
+                    self.errors.push(error.to_string());
                 }
             }
             Command::Heal(id) => {
@@ -137,7 +137,7 @@ impl Theatre for Before {
             }
             Command::HealAll => self.proxy.heal_all(),
             // Steps that produce any other command were rejected during validation.
-            _ => self.refusals.push("this step is not supported through a proxy".to_owned()),
+            _ => self.errors.push("this step is not supported through a proxy".to_owned()),
         }
     }
 
@@ -150,7 +150,7 @@ impl Theatre for Before {
     }
 
     fn take_refusals(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.refusals)
+        std::mem::take(&mut self.errors)
     }
 
     fn is_proxied(&self) -> bool {
@@ -178,14 +178,14 @@ impl Theatre for Before {
     }
 
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        self.onlooker.partition(topic, partition)
+        self.inspector.partition(topic, partition)
     }
 
     fn topics(&self) -> BTreeMap<StrBytes, i32> {
-        self.onlooker.topics()
+        self.inspector.topics()
     }
 
     fn is_topic_ready(&self, topic: &str) -> bool {
-        self.onlooker.is_topic_ready(topic)
+        self.inspector.is_topic_ready(topic)
     }
 }

@@ -14,20 +14,20 @@ use klamm_proxy::Proxy;
 use klamm_server::{Server, ServerSettings};
 use tokio::sync::watch;
 
-use crate::answer::{Api, answer};
+use crate::dispatch::{Api, handle_request};
 use crate::routes::{Proxied, routes};
-use crate::served::{Behind, Served};
+use crate::hosted::{ApiBackend, HostedCluster};
 
 /// The HTTP server for a cluster's control API. Dropping it closes the listener, and the cluster
 /// keeps running.
-pub struct Control {
+pub struct ControlServer {
     address: SocketAddr,
     api: Arc<Api>,
     stop: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Control {
+impl ControlServer {
     /// Serves the API on `listener` for a cluster that was started with `settings`.
     ///
     /// # Errors
@@ -38,26 +38,26 @@ impl Control {
         server: impl Into<Arc<Server>>,
         settings: ServerSettings,
     ) -> io::Result<Self> {
-        Self::of(listener, Behind::Served(Box::new(Served::new(server.into(), settings))))
+        Self::spawn(listener, ApiBackend::Hosted(Box::new(HostedCluster::new(server.into(), settings))))
     }
 
     /// Serves the API on `listener` for an external cluster behind a proxy.
     ///
     /// # Errors
     ///
-    /// See [`Control::open`]. Also returns an error if the cluster does not respond.
-    pub fn open_before(listener: TcpListener, proxy: Arc<Proxy>) -> io::Result<Self> {
+    /// See [`ControlServer::open`]. Also returns an error if the cluster does not respond.
+    pub fn open_for_proxy(listener: TcpListener, proxy: Arc<Proxy>) -> io::Result<Self> {
         let proxied = Proxied::new(proxy).map_err(io::Error::other)?;
-        Self::of(listener, Behind::Proxied(Box::new(proxied)))
+        Self::spawn(listener, ApiBackend::Proxied(Box::new(proxied)))
     }
 
-    fn of(listener: TcpListener, behind: Behind) -> io::Result<Self> {
+    fn spawn(listener: TcpListener, backend: ApiBackend) -> io::Result<Self> {
         listener.set_nonblocking(true)?;
         let address = listener.local_addr()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, mut stopped) = watch::channel(false);
-        let api = Arc::new(Api { behind, routes: routes() });
-        let asked = api.clone();
+        let api = Arc::new(Api { backend, routes: routes() });
+        let thread_api = api.clone();
         let thread = std::thread::Builder::new().name("klamm http".to_owned()).spawn(move || {
             runtime.block_on(async {
                 let listener = match tokio::net::TcpListener::from_std(listener) {
@@ -65,7 +65,7 @@ impl Control {
                     Err(error) => return tracing::error!(%error, "the control API failed to listen"),
                 };
                 tokio::select! {
-                    () = accept(&listener, &asked) => {}
+                    () = accept(&listener, &thread_api) => {}
                     _ = stopped.wait_for(|stopped| *stopped) => {}
                 }
             });
@@ -83,7 +83,7 @@ impl Control {
     /// Closes the listener and stops the cluster.
     pub fn stop(mut self) {
         self.close();
-        self.api.behind.stop();
+        self.api.backend.stop();
     }
 
     fn close(&mut self) {
@@ -95,7 +95,7 @@ impl Control {
     }
 }
 
-impl Drop for Control {
+impl Drop for ControlServer {
     fn drop(&mut self) {
         self.close();
     }
@@ -118,7 +118,7 @@ async fn accept(listener: &tokio::net::TcpListener, api: &Arc<Api>) {
         let socket = stream.as_fd().try_clone_to_owned().map(|socket| Arc::new(socket.into()));
         let service = service_fn(move |request| {
             let (api, socket) = (api.clone(), socket.as_ref().map(Arc::downgrade).unwrap_or_default());
-            async move { Ok::<_, Infallible>(answer(api, socket, request).await) }
+            async move { Ok::<_, Infallible>(handle_request(api, socket, request).await) }
         });
         tokio::spawn(async move {
             // Disable the header timeout, because clients keep their connection open between

@@ -6,40 +6,40 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::life::{ask, get, open};
+use crate::lifecycle::{request_json, get, open};
 
 #[test]
-fn a_row_comes_whenever_something_happens() {
+fn timeline_streams_an_entry_for_each_change() {
     let (control, _server) = open();
     let at = control.address();
     let mut stream = TcpStream::connect(at).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(100))).unwrap();
     write!(stream, "GET /v1/rows?follow=true&messages=true HTTP/1.0\r\nHost: {at}\r\n\r\n").unwrap();
     let lines = BufReader::new(stream).lines().map(Result::unwrap);
-    let mut rows = lines.skip_while(|line| !line.starts_with('{'));
+    let mut entries = lines.skip_while(|line| !line.starts_with('{'));
     let mut next = |text: &str| -> Value {
-        let found = rows.find(|line| line.contains(text)).unwrap();
+        let found = entries.find(|line| line.contains(text)).unwrap();
         serde_json::from_str(&found).unwrap()
     };
     let found = next("as it was found");
     assert_eq!((&found["kind"], &found["state"]["partitions"][0]["name"]), (&"event".into(), &"t-0".into()));
 
-    ask(at, "POST /v1/steps", "producer p acks=all\nproduce p a b");
+    request_json(at, "POST /v1/steps", "producer p acks=all\nproduce p a b");
     let written = next("records to t-0");
     let leader = &written["state"]["partitions"][0]["leader"];
     let replicas = written["state"]["partitions"][0]["replicas"].as_array().unwrap();
-    let leads = replicas.iter().find(|replica| replica["broker"] == *leader).unwrap();
-    assert_eq!(leads["log"]["records"][0]["value"], "a");
+    let leader_replica = replicas.iter().find(|replica| replica["broker"] == *leader).unwrap();
+    assert_eq!(leader_replica["log"]["records"][0]["value"], "a");
     let messages = written["messages"].as_array().unwrap();
     let sent =
         messages.iter().find(|message| message["api"] == "Produce" && message["says"] == "request").unwrap();
     assert_eq!((&sent["client"], &sent["to"]), (&"p".into(), leader));
-    ask(at, "POST /v1/steps", "crash 1");
+    request_json(at, "POST /v1/steps", "crash 1");
     next("was killed");
 }
 
 #[test]
-fn the_address_itself_shows_a_page_that_asks_only_there() {
+fn root_serves_web_ui_restricted_to_same_origin() {
     let (control, _server) = open();
     let (head, body) = get(control.address(), "/");
     assert!(head.starts_with("HTTP/1.0 200") && head.contains("text/html"), "{head}");

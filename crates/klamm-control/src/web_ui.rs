@@ -8,11 +8,11 @@ use hyper::header::{
 };
 use klamm_page::Start;
 
-use crate::body::Answer;
+use crate::body::HttpResponse;
 
 /// The directive in the web UI's built-in Content Security Policy that forbids all network
 /// requests.
-const ASKS_NOBODY: &str = "connect-src 'none'";
+const NO_CONNECT_DIRECTIVE: &str = "connect-src 'none'";
 /// The Content Security Policy when the web UI is served here. It may connect to this origin only,
 /// and may not be framed, which prevents clickjacking.
 const POLICY: &str = "default-src 'none'; connect-src 'self'; script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; \
@@ -20,10 +20,10 @@ const POLICY: &str = "default-src 'none'; connect-src 'self'; script-src 'unsafe
 
 /// Returns the studio, which shows this cluster live, or a short notice if this build does not
 /// include the web UI.
-pub(crate) fn page() -> Answer {
+pub(crate) fn page() -> HttpResponse {
     let page = match klamm_page::page(&Start::Served) {
-        Ok(page) => page.replacen(ASKS_NOBODY, "connect-src 'self'", 1),
-        Err(missing) => plain(&missing.to_string()),
+        Ok(page) => page.replacen(NO_CONNECT_DIRECTIVE, "connect-src 'self'", 1),
+        Err(missing) => fallback_html(&missing.to_string()),
     };
     let mut response = Response::new(Full::new(Bytes::from(page)).boxed());
     let headers = [
@@ -37,12 +37,12 @@ pub(crate) fn page() -> Answer {
     response
 }
 
-fn plain(why: &str) -> String {
-    let why = why.replace('&', "&amp;").replace('<', "&lt;");
+fn fallback_html(reason: &str) -> String {
+    let reason = reason.replace('&', "&amp;").replace('<', "&lt;");
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<meta name=\"color-scheme\" \
          content=\"light dark\">\n<title>klamm</title>\n<h1>klamm</h1>\n<p>The cluster is running, and \
          this is its control API. See the <a href=\"/v1/openapi.json\">OpenAPI \
-         description</a>.</p>\n<p>The web UI is not available: {why}.</p>\n"
+         description</a>.</p>\n<p>The web UI is not available: {reason}.</p>\n"
     )
 }

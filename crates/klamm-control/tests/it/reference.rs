@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use klamm_control::openapi;
 use serde_json::Value;
 
-const BEGIN: &str =
+const MARKER: &str =
     "<!-- requests: written from the API's description; KLAMM_WRITE_DOCS=1 writes them anew -->\n";
 
 /// The section headings, by path prefix. All other paths go in the section "Cluster".
-const SUBJECTS: [(&str, &str); 12] = [
+const SECTIONS: [(&str, &str); 12] = [
     ("Nodes", "/v1/nodes"),
     ("Topics", "/v1/topics"),
     ("Groups", "/v1/groups"),
@@ -52,18 +52,18 @@ fn fields(description: &Value, operation: &Value) -> String {
 fn requests() -> String {
     let description = openapi();
     let mut out = String::new();
-    let of = |path: &str| SUBJECTS.iter().find(|(_, prefix)| path.starts_with(prefix)).map(|(name, _)| *name);
-    for subject in std::iter::once(None).chain(SUBJECTS.iter().map(|(name, _)| Some(*name))) {
+    let of = |path: &str| SECTIONS.iter().find(|(_, prefix)| path.starts_with(prefix)).map(|(name, _)| *name);
+    for section in std::iter::once(None).chain(SECTIONS.iter().map(|(name, _)| Some(*name))) {
         let _ = writeln!(
             out,
             "\n### {}\n\n| Request | Fields | Description |\n|---|---|---|",
-            subject.unwrap_or("Cluster")
+            section.unwrap_or("Cluster")
         );
         let paths = sorted(&description["paths"]);
-        for (path, methods) in paths.iter().filter(|(path, _)| of(path) == subject) {
+        for (path, methods) in paths.iter().filter(|(path, _)| of(path) == section) {
             for (method, operation) in sorted(methods) {
-                let (method, what) = (method.to_uppercase(), operation["summary"].as_str().unwrap());
-                let _ = writeln!(out, "| `{method} {path}` | {} | {what} |", fields(&description, operation));
+                let (method, summary) = (method.to_uppercase(), operation["summary"].as_str().unwrap());
+                let _ = writeln!(out, "| `{method} {path}` | {} | {summary} |", fields(&description, operation));
             }
         }
     }
@@ -71,12 +71,12 @@ fn requests() -> String {
 }
 
 #[test]
-fn the_page_has_the_requests_of_the_description() {
+fn api_reference_matches_openapi_description() {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/control-api.md");
     let text = std::fs::read_to_string(&path).unwrap();
     let (head, _) =
-        text.split_once(BEGIN).expect("the reference contains the marker for the generated endpoints");
-    let expected = format!("{head}{BEGIN}{}", requests());
+        text.split_once(MARKER).expect("the reference contains the marker for the generated endpoints");
+    let expected = format!("{head}{MARKER}{}", requests());
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(&path, &expected).unwrap();
     }

@@ -12,50 +12,50 @@ use klamm_wire::messages::{BrokerId, ListOffsetsRequest, MetadataResponse, Respo
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use serde_json::{Value, json};
 
-use crate::refusal::Refusal;
+use crate::error::ApiError;
 
 /// The ListOffsets timestamp that requests the latest offset visible to consumers.
 const LATEST: i64 = -1;
 const LIST_OFFSETS: (ApiKey, i16) = (ApiKey::ListOffsets, 5);
 
 /// Returns the view of the cluster, with its address and brokers.
-pub(super) fn cluster(proxy: &Proxy, seen: &MetadataResponse) -> Value {
+pub(super) fn cluster(proxy: &Proxy, metadata: &MetadataResponse) -> Value {
     json!({
         "bootstrap_servers": proxy.bootstrap_servers(),
         // The proxy only forwards to brokers.
         "bootstrap_controllers": "",
-        "cluster_id": seen.cluster_id.as_deref().unwrap_or_default(),
+        "cluster_id": metadata.cluster_id.as_deref().unwrap_or_default(),
         "kafka_version": "unknown",
         "klamm_version": env!("CARGO_PKG_VERSION"),
         // In KRaft mode, Metadata responses name an arbitrary broker as the controller.
         "active_controller": null,
-        "ready": seen.brokers.len() == proxy.brokers().len(),
-        "nodes": nodes(proxy, seen),
+        "ready": metadata.brokers.len() == proxy.brokers().len(),
+        "nodes": nodes(proxy, metadata),
     })
 }
 
 /// Returns every broker that the proxy has seen. A broker that is missing from the current metadata
 /// is reported as down.
-pub(super) fn nodes(proxy: &Proxy, seen: &MetadataResponse) -> Vec<Value> {
+pub(super) fn nodes(proxy: &Proxy, metadata: &MetadataResponse) -> Vec<Value> {
     let node = |endpoint: klamm_server::BrokerEndpoint| {
-        let named = seen.brokers.iter().find(|broker| broker.node_id.0 == endpoint.id);
+        let listed = metadata.brokers.iter().find(|broker| broker.node_id.0 == endpoint.id);
         json!({
             "id": endpoint.id,
             "role": "broker",
             "address": host_port(&endpoint.host, endpoint.port),
-            "rack": named.and_then(|broker| broker.rack.as_deref()),
-            "state": if named.is_some() { "up" } else { "down" },
-            "up": named.is_some(),
-            "fenced": named.is_none(),
+            "rack": listed.and_then(|broker| broker.rack.as_deref()),
+            "state": if listed.is_some() { "up" } else { "down" },
+            "up": listed.is_some(),
+            "fenced": listed.is_none(),
         })
     };
     proxy.brokers().into_iter().map(node).collect()
 }
 
 /// Returns the views of all topics.
-pub(super) fn topics(cluster: &Remote, seen: &MetadataResponse) -> Vec<Value> {
-    let known = seen.topics.iter().filter(|topic| topic.error_code == 0);
-    known.map(|topic| self::topic(cluster, topic)).collect()
+pub(super) fn topics(cluster: &Remote, metadata: &MetadataResponse) -> Vec<Value> {
+    let successful = metadata.topics.iter().filter(|topic| topic.error_code == 0);
+    successful.map(|topic| self::topic(cluster, topic)).collect()
 }
 
 /// Returns the view of a topic with its partitions.
@@ -63,7 +63,7 @@ pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
     let name = topic.name.as_ref().map(|name| name.0.clone()).unwrap_or_default();
     let mut partitions: Vec<_> = topic.partitions.iter().collect();
     partitions.sort_by_key(|partition| partition.partition_index);
-    let ends = ends(cluster, &name, &partitions);
+    let high_watermarks = high_watermarks(cluster, &name, &partitions);
     let partition = |at: &MetadataResponsePartition| {
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
         json!({
@@ -75,7 +75,7 @@ pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
             "replicas": ids(&at.replica_nodes),
             "isr": ids(&at.isr_nodes),
             "elr": [],
-            "high_watermark": ends.get(&at.partition_index),
+            "high_watermark": high_watermarks.get(&at.partition_index),
             "log_end": null,
             "logs": [],
         })
@@ -88,38 +88,38 @@ pub(super) fn topic(cluster: &Remote, topic: &MetadataResponseTopic) -> Value {
 }
 
 /// Fetches each partition's high watermark from its leader.
-fn ends(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
+fn high_watermarks(cluster: &Remote, name: &StrBytes, partitions: &[&MetadataResponsePartition]) -> BTreeMap<i32, i64> {
     let mut by_leader: BTreeMap<i32, Vec<_>> = BTreeMap::new();
     for partition in partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
-        let asked = ListOffsetsPartition::default()
+        let partition_request = ListOffsetsPartition::default()
             .with_partition_index(partition.partition_index)
             .with_timestamp(LATEST);
-        by_leader.entry(partition.leader_id.0).or_default().push(asked);
+        by_leader.entry(partition.leader_id.0).or_default().push(partition_request);
     }
-    let mut ends = BTreeMap::new();
+    let mut high_watermarks = BTreeMap::new();
     for (leader, partitions) in by_leader {
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(name.clone())).with_partitions(partitions);
         let request = ListOffsetsRequest::default().with_replica_id(BrokerId(-1)).with_topics(vec![topic]);
-        let answer = cluster.ask_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
-        let Some(Response::Other(kind)) = answer else { continue };
-        let ResponseKind::ListOffsets(answer) = *kind else { continue };
-        let found = answer.topics.into_iter().flat_map(|topic| topic.partitions);
-        let known = found.filter(|partition| partition.error_code == 0);
-        ends.extend(known.map(|partition| (partition.partition_index, partition.offset)));
+        let response = cluster.ask_broker(Some(NodeId(leader)), LIST_OFFSETS, &Request::ListOffsets(request));
+        let Some(Response::Other(kind)) = response else { continue };
+        let ResponseKind::ListOffsets(response) = *kind else { continue };
+        let found = response.topics.into_iter().flat_map(|topic| topic.partitions);
+        let successful = found.filter(|partition| partition.error_code == 0);
+        high_watermarks.extend(successful.map(|partition| (partition.partition_index, partition.offset)));
     }
-    ends
+    high_watermarks
 }
 
 /// Converts a Kafka error code to an API error, unless it is `NONE`.
-pub(super) fn refused(code: i16, message: Option<&str>) -> Result<(), Refusal> {
+pub(super) fn check_error_code(code: i16, message: Option<&str>) -> Result<(), ApiError> {
     match ErrorCode::from_code(code) {
         Some(ErrorCode::None) => Ok(()),
         Some(error) => {
-            let why = message.or_else(|| error.message()).unwrap_or("the cluster rejected the request");
-            Err(Refusal::impossible(error.name(), format!("{why} ({})", error.name())))
+            let reason = message.or_else(|| error.message()).unwrap_or("the cluster rejected the request");
+            Err(ApiError::conflict(error.name(), format!("{reason} ({})", error.name())))
         }
-        None => Err(Refusal::impossible(
+        None => Err(ApiError::conflict(
             "UNKNOWN_SERVER_ERROR",
             format!("the cluster rejected the request with error code {code}"),
         )),

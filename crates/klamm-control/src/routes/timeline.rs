@@ -11,16 +11,16 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::row::Row;
-use crate::route::{Answer, Coming, Reply, Route, query};
+use super::timeline_entry::TimelineEntry;
+use crate::route::{ResponseFormat, LiveLines, Reply, Route, query};
 
 /// The interval at which to check for a new timeline entry.
-const EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The options for the timeline.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Which {
+struct TimelineQuery {
     /// Keeps the response open and streams an entry whenever something happens, until the client
     /// disconnects.
     #[serde(default)]
@@ -33,12 +33,12 @@ struct Which {
 
 /// Renders a timeline entry as a JSON line. Like entries, messages are timed from the cluster's
 /// start.
-fn line(row: report::Row, network: Option<&mut Network>) -> String {
-    let mut told = json::rows(&[row]).remove(0);
+fn line(entry: report::Row, network: Option<&mut Network>) -> String {
+    let mut value = json::rows(&[entry]).remove(0);
     if let Some(network) = network {
-        told["messages"] = json!(messages(&network.take(), Timestamp::ZERO));
+        value["messages"] = json!(messages(&network.take(), Timestamp::ZERO));
     }
-    format!("{told}\n")
+    format!("{value}\n")
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -48,25 +48,25 @@ pub(super) fn routes() -> Vec<Route> {
         "Returns the cluster's current state, with the latest records of each log, as a timeline \
          entry in the format of a step result. With `follow`, streams another entry whenever a trace \
          event occurs or clients write records, until the client disconnects or the cluster stops.",
-        Answer::Lines(|generator| generator.subschema_for::<Row>()),
-        |served, _, Which { follow, messages }: Which| {
-            let server = served.server();
+        ResponseFormat::Lines(|generator| generator.subschema_for::<TimelineEntry>()),
+        |hosted, _, TimelineQuery { follow, messages }: TimelineQuery| {
+            let server = hosted.server();
             let mut network = messages.then(|| server.network());
             let events = follow.then(|| server.trace());
-            let (mut chronicle, first) = server.look(Chronicle::join);
-            let kept = line(first, network.as_mut());
-            let line_of = move |event| {
+            let (mut timeline, first) = server.look(Chronicle::join);
+            let initial = line(first, network.as_mut());
+            let render_line = move |event| {
                 match event {
-                    Some(event) => chronicle.hear([event]),
+                    Some(event) => timeline.hear([event]),
                     None => {
-                        let row = server.look(|world| chronicle.row(world))?;
-                        return Some(line(row, network.as_mut()));
+                        let entry = server.look(|world| timeline.row(world))?;
+                        return Some(line(entry, network.as_mut()));
                     }
                 }
                 None
             };
-            let coming = events.map(|events| Coming { events, line: Box::new(line_of), every: Some(EVERY) });
-            Ok(Reply::Lines { kept, coming })
+            let live = events.map(|events| LiveLines { events, line: Box::new(render_line), tick_interval: Some(POLL_INTERVAL) });
+            Ok(Reply::Lines { initial, live })
         },
     )]
 }

@@ -4,20 +4,20 @@ use std::net::SocketAddr;
 
 use serde_json::Value;
 
-use crate::life::{ask, open};
+use crate::lifecycle::{request_json, open};
 
 fn sentences(at: SocketAddr, query: &str) -> Vec<String> {
-    let (status, answer) = ask(at, &format!("GET /v1/why?{query}"), "");
-    assert_eq!(status, 200, "{query}: {answer}");
-    let sentences = answer["sentences"].as_array().unwrap().iter();
+    let (status, response) = request_json(at, &format!("GET /v1/why?{query}"), "");
+    assert_eq!(status, 200, "{query}: {response}");
+    let sentences = response["sentences"].as_array().unwrap().iter();
     sentences.map(|sentence| sentence["text"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
-fn a_cluster_says_why_it_is_as_it_is() {
+fn why_explains_partitions_and_events() {
     let (control, _server) = open();
     let at = control.address();
-    let (_, topic) = ask(at, "GET /v1/topics/t/partitions/0", "");
+    let (_, topic) = request_json(at, "GET /v1/topics/t/partitions/0", "");
     let leader = topic["leader"].as_i64().unwrap();
     let follower = topic["replicas"][1].as_i64().unwrap();
     assert_eq!(
@@ -26,18 +26,18 @@ fn a_cluster_says_why_it_is_as_it_is() {
             "The high watermark of t-0 is 0, where the log of its leader, broker {leader}, ends: every record is committed."
         )]
     );
-    assert_eq!(ask(at, "POST /v1/clock/pause", "").0, 200);
-    assert_eq!(ask(at, &format!("POST /v1/nodes/{follower}/crash"), "").0, 200);
-    let (_, said) = ask(at, "POST /v1/steps", "producer p acks=1\nproduce p a");
-    assert_eq!(said["held"], true, "{said}");
-    let behind = sentences(at, "partition=t-0&about=high-watermark");
-    assert!(behind[0].starts_with("The high watermark of t-0 is 0, because replica"), "{behind:?}");
+    assert_eq!(request_json(at, "POST /v1/clock/pause", "").0, 200);
+    assert_eq!(request_json(at, &format!("POST /v1/nodes/{follower}/crash"), "").0, 200);
+    let (_, response) = request_json(at, "POST /v1/steps", "producer p acks=1\nproduce p a");
+    assert_eq!(response["held"], true, "{response}");
+    let lagging = sentences(at, "partition=t-0&about=high-watermark");
+    assert!(lagging[0].starts_with("The high watermark of t-0 is 0, because replica"), "{lagging:?}");
     let seen = sentences(at, "partition=t-0&about=consume&offset=0&read_committed=false");
     assert!(seen[0].starts_with("A consumer does not see offset 0 of t-0 yet"), "{seen:?}");
     assert_eq!(sentences(at, &format!("partition=t-0&about=isr&replica={leader}")).len(), 1);
 
     // Explain an event by its causes.
-    let (_, events) = crate::life::get(at, "/v1/trace?kind=BecameLeader&topic=t");
+    let (_, events) = crate::lifecycle::get(at, "/v1/trace?kind=BecameLeader&topic=t");
     let event: Value = serde_json::from_str(events.lines().next().unwrap()).unwrap();
     let story = sentences(at, &format!("event={}", event["id"]));
     let last = event["sentence"].as_str().unwrap().replacen('B', "b", 1);
@@ -46,11 +46,11 @@ fn a_cluster_says_why_it_is_as_it_is() {
 }
 
 #[test]
-fn a_question_that_makes_no_sense_says_what_would() {
+fn invalid_why_query_returns_helpful_error() {
     let (control, _server) = open();
-    let wrong = |query: &str| {
-        let (status, said) = ask(control.address(), &format!("GET /v1/why?{query}"), "");
-        (status, said["message"].as_str().unwrap().to_owned())
+    let error_for = |query: &str| {
+        let (status, response) = request_json(control.address(), &format!("GET /v1/why?{query}"), "");
+        (status, response["message"].as_str().unwrap().to_owned())
     };
     for (query, status, message) in [
         ("", 400, "specify exactly one subject: "),
@@ -64,8 +64,8 @@ fn a_question_that_makes_no_sense_says_what_would() {
         ("group=g", 404, "group \"g\" does not exist"),
         ("event=1000000", 404, "event 1000000 is not retained"),
     ] {
-        let said = wrong(query);
-        assert!(said.0 == status && said.1.starts_with(message), "{query}: {said:?}");
+        let response = error_for(query);
+        assert!(response.0 == status && response.1.starts_with(message), "{query}: {response:?}");
     }
     control.stop();
 }

@@ -5,12 +5,12 @@
 use klamm_shapes::Message;
 use schemars::JsonSchema;
 
-use super::steps::Unmet;
+use super::steps::FailedCheck;
 
 /// A timeline entry: a step and its result, or an event.
 #[derive(JsonSchema)]
 #[schemars(rename = "Row")]
-pub(super) struct Row {
+pub(super) struct TimelineEntry {
     kind: Kind,
     /// The cluster time in milliseconds at which the step finished, counted from the first step.
     /// For an event, it is counted from the cluster's start.
@@ -26,7 +26,7 @@ pub(super) struct Row {
     /// The results that producers, consumers and admin clients received during the step.
     told: Vec<String>,
     /// The checks that failed.
-    failures: Vec<Unmet>,
+    failures: Vec<FailedCheck>,
     /// The trace events since the previous entry, limited to the latest 200.
     trace: Vec<Event>,
     /// The requests and responses sent since the previous entry. Only present if requested.

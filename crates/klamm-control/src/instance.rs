@@ -1,0 +1,28 @@
+//! One instance of a cluster, from its start to the next reset, with its step session.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use klamm_server::Server;
+use klamm_theatre::Beside;
+
+use crate::step_queue::{CancellableBackend, StepQueue};
+
+pub(crate) struct Instance {
+    pub(crate) server: Arc<Server>,
+    pub(crate) step_queue: StepQueue<Beside>,
+}
+
+impl Instance {
+    pub(crate) fn new(server: Arc<Server>) -> Arc<Self> {
+        let watched = server.clone();
+        let step_queue = StepQueue::new(Beside::new(server.clone()), move || watched.death().is_some());
+        Arc::new(Self { server, step_queue })
+    }
+}
+
+impl CancellableBackend for Beside {
+    fn set_cancel_flag(&mut self, cancelled: Arc<AtomicBool>) {
+        Self::ask_for(self, cancelled);
+    }
+}
